@@ -15,12 +15,12 @@ func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen 
 
 // bindsToAuction is forAuction for a time in force that a request names, which may be any.
 func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
-	return tif >= OnOpen && rules >= VenueBehaviour
+	return tif >= OnOpen && rules.hasAuctionOrders()
 }
 
 // knowsTIF reports whether the rules in force have a time in force.
 func (rules rulesVersion) knowsTIF(tif TimeInForce) bool {
-	return tif < timesInForce || tif <= OnReopen && rules >= VenueBehaviour
+	return tif < timesInForce || tif <= OnReopen && rules.hasAuctionOrders()
 }
 
 // collects reports whether an order that comes in now waits for an auction.
@@ -144,7 +144,7 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 
 // collarInAuction returns the collar that bounds an auction's market orders.
 func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16) risk.Band {
-	if !rules.bounded() || planted.Bug("market orders pass the collar in an auction") {
+	if !rules.collarsAuctions() || planted.Bug("market orders pass the collar in an auction") {
 		return risk.Any
 	}
 	return ve.collar(ref, number)

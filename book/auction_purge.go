@@ -26,8 +26,8 @@ func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) 
 
 // noteSwept is called for each sweep that has finished.
 func (m *Market) noteSwept(s *sweep) {
-	ve, isClients := &m.venue, s.why == UserRequest && m.rules.takesTurns()
-	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.bounded() {
+	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
+	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {
 		return
 	}
 	if ve.swept == nil {
@@ -42,7 +42,7 @@ func (m *Market) noteSwept(s *sweep) {
 
 // waitsFor reports whether the auction of a frozen instrument has to wait for a sweep.
 func (m *Market) waitsFor(number uint16, s *sweep) bool {
-	if m.rules.takesTurns() && !m.mayFind(s, number) || !m.rules.takesTurns() && s.why == UserRequest {
+	if m.rules.skipsEmptySweeps() && !m.mayFind(s, number) || !m.rules.voidsOnMassCancel() && s.why == UserRequest {
 		return false
 	}
 	ve := &m.venue

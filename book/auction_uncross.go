@@ -53,7 +53,7 @@ func (t *fixedTerms) allows(side Side, price int64) bool {
 
 // endReason returns why orders end that were only for an instrument's auction.
 func (v *tradingDay) endReason(rules rulesVersion) Reason {
-	if rules.bounded() && v.fixedTerms == (fixedTerms{}) && v.fixed.Price == 0 {
+	if rules.reportsNoAuction() && v.fixedTerms == (fixedTerms{}) && v.fixed.Price == 0 {
 		return NoAuction
 	}
 	return AuctionEnded
@@ -74,7 +74,7 @@ func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
 func (m *Market) uncross(number uint16, result auction.Result) {
 	v := m.venue.of[number]
 	v.fixed, v.left, v.endsAt, v.extended = result, result.Volume, 0, 0
-	if m.rules.bounded() {
+	if m.rules.fixesAuctionTerms() {
 		v.fixedTerms = fixedTerms{m.venue.collarInAuction(m.rules, &m.ref, number), m.counters.match}
 	}
 	m.beginStep(number, filling)
@@ -175,7 +175,7 @@ func (m *Market) fillPair(number uint16) {
 	v := m.venue.of[number]
 	pair := [2]uint32{v.firstToFill(&m.orders, number, Buy), v.firstToFill(&m.orders, number, Sell)}
 	if pair[Buy] == 0 || pair[Sell] == 0 {
-		if !m.rules.bounded() {
+		if !m.rules.limitsEachFill() {
 			panic("book: invariant violated: an auction has fewer orders than its volume needs")
 		}
 		v.fixed.Volume, v.left = v.fixed.Volume-v.left, 0
@@ -296,7 +296,7 @@ func (m *Market) beginNextPhase(number uint16) {
 	v := m.venue.of[number]
 	v.step, v.fixed, v.indicated, v.indicatedAt, v.changed = noStep, auction.Result{}, auction.Result{}, 0, 0
 	v.fixedTerms = fixedTerms{}
-	if v.next == PhaseContinuous && (!m.live(number) || m.rules.bounded() && m.auctionPrice(number).Volume > 0) {
+	if v.next == PhaseContinuous && (!m.live(number) || m.rules.limitsEachFill() && m.auctionPrice(number).Volume > 0) {
 		m.beginCall(number, PhaseIntradayCall, max(m.counters.time, 1))
 		return
 	}

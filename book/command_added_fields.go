@@ -122,12 +122,12 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 // force, since some replica could not decode them, and has an order that used one rejected. So it
 // does with a request that those rules would misread.
 func (m *Market) Restrict(c *Command) {
-	if m.rules < IsolationBehaviour {
+	if !m.rules.checksCredentialsInLog() {
 		c.Credentials = 0 // the gateway's check has to do
 	}
 	used := clearNewer(c.added(), addedSince[:], uint8(m.rules))
 	// Older rules would ignore the MinQty of an OUCH Replace.
-	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && m.rules < secondDayBehaviour
+	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && !m.rules.followsOUCHSpec()
 	if c.Reason == NoReason && (used && (c.Kind == Enter || c.Kind == Replace) || !m.Supports(c)) {
 		c.Reason = UnsupportedOrder
 	}

@@ -154,7 +154,7 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 
 // recordPart takes a part, and applies the record behind its last one.
 func (m *Market) recordPart() {
-	if m.rules < RecordBehaviour {
+	if !m.rules.hasRecords() {
 		return
 	}
 	c, subject := m.cmd, ""

@@ -181,7 +181,7 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		at, has := m.venue.findCalendar(v.calendar)
 		switch {
 		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
-			v.next == PhaseClosed && m.rules.bounded(): // the close was extended until the next opening
+			v.next == PhaseClosed && m.rules.finishesExtendedClose(): // the close was extended until the next opening
 			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))

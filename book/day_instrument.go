@@ -101,7 +101,7 @@ func (m *Market) beginVenue() {
 
 // renewVenue begins a day: positions and traded values are 0, and the last price is the close.
 func (m *Market) renewVenue() {
-	if m.rules < VenueBehaviour {
+	if !m.rules.renewsInstrumentDays() {
 		return
 	}
 	m.endLogDay()

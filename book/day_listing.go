@@ -25,7 +25,7 @@ func (l Listing) apply(m *Market) Reason {
 // limitNow returns a limit, or the lower one of the rules before ReferenceBehaviour; 0: they have
 // none.
 func (rules rulesVersion) limitNow(limit, earlier int) int {
-	if rules < ReferenceBehaviour && earlier > 0 {
+	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
 	}
 	return limit
@@ -66,7 +66,7 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 // onOpenFeed is onFeed, unless the day's last message has been sent. The next day begins with all
 // instruments and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
-	if m.phase != EndOfMessages || m.rules < ReferenceBehaviour {
+	if m.phase != EndOfMessages || !m.rules.keepsEndedFeedSilent() {
 		m.onFeed(e, message)
 	}
 }
@@ -89,7 +89,7 @@ func (m *Market) addSession() {
 	if number := m.reference.named[name]; number != 0 {
 		s := &m.sessions.All[number]
 		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
-		if m.rules >= SettingsBehaviour && s.Protocol == uint8(c.Protocol) && !m.reference.setByRecord(number) && flags != s.Flags {
+		if m.rules.changesSessionSettings() && s.Protocol == uint8(c.Protocol) && !m.reference.setByRecord(number) && flags != s.Flags {
 			s.Flags = flags
 			m.reference.countChange(m.rules)
 		}
@@ -158,7 +158,7 @@ func (m *Market) systemEvent() {
 // forgets its trades. After a NewDay the outcomes of its orders stay known.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
-	if m.opening.busy && m.rules >= secondDayBehaviour {
+	if m.opening.busy && m.rules.keepsPastOutcomes() {
 		m.ids.EndDay(&m.past, m.opening.kept)
 	}
 	m.ids.NewDay()
@@ -183,7 +183,7 @@ func (m *Market) takeOver(slot uint32) {
 	if o.Marks&levels.HasTerms != 0 {
 		t := m.orders.Terms(slot)
 		m.details.takeOver(&t.Details, m.opening.kept)
-		if m.rules.bounded() {
+		if m.rules.anchorsTrailingStops() {
 			m.anchors.set(o, t.Stop, m.counters.match) // the trades before are final
 		}
 	}

@@ -46,7 +46,7 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 // Where many live on, 4 is (day_carry_over.go). A command that comes again after that changes nothing.
 func (m *Market) nextDay() {
 	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
-	if n := len(session.Text()); m.rules < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
+	if n := len(session.Text()); !m.rules.hasNewDay() || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
 		return
 	}
 	if d.next == (ClientID{}) {
@@ -57,7 +57,7 @@ func (m *Market) nextDay() {
 		}
 	}
 	if len(m.sweeps.asked) == 0 && (!m.rules.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
-		if m.rules >= secondDayBehaviour {
+		if m.rules.copiesExpiriesAtNewDay() {
 			from = m.copied // orders may have expired at the start of this command
 		}
 		m.changeDay(from)
@@ -108,7 +108,7 @@ func (m *Market) changeDay(from int) {
 	if reset {
 		m.out[first].Flags = ResetNumbers
 	}
-	m.reference.days += state.Flag(m.rules >= ReferenceBehaviour)
+	m.reference.days += state.Flag(m.rules.countsDays())
 	m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if in := &m.ref.Instruments[number]; !in.Retired {
@@ -138,7 +138,7 @@ func (m *Market) codeDay(c *state.Codec) {
 	if c.Format != m.rules.snapshotFormat() || b != (Bounds{}) && !b.valid() {
 		c.Fail("the day")
 	} else if c.Reading {
-		d.bounds, m.details.renews = b, m.rules >= piecesBehaviour
+		d.bounds, m.details.renews = b, m.rules.renewsDetails()
 		m.bound()
 	}
 }

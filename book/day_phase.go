@@ -65,7 +65,7 @@ func (m *Market) live(instrument uint16) bool {
 // phaseOfCommand returns the tradingDay that a SetPhase or CallTimer is about; nil: it changes
 // nothing.
 func (m *Market) phaseOfCommand() *tradingDay {
-	if n := m.cmd.Instrument; m.rules >= VenueBehaviour && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
+	if n := m.cmd.Instrument; m.rules.hasPhases() && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
 		return m.venue.of[n]
 	}
 	return nil
@@ -139,7 +139,7 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator && v.frozenFrom == 0:
 		// The timer ends it.
 	case v.phase.IsCall(),
-		to == PhaseClosed && m.rules.bounded() && m.orders.firstHeld(number, levels.ForClose) != 0,
+		to == PhaseClosed && m.rules.auctionsOnCloseOrders() && m.orders.firstHeld(number, levels.ForClose) != 0,
 		to == PhaseClosed && m.waitsForClose(number):
 		m.endCall(number, to, byOperator)
 	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
@@ -181,7 +181,7 @@ func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 	was := v.phase
 	v.endsAt, v.next, v.extended, v.changed, v.indicatedAt = endsAt, PhaseContinuous, 0, 1, 0
 	m.enterPhase(number, phase)
-	if was.IsCall() && onlyFor(was) != onlyFor(phase) && v.auctionOnly > 0 && m.rules.bounded() {
+	if was.IsCall() && onlyFor(was) != onlyFor(phase) && v.auctionOnly > 0 && m.rules.endsOrdersOfOtherCall() {
 		m.sweep(sweep{whose: ofTIF, code: byte(onlyFor(was)), instrument: number, why: NoAuction})
 	}
 	if v.postOnly > 0 {
@@ -195,7 +195,7 @@ func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 // endCall ends a call whose end is due, if it can.
 func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	v := m.venue.of[number]
-	if v.phase == PhaseClosingCall && v.next != PhaseClosed && next != PhaseClosed && m.rules.bounded() {
+	if v.phase == PhaseClosingCall && v.next != PhaseClosed && next != PhaseClosed && m.rules.endsOrdersOfOtherCall() {
 		m.beginCall(number, PhaseIntradayCall, 0) // this is no close, so the on-close orders end
 	}
 	switch live := m.live(number); {
@@ -251,7 +251,7 @@ func (m *Market) resume(number uint16) {
 		return
 	}
 	m.tradingState(number, StateTrading)
-	if m.rules.bounded() { // a queued all-or-none order may have come to rest
+	if m.rules.retriesAfterHaltOrReplace() { // a queued all-or-none order may have come to rest
 		m.retry(number, Buy)
 		m.retry(number, Sell)
 		m.followUp()

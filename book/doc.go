@@ -19,7 +19,8 @@
 //	market_capacity.go           the sizes of all tables; market_memory.go computes their memory
 //	market_bounds.go             the bounds that are part of the replicated state
 //	market_lookahead.go          prefetching for the next commands
-//	rules_version.go             the versions of the rules, and the name of each rule
+//	rules_version.go             the versions of the rules, and the change to a newer one
+//	rules_names.go               the name of each rule, by version
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
 // Commands and events are stored formats, so some fields carry different values in different kinds.

@@ -81,7 +81,7 @@ func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) R
 	hasFunds := l.accounts[gets.number].funded
 	terms, booked := l.bookedTerms(digest.id)
 	switch {
-	case rules < IsolationBehaviour && (r.To != "" || r.Insist):
+	case r.To != "" && !rules.hasTransfersBetweenFirms(), r.Insist && !rules.limitsWithdrawals():
 		return UnknownRecord
 	case !rules.isTransferID(r.ID):
 		return NameInvalid
@@ -102,7 +102,7 @@ func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) R
 		return InsufficientFunds
 	case gets.hasOrders && !hasFunds:
 		return OrdersWithoutFunds
-	case r.Withdraw && r.To == "" && !r.Insist && rules >= IsolationBehaviour &&
+	case r.Withdraw && r.To == "" && !r.Insist && rules.limitsWithdrawals() &&
 		l.deposited(r.Currency).Sub(amount).IsNegative():
 		return NotDeposited
 	}

@@ -189,7 +189,7 @@ func (m *Market) dispatch() {
 	switch c := m.cmd; {
 	case c.Protocol == OUCH:
 		m.answer(m.numbered())
-	case c.Protocol == Web && m.rules >= VenueBehaviour:
+	case c.Protocol == Web && m.rules.hasWebSessions():
 		m.webRequest()
 	default:
 		m.answer(c.Kind)
@@ -299,11 +299,11 @@ func (m *Market) answer(kind CommandKind) {
 		if m.cmd.Code == setsTime {
 			m.setTime()
 		}
-		if m.cmd.Code == holdsCalls && m.rules.bounded() {
+		if m.cmd.Code == holdsCalls && m.rules.handlesOutages() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
 		// A Tick with a Code has another purpose, and may come before what is due.
-		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.takesTurns())
+		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
 		m.carryOn()
 	}
 }

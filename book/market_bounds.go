@@ -39,7 +39,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 	}
 	l := &m.limits
 	b = l.Bounds()
-	if e := l.Earlier; m.rules < shareBehaviour {
+	if e := l.Earlier; !m.rules.hasHigherBounds() {
 		lower := func(bound, earlier int) int {
 			if earlier > 0 {
 				return min(bound, earlier)
@@ -53,7 +53,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 
 // setBounds ends no order: where more are open than may be now, new ones are rejected.
 func (m *Market) setBounds() {
-	if b := m.cmd.bounds(); m.rules >= BoundsBehaviour && b.valid() {
+	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {
 		m.day.bounds = b
 		m.bound()
 	}
@@ -65,7 +65,7 @@ func (m *Market) bound() {
 	m.most, m.ids.Limit, m.fewNodes = b.Orders, b.ClientIDs, b.PriceNodes/2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
 	m.details.limit = b.ClientIDs
-	if m.rules >= shareBehaviour {
+	if m.rules.hasHigherBounds() {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
 	m.ids.Places = m.limits.ids()

@@ -152,7 +152,7 @@ func (m *Market) giveTerms(slot uint32) {
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
-	if trailing.has(c.Type) && m.rules.bounded() {
+	if trailing.has(c.Type) && m.rules.anchorsTrailingStops() {
 		m.anchors.set(m.order(slot), cmp.Or(c.StopPrice, noFloor), m.counters.match)
 	}
 }
@@ -399,7 +399,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 	case o.Open == 0:
 		m.forget(slot, NoReason)
 	case why == paused:
-	case why == CallBegan && stops.has(o.typ()) && livesOn(o.tif()) && m.rules.bounded():
+	case why == CallBegan && stops.has(o.typ()) && livesOn(o.tif()) && m.rules.stopsJoinCalls():
 		m.joinCall(slot)
 	case why != NoReason:
 		m.drop(slot, why)

@@ -38,7 +38,7 @@ const (
 func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
-	return m.rules.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted.Bug("all-or-none orders are all tried")
+	return m.rules.sharesAllOrNone() && int(own) >= mostAllOrNone-v.allOrNone && !planted.Bug("all-or-none orders are all tried")
 }
 
 // passOver returns the first all-or-none order from whole on that an incoming order meets with so
@@ -48,7 +48,7 @@ func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPaus
 		switch w := m.order(whole); {
 		case !o.crosses(w.Price):
 			return 0, true
-		case w.Open <= lots && (r.has(w.Price) || !m.rules.bounded()):
+		case w.Open <= lots && (r.has(w.Price) || !m.rules.skipsAllOrNoneOutOfReach()):
 			return whole, true
 		case mayPause && !m.work.affords(m.work.look):
 			return 0, false

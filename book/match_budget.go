@@ -46,9 +46,6 @@ type work struct {
 	looked uint64
 }
 
-// bounded reports whether the rules in force have the budget.
-func (rules rulesVersion) bounded() bool { return rules >= IsolationBehaviour }
-
 // boundWork brings the budget into force.
 func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps

@@ -33,7 +33,7 @@ func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Leve
 // bestKnown returns the best displayed price of a side; 0: there is none. Under older rules hidden
 // orders count too.
 func (m *Market) bestKnown(instrument uint16, side Side) int64 {
-	if !m.rules.bounded() || planted.Bug("hidden prices are known") {
+	if !m.rules.hidesOrders() || planted.Bug("hidden prices are known") {
 		return m.orders.Level(m.orders.Of(instrument)[side].Best).Price
 	}
 	for l := range m.knownLevels(instrument, side) {

@@ -10,7 +10,7 @@ import (
 // if the order has to wait for a piece of its own. placed: the order is in a ladder.
 func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
 	t := m.dryRun(o, lots)
-	if t.stopped == TooManyFills && len(m.matching.voids) != 0 && !placed && m.rules.takesTurns() {
+	if t.stopped == TooManyFills && len(m.matching.voids) != 0 && !placed && m.rules.endsVoidsBeforeRefusing() {
 		m.endVoids()
 		return paused
 	}
@@ -44,7 +44,7 @@ func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool)
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
-	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPayAtOnce(t):
+	case m.rules.checksCoverAtOnce() && m.buysWithoutCover(o) && !m.canPayAtOnce(t):
 		return InsufficientFunds
 	case limit != NoReason:
 		return limit

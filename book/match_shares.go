@@ -38,7 +38,7 @@ var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaitin
 // stopsUsed reports whether the participant of a session has its share of an instrument's stops.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
-	return m.rules.takesTurns() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
+	return m.rules.sharesStops() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
 }
 
 // charge is the work of one participant since the line was last served.
@@ -57,7 +57,7 @@ func (b *backlog) findCharge(participant uint16) (at int, found bool) {
 // isAwaited reports whether requests or triggered stops wait in an instrument.
 func (m *Market) isAwaited(instrument uint16) bool {
 	b := &m.venue.of[instrument].backlog
-	return b.busy && m.rules.takesTurns() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
+	return b.busy && m.rules.sharesWork() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
 }
 
 // charge counts steps against the owner of an order, if others wait in the order's instrument.
@@ -146,7 +146,7 @@ type rounds struct {
 // order would complete, and never the first one at a price: so nobody loses its place.
 func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	resting := m.order(iceberg)
-	if !m.rules.takesTurns() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
+	if !m.rules.mergesIcebergParts() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
 		return 0
 	}
 	r := &m.backlogOf(o.Instrument).rounds
@@ -173,7 +173,7 @@ func (m *Market) sameFirm(a, b *order) bool {
 
 // sharesSection has what the busy instruments and the sessions have used of their shares.
 func (m *Market) sharesSection() state.Section {
-	return state.Section{Name: "shares", Empty: !m.rules.takesTurns(), Code: func(c *state.Codec) {
+	return state.Section{Name: "shares", Empty: !m.rules.sharesWork(), Code: func(c *state.Codec) {
 		for _, number := range m.matching.busy {
 			if !m.ref.Has(number) {
 				return // codeMatching has failed

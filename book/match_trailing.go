@@ -41,7 +41,7 @@ func (m *Market) trailingUsed(instrument, session uint16) bool {
 	if participant < len(b.of) {
 		own = int(b.of[participant])
 	}
-	return m.rules >= answersBehaviour && own >= mostTrailing-b.all
+	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all
 }
 
 // trailFrom returns the stop price at a distance from a trade.

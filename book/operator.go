@@ -59,7 +59,7 @@ func (m *Market) operate() {
 	default:
 		known = false
 	}
-	if m.rules < OperateBehaviour || !known || int(c.Instrument) >= len(m.ref.Instruments) {
+	if !m.rules.hasOperate() || !known || int(c.Instrument) >= len(m.ref.Instruments) {
 		return
 	}
 	m.operations.newAction(m.rules, m.counters.time, Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})

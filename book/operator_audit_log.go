@@ -65,7 +65,7 @@ func (r ActionNote) apply(m *Market) Reason {
 // newAction puts an action on record, with its number and time.
 func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action {
 	kept := actionsKept
-	if rules < ReferenceBehaviour {
+	if !rules.keepsLongAuditLog() {
 		kept = fewActionsKept
 	}
 	o.count++

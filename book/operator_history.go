@@ -39,7 +39,7 @@ func LastOrderID(m *Market) uint64 { return m.counters.order }
 // beginHistory applies the mark of a history.
 func (m *Market) beginHistory() {
 	m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
-	takesOver := m.cmd.Flags&ResetNumbers != 0 && m.rules >= IsolationBehaviour
+	takesOver := m.cmd.Flags&ResetNumbers != 0 && m.rules.hasTakeovers()
 	if takesOver || m.rules.treatsHistoriesAlike() && !planted.Bug("a restore gives ids again") {
 		m.counters.skipIDs(uint64(max(int64(m.cmd.InSeq)-idsSince, 0) / int64(time.Microsecond)))
 	}

@@ -25,7 +25,7 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)
 	note.Verb = SetAsideVerb
-	if m.rules >= ReferenceBehaviour {
+	if m.rules.hasActionNotes() {
 		var err error
 		if instead, err = m.AppendRecord(instead, note, 0); err != nil {
 			return nil, err
@@ -48,7 +48,7 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 
 // appendHalt appends the commands that halt every instrument.
 func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
-	if rules >= ReferenceBehaviour {
+	if rules.haltsWholeMarket() {
 		return append(dst, Command{Kind: TradingAction, Code: StateHalted})
 	}
 	for number := 1; number <= ref.numInstruments(); number++ {

@@ -58,7 +58,7 @@ func (m *Market) sizeByFunds() Reason {
 		return why
 	}
 	steps := commandSteps // every command has these, so the size does not depend on other work
-	if !m.rules.takesTurns() {
+	if !m.rules.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
 	c.Qty = max(m.wholeSize(m.sizing.most, steps), 1)

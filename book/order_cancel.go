@@ -51,7 +51,7 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 // that is named by its order id, and may have ended before those that the market searches.
 func (m *Market) unknown(id *ClientID) Reason {
 	c := m.cmd
-	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules >= secondDayBehaviour &&
+	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules.findsByOrderID() &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel
 	}

@@ -16,7 +16,7 @@ func (m *Market) Details() *DetailsTable { return m.details }
 // or an order that can be asked about.
 func (m *Market) detailsInUse() uint32 {
 	lowest := m.opening.kept
-	if m.rules < secondDayBehaviour {
+	if !m.rules.keepsDetailsInUse() {
 		return lowest
 	}
 	m.keepReports()
@@ -141,7 +141,7 @@ func (m *Market) redescribe(slot uint32) {
 	}
 	d := m.details.ofOrder(&m.orders, slot)
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
-	if m.cmd.Says(SaidSide) && m.rules >= secondDayBehaviour {
+	if m.cmd.Says(SaidSide) && m.rules.replacesSideField() {
 		d.Fields = withoutField(d.Fields, SideField)
 	}
 	d.Fields = withFields(d.Fields, string(said))
@@ -150,7 +150,7 @@ func (m *Market) redescribe(slot uint32) {
 
 // requestDetails returns the number of the fields that a request was described with, 0: none.
 func (m *Market) requestDetails() uint32 {
-	if m.cmd.Conditions&Described == 0 || m.rules < secondDayBehaviour {
+	if m.cmd.Conditions&Described == 0 || !m.rules.echoesRequestDetails() {
 		return 0
 	}
 	if number := m.sessions.All[m.cmd.Session].Details; number != noDetails {
@@ -176,7 +176,7 @@ func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
 
 // selectsAccount reports whether a request for many orders has an account in OrigID.
 func (c *Command) selectsAccount(rules rulesVersion) bool {
-	return c.OrigID[0] != 0 && rules >= secondDayBehaviour
+	return c.OrigID[0] != 0 && rules.selectsByAccount()
 }
 
 // hasAccount reports whether the AccountField among some fields has a value.

@@ -13,7 +13,7 @@ const (
 func (m *Market) expire() {
 	left := expireByAny
 	switch {
-	case m.rules < piecesBehaviour:
+	case !m.rules.endsOrdersInPieces():
 		left = math.MaxInt
 	case m.cmd.Kind == Tick:
 		left = expireByTick

@@ -85,7 +85,7 @@ func (m *Market) fundsReason(p *proposal) Reason {
 // costNow returns the ticks times lots of a buy if it came in now. From IsolationBehaviour on only
 // displayed orders count, so that a refusal tells nothing of the others.
 func (m *Market) costNow(o *order) int64 {
-	if m.rules.bounded() {
+	if m.rules.hidesOrders() {
 		return m.shownCost(o)
 	}
 	return m.dryRun(o, o.Open).notional
@@ -94,7 +94,7 @@ func (m *Market) costNow(o *order) int64 {
 // payable returns how many of qty lots an order without a limit can trade at a price: within its
 // own funds (0: it has none), and within its owner's balance.
 func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
-	if funds != 0 && m.rules.bounded() {
+	if funds != 0 && m.rules.capsFillsByFunds() {
 		lots := max(funds-o.Notional, 0) / price
 		if o.side() == Sell && o.cum() == 0 {
 			lots = max(lots, 1) // or a seller could find a hidden bid above its funds without a trade
@@ -104,7 +104,7 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	switch {
 	case !m.buysWithoutCover(o) || m.canPay(o, price*int64(qty), 1):
 		return qty
-	case !m.rules.bounded():
+	case !m.rules.fillsWhatBalancePays():
 		return 0
 	}
 	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, price*int64(lots+1), 1) }))

@@ -235,12 +235,12 @@ func (p *proposal) values(m *Market) (whole, open int64) {
 		price = m.likelyPrice(p.Instrument, side)
 	}
 	switch typ := OrderType(p.Type); {
-	case typ == Budget && side == Sell && m.rules.bounded():
+	case typ == Budget && side == Sell && m.rules.valuesAtLikelyPrice():
 		price = max(price, m.likelyPrice(p.Instrument, side)*p.total)
 		return price, price
 	case typ == Budget:
 		return price, price
-	case !m.rules.bounded():
+	case !m.rules.valuesAtLikelyPrice():
 		return price * p.total, price * p.open
 	case p.replaces == 0:
 		price = m.valuedAt(p, price, stops.has(typ))
@@ -323,7 +323,7 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 		(!m.busy(p.Instrument) || m.rules.takesTurns()) {
 		c.moreValue, c.moreOrders = 0, 0 // it is never open
 	}
-	if m.rules.bounded() && !planted.Bug("open orders do not count for the day's value") {
+	if m.rules.countsOpenValueForDay() && !planted.Bug("open orders do not count for the day's value") {
 		c.value = a.open.Plus(value - before)
 	}
 	is := m.venue.of[p.Instrument].positions.Get(participant)
@@ -332,7 +332,7 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 	}
 	c.position, c.raisesPosition = is.Net+is.Open[p.Side]+moreLots*m.ref.Instruments[p.Instrument].Lot, moreLots > 0
 	why := m.venue.breach(a.limitReason(&c))
-	if why == NoReason && a.MaxOrdersPerSecond != 0 && !m.rules.bounded() {
+	if why == NoReason && a.MaxOrdersPerSecond != 0 && !m.rules.countsRateFirst() {
 		return m.venue.breach(a.countRate(m.counters.time))
 	}
 	return why
@@ -355,7 +355,7 @@ func (m *Market) dayValueReason(o *order) Reason {
 // hasRate reports whether a session's orders count against a rate before all other limits. Before
 // IsolationBehaviour only those count that pass them.
 func (m *Market) hasRate(session uint16) bool {
-	return m.accountOf(session).MaxOrdersPerSecond != 0 && m.rules.bounded()
+	return m.accountOf(session).MaxOrdersPerSecond != 0 && m.rules.countsRateFirst()
 }
 
 // breach notes the value of a limit for the event that has the reason.

@@ -58,7 +58,7 @@ func (m *Market) exchangeCancels() {
 		return
 	}
 	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
-	if m.rules.bounded() {
+	if m.rules.namesExchangeCancels() {
 		s.why = CancelledByExchange
 	}
 	if everybody {
@@ -70,7 +70,7 @@ func (m *Market) exchangeCancels() {
 // keepReport keeps the answer to a mass cancel, for when the request is sent again: among the
 // outcomes of orders, as one without a number.
 func (m *Market) keepReport(e *Event) {
-	if m.rules >= answersBehaviour {
+	if m.rules.repeatsMassCancelReport() {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
 	}
 }
@@ -81,7 +81,7 @@ func (m *Market) reportAgain() bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; s.session == c.Session && s.id == c.ClientID {
-			return m.rules >= answersBehaviour
+			return m.rules.repeatsMassCancelReport()
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())

@@ -91,12 +91,12 @@ func (orders *openOrders) show(e *Event, slot uint32) {
 
 // conceals reports whether a resting order is one that answers must not reveal.
 func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
-	return rules.bounded() && orders.order(slot).Marks&levels.Unseen != 0
+	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
 // unasked says in an event that nobody asked for whether the order was amended before: it still is.
 func (orders *openOrders) unasked(rules rulesVersion, e *Event, slot uint32) {
-	if rules >= answersBehaviour {
+	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
 	}
 }

@@ -79,7 +79,7 @@ func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clien
 	if over != nil && over.Number == 0 { // of a mass cancel
 		return 0, nil
 	}
-	if slot != 0 && m.order(slot).Session != session && m.rules.bounded() {
+	if slot != 0 && m.order(slot).Session != session && m.rules.checksOwnerOfID() {
 		return 0, nil
 	}
 	return slot, m.rules.ownOutcome(session, over)
@@ -88,7 +88,7 @@ func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clien
 // ownOutcome returns an outcome only if it is the session's. Ids are known by a hash, and a client
 // can make up an id that has the hash of another session's.
 func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
-	if over != nil && levels.KindOf(over.Kind).Session != session && rules.bounded() {
+	if over != nil && levels.KindOf(over.Kind).Session != session && rules.checksOwnerOfID() {
 		return nil
 	}
 	return over

@@ -17,7 +17,7 @@ import (
 
 // mayHaveVoid is false if no open order is void. It takes constant time.
 func (m *Market) mayHaveVoid() bool {
-	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.bounded()
+	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.hasVoidOrders()
 }
 
 // isVoid reports whether an open order has expired, or a sweep means it.
@@ -32,7 +32,7 @@ func (m *Market) isVoid(slot uint32) bool {
 	}
 	for i := range m.sweeps.asked {
 		s := &m.sweeps.asked[i]
-		voids := s.why != UserRequest || m.rules.takesTurns() && !planted.Bug("orders trade after their mass cancel")
+		voids := s.why != UserRequest || m.rules.voidsOnMassCancel() && !planted.Bug("orders trade after their mass cancel")
 		if voids && m.means(s, slot) {
 			return true
 		}
@@ -95,7 +95,7 @@ func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 // or if its price would be outside the wide corridor.
 func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
-	if !m.rules.bounded() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {
+	if !m.rules.finishesExtendedClose() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {
 		return
 	}
 	v.deferred = phaseChange{}

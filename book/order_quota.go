@@ -11,7 +11,7 @@ import "exchange/internal/planted"
 func (m *Market) placesUsed(session uint16) bool {
 	resting := int(m.counters.resting)
 	left := m.most - resting
-	return m.rules >= placesBehaviour && resting >= left && m.sessions.OpenOrders(session) >= left
+	return m.rules.sharesOpenOrders() && resting >= left && m.sessions.OpenOrders(session) >= left
 }
 
 // An auction's price takes time in proportion to the price levels that cross. So beyond mostLevels
@@ -35,7 +35,7 @@ func (m *Market) levelsUsed(o *order) bool {
 // nodesUsed reports whether the participant of a session has its share of the price nodes.
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
-	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.takesTurns() &&
+	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
 		!planted.Bug("price nodes have no shares")
 }
 
@@ -49,6 +49,6 @@ func (m *Market) addsNode(o *order) bool {
 // addsLevel takes a hidden level for a new one, so that the answer does not reveal it.
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
-	return m.rules.bounded() && own >= fewOrders && restingLadder(o) == o.Side &&
+	return m.rules.sharesLevels() && own >= fewOrders && restingLadder(o) == o.Side &&
 		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0
 }

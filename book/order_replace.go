@@ -117,7 +117,7 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 		c.Says(SaidMinQty) && c.MinQty != m.details.ofOrder(&m.orders, slot).MinQty,
 		c.Says(SaidTIF) && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
 		c.Says(SaidTIF) && (c.TIF == GoodTillDate) != (c.Expire != 0),
-		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.rules >= slideBehaviour:
+		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.rules.checksSlideOnReplace():
 		return UnsupportedOrder
 	case c.Says(SaidTIF) && c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
@@ -183,7 +183,7 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 		m.orders.retime(slot, w.tif, w.expire)
 	}
 	if o.Marks&levels.HasTerms != 0 {
-		if (w.stop != t.Stop || w.trail != t.Trail) && m.rules.bounded() {
+		if (w.stop != t.Stop || w.trail != t.Trail) && m.rules.anchorsTrailingStops() {
 			m.anchors.set(o, w.stop, m.counters.match)
 		}
 		t.Stop, t.Trail, t.Display = w.stop, w.trail, uint32(w.display)
@@ -258,7 +258,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 		m.arrive(slot, r.minimum)
 	default:
 		m.rest(slot)
-		if m.rules.bounded() {
+		if m.rules.retriesAfterHaltOrReplace() {
 			m.retryAfter(o)
 		}
 	}
@@ -267,7 +267,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 // meets reports whether an order would meet one of the other side. From IsolationBehaviour on, the
 // all-or-none orders that it passes over do not count: the feed would show that they are there.
 func (m *Market) meets(o *order) bool {
-	if !m.rules.bounded() {
+	if !m.rules.hidesOrders() {
 		return m.orders.crossesAny(o)
 	}
 	ladders, r := m.orders.Of(o.Instrument), m.venue.reachOf(&m.ref, o)

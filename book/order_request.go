@@ -32,9 +32,9 @@ const (
 // misread such a request, so it must be refused before it is proposed (Restrict).
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
-		return m.rules >= ReferenceBehaviour
+		return m.rules.convertsRequestDecimals()
 	}
-	if m.rules >= secondDayBehaviour || c.Protocol == OUCH || c.Session == 0 {
+	if m.rules.knowsAllFIXRequests() || c.Protocol == OUCH || c.Session == 0 {
 		return true
 	}
 	switch {
@@ -56,7 +56,7 @@ func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID()
 
 // named returns the order that the command names: the slot of an open one, or what became of it.
 func (m *Market) named() (slot uint32, over *clientid.Outcome) {
-	if c := m.cmd; c.namesByOrderID() && m.rules >= secondDayBehaviour {
+	if c := m.cmd; c.namesByOrderID() && m.rules.findsByOrderID() {
 		return m.knownByOrderID(c.Session, c.OrderID())
 	}
 	return m.known(&m.cmd.OrigID)
@@ -83,7 +83,7 @@ func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *c
 func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
-	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || m.rules < secondDayBehaviour ||
+	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || !m.rules.completesRequests() ||
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
@@ -100,7 +100,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	}
 	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
-		if to := m.ref.decimals(o.Instrument); m.rules >= ReferenceBehaviour {
+		if to := m.ref.decimals(o.Instrument); m.rules.convertsRequestDecimals() {
 			c.toDecimals(to)
 		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))

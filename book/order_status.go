@@ -20,7 +20,7 @@ func (m *Market) status() {
 	m.statusSlots = m.statusSlots[:0]
 	switch {
 	case c.Reason != NoReason:
-	case m.rules < answersBehaviour: // book by book, each as it would have traded
+	case !m.rules.listsOldestFirst(): // book by book, each as it would have traded
 		for slot := range m.orders.All {
 			if m.order(slot).Session == c.Session {
 				m.statusSlots = append(m.statusSlots, slot)

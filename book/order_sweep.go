@@ -141,7 +141,7 @@ func (m *Market) sweep(s sweep) {
 		m.acceptSwept(&s)
 	}
 	s.last = m.counters.order
-	if m.rules.takesTurns() && !m.mayFind(&s, s.instrument) {
+	if m.rules.skipsEmptySweeps() && !m.mayFind(&s, s.instrument) {
 		m.finishSweep(&s)
 		return
 	}
@@ -194,7 +194,7 @@ func (m *Market) startPass(k int) bool {
 	*p = pass{busy: true, ladder: beforeFirst}
 	t.firms = t.firms[:0]
 	for i := range t.asked {
-		if s := &t.asked[i]; s.pass != 0 && s.why == UserRequest && m.rules.takesTurns() {
+		if s := &t.asked[i]; s.pass != 0 && s.why == UserRequest && m.rules.sharesPasses() {
 			t.firms = append(t.firms, m.firmOf(s))
 		}
 	}
@@ -234,7 +234,7 @@ func (t *sweeps) note(sessions *session.Table, s *sweep) {
 
 // pieceNow returns how many steps a piece may take.
 func (t *sweeps) pieceNow(rules rulesVersion) int {
-	if rules < piecesBehaviour {
+	if !rules.endsOrdersInPieces() {
 		return math.MaxInt
 	}
 	return t.piece
@@ -247,7 +247,7 @@ func (m *Market) goOn(k int) {
 	for left := t.pieceNow(m.rules); left > 0; {
 		left -= t.look
 		m.work.looked++
-		if mayBeDone && m.rules.takesTurns() && !m.skipOthers(k) {
+		if mayBeDone && m.rules.skipsEmptySweeps() && !m.skipOthers(k) {
 			m.endPass(k)
 			return
 		}
@@ -351,7 +351,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 // waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
 func (m *Market) refusesMassCancel(session uint16) bool {
 	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
-		m.rules.bounded() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
+		m.rules.refusesMassCancelAtDayEnd() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
 }
 
 // countOf returns how many sweeps that a session asked for are under way.
@@ -414,7 +414,7 @@ func (m *Market) codeSweeps(c *state.Codec) {
 		s := state.Element(c, &t.asked, i-1)
 		c.Values(&s.whose, &s.why, &s.pass, &s.flags, &s.side, &s.code, &s.of, &s.instrument, &s.session,
 			&s.last, &s.count, &s.inSeq, &s.action, &s.pattern, &s.id)
-		if m.rules >= secondDayBehaviour {
+		if m.rules.storesSweepDetails() {
 			c.Values(&s.only, &s.details)
 		}
 		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) || int(s.session) >= len(m.sessions.All) {

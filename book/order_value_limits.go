@@ -41,7 +41,7 @@ func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 func (m *Market) keepValuation(slot uint32, waits bool) {
 	o, valued := m.order(slot), int64(0)
 	a := m.accountOf(o.Session)
-	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.bounded() && (waits || m.venue.collects(o.Instrument, o.tif())) {
+	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.valuesAtLikelyPrice() && (waits || m.venue.collects(o.Instrument, o.tif())) {
 		p := proposal{Kind: o.Kind, price: o.Price, stop: m.orders.present(slot).stop}
 		own := p.ownPrice(&m.ref)
 		if price := m.valuedAt(&p, own, waits); price > own {
@@ -59,7 +59,7 @@ type headroom struct{ bound, order, day int64 }
 
 // hasValueLimits reports whether an order's fills need headroom.
 func (m *Market) hasValueLimits(o *order) bool {
-	return m.venue.of[o.Instrument].MaxValue|m.accountOf(o.Session).MaxDayValue != 0 && m.rules.bounded() &&
+	return m.venue.of[o.Instrument].MaxValue|m.accountOf(o.Session).MaxDayValue != 0 && m.rules.limitsEachFill() &&
 		!planted.Bug("orders count at their own prices")
 }
 

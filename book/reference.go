@@ -91,7 +91,7 @@ type checkedRecord interface {
 // Preview returns what a record that changes an instrument, participant, session or operator would
 // do now. It takes time in proportion to the orders of that entry.
 func (m *Market) Preview(r Record) (p Preview) {
-	if m.rules < ReferenceBehaviour {
+	if !m.rules.changesReferenceData() {
 		return Preview{Reason: UnknownRecord}
 	}
 	if r, is := r.(checkedRecord); is {
@@ -110,7 +110,7 @@ func (m *Market) ReferenceRevision() uint64 {
 
 // countChange counts a change. Older rules have no place for the count.
 func (r *reference) countChange(rules rulesVersion) {
-	r.changes += state.Flag(rules >= ReferenceBehaviour)
+	r.changes += state.Flag(rules.countsReferenceChanges())
 }
 
 // changed counts a change, and tells the gateways.

@@ -108,11 +108,11 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 // rejectReason returns why no instrument can have these values.
 func (s *InstrumentSpec) rejectReason(rules rulesVersion) Reason {
 	switch {
-	case s.MinValue != 0 && rules < IsolationBehaviour:
+	case s.MinValue != 0 && !rules.hasMinValue():
 		return UnknownRecord
 	case s.MinValue < 0:
 		return LimitInvalid
-	case !s.Decimals.Valid() || s.Decimals.Negative() && rules < IsolationBehaviour:
+	case !s.Decimals.Valid() || s.Decimals.Negative() && !rules.hasNegativeDecimals():
 		return DecimalsOutOfRange
 	case s.Decimals != s.Decimals.WithFee(0) && !rules.hasFeeDecimals():
 		return DecimalsOutOfRange
@@ -149,7 +149,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	e := &m.ref.Entries[number]
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
 	e.MinValue, m.ledger.checksAll = r.MinValue, m.ledger.checksAll || r.MinValue != 0
-	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.rules.bounded() {
+	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.rules.followsReferencePrice() {
 		m.venue.followReferencePrice(&m.ref, number, m.counters.match)
 	}
 	if number != announced {
@@ -174,7 +174,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	for m.orders.hasOrders(previous) && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
-	if old == 0 || m.rules.bounded() && m.ref.hasPast(old) || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
+	if old == 0 || m.rules.relistsWithoutPast() && m.ref.hasPast(old) || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]

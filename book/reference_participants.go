@@ -274,7 +274,7 @@ func (r SessionChange) apply(m *Market) Reason {
 		number = m.renumber(&r.SessionSpec, number)
 	}
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
-	if e.retired != NoReason && m.rules >= IsolationBehaviour {
+	if e.retired != NoReason && m.rules.closesReaddedSession() {
 		// The name is back before its orders have ended. The old client must not go on under it.
 		m.closeSession(number, e.retired.String(), false)
 	}
@@ -314,7 +314,7 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		m.dropUndelivered(number)
 		m.delivery.periods[number] = period{}
 		m.capture.forget(number)
-		if m.rules >= IsolationBehaviour {
+		if m.rules.clearsReusedBlotter() {
 			m.blotters.clear(number)
 		}
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)

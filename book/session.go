@@ -156,7 +156,7 @@ func (m *Market) takeLogon(s *session.State) {
 			return
 		}
 		s.Epoch = s.Logons
-		if m.rules >= ouchProofBehaviour {
+		if m.rules.keepsOUCHProof() {
 			s.Proof = c.ClientID
 		}
 		m.openPeriod(s)
@@ -196,7 +196,7 @@ func (m *Market) answerLogon(s *session.State, st *period, flags uint8) {
 		return
 	}
 	s.Connected, s.Heartbeat, s.Epoch = true, terms.Heartbeat, s.Logons
-	if m.rules >= secondDayBehaviour {
+	if m.rules.tracksLogout() {
 		s.Flags &^= LoggedOut
 	}
 	if c.ClientID[0] != 0 {
@@ -242,7 +242,7 @@ func (m *Market) refuseLogon(why []byte) {
 		e.setLastOutbound(max(st.refusal, 1))
 		e.OutSeq = 0
 		s.NextOut--
-	} else if m.rules >= secondDayBehaviour {
+	} else if m.rules.reusesRefusalNumber() {
 		st.refusal = e.OutSeq
 	}
 	e.InSeq, e.Epoch = m.cmd.InSeq, s.Logons
@@ -252,7 +252,7 @@ func (m *Market) refuseLogon(why []byte) {
 func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	m.keepReports()
 	s, e := &m.sessions.All[session], m.event(SessionClosed)
-	if s.Connected && m.rules.bounded() {
+	if s.Connected && m.rules.handlesOutages() {
 		m.outage.noteLeft(session, m.counters.time)
 	}
 	s.Connected = false
@@ -298,7 +298,7 @@ func (m *Market) sessionMessage() {
 }
 
 func (rules rulesVersion) noteLogout(s *session.State) {
-	if rules >= secondDayBehaviour && s.IsFIX() {
+	if rules.tracksLogout() && s.IsFIX() {
 		s.Flags |= LoggedOut
 	}
 }
@@ -322,7 +322,7 @@ func (m *Market) cancelSession() {
 		}
 	}
 	w := sweep{whose: ofSession, of: m.cmd.Session, why: SessionDisconnected, inSeq: uint64(s.Epoch)}
-	if m.cmd.Code == DayOrdersOnly && m.rules >= secondDayBehaviour {
+	if m.cmd.Code == DayOrdersOnly && m.rules.canSpareGoodTillOrders() {
 		w.only = onlyDayOrders
 	}
 	m.sweep(w)
@@ -346,7 +346,7 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 	}
 	if s.Connected {
 		m.sessionClosed(number, s.Epoch)
-		if reset && m.rules >= secondDayBehaviour {
+		if reset && m.rules.flagsResetOnClose() {
 			m.out[len(m.out)-1].Flags = ResetNumbers
 			m.rules.noteLogout(s)
 		}

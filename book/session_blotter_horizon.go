@@ -18,7 +18,7 @@ type WebHorizon struct {
 // HorizonOf returns the horizon of a web session's blotter.
 func HorizonOf(m *Market, session uint16) WebHorizon {
 	b := m.blotters.read(session)
-	if !m.rules.bounded() {
+	if !m.rules.keepsHorizons() {
 		return m.blotters.presumedHorizon(b)
 	}
 	return b.horizon
@@ -69,7 +69,7 @@ func (m *Market) horizonsSection() state.Section {
 	for _, b := range m.blotters.of {
 		empty = empty && (b == nil || b.horizon == WebHorizon{})
 	}
-	return state.Section{Name: "horizons", Empty: empty || !m.rules.bounded(), Code: func(c *state.Codec) {
+	return state.Section{Name: "horizons", Empty: empty || !m.rules.keepsHorizons(), Code: func(c *state.Codec) {
 		state.Value(c, &m.capture.horizon)
 		for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "horizons") {
 			h := m.blotters.read(uint16(number)).horizon

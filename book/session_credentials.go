@@ -35,7 +35,7 @@ func (all *apiKeys) admit(k APIKey) {
 }
 
 func (c *Command) checksCredentials(rules rulesVersion) bool {
-	return c.Credentials != 0 && rules >= IsolationBehaviour
+	return c.Credentials != 0 && rules.checksCredentialsInLog()
 }
 
 func (m *Market) hasValidKey(participant uint16) bool {
@@ -61,7 +61,7 @@ func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
 	var why Reason
 	switch {
-	case m.rules < IsolationBehaviour || m.sessionOf() == nil:
+	case !m.rules.checksCredentialsInLog() || m.sessionOf() == nil:
 		return false
 	case c.Reason == LogonOutdated:
 		why = LogonOutdated

@@ -177,7 +177,7 @@ func (d *delivery) setAside(st *period, follows uint64) {
 
 // noteOffer is called when the Logon with an index has been accepted.
 func (u *undelivered) noteOffer(rules rulesVersion, index uint64) {
-	if rules >= secondDayBehaviour {
+	if rules.carriesReportsOver() {
 		u.offered = index
 	}
 }

@@ -12,7 +12,7 @@ import (
 // of its participant.
 
 func (m *Market) asksForParticipant(session uint16) bool {
-	return m.rules >= secondDayBehaviour && m.sessions.All[session].Flags&DropCopy != 0
+	return m.rules.answersDropCopyStatus() && m.sessions.All[session].Flags&DropCopy != 0
 }
 
 // StatusCost returns what a session's Status of all orders has to go through: so many open orders,

@@ -98,7 +98,7 @@ func (m *Market) GatewayOf(session uint16) int { return int(m.gateways.links[ses
 // gateway applies a Gateway command.
 func (m *Market) gateway() {
 	c, id := m.cmd, m.cmd.Gateway()
-	if m.rules < GatewayBehaviour || id == 0 || id > MaxGateway {
+	if !m.rules.hasGateways() || id == 0 || id > MaxGateway {
 		return
 	}
 	switch stream := &m.gateways.streams[id]; c.Code {

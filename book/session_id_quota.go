@@ -23,10 +23,10 @@ func (m *Market) noMoreIDs() Reason {
 	if left <= 0 {
 		return ClientIDsFull
 	}
-	if s := &m.sessions.All[m.cmd.Session]; s.Requests() > uint64(left) && m.rules >= shareBehaviour && (s.IsFIX() || s.IsWeb()) {
+	if s := &m.sessions.All[m.cmd.Session]; s.Requests() > uint64(left) && m.rules.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
 		return ShareOfIDsFull
 	}
-	if 2*left <= m.ids.Limit && m.rules.takesTurns() && !m.sessions.All[m.cmd.Session].IsOUCH() &&
+	if 2*left <= m.ids.Limit && m.rules.sharesIDsByFirm() && !m.sessions.All[m.cmd.Session].IsOUCH() &&
 		m.sessions.Used(m.cmd.Session).IDs > uint64(left) {
 		return ShareOfIDsFull
 	}
@@ -36,7 +36,7 @@ func (m *Market) noMoreIDs() Reason {
 // keepsNumber reports whether the number that an OUCH order has before a replacement is remembered.
 // A participant has a share of the room for those numbers.
 func (m *Market) keepsNumber(session uint16) bool {
-	if !m.rules.takesTurns() {
+	if !m.rules.sharesOUCHNumbers() {
 		return true
 	}
 	left := m.most - m.ids.Numbers()
@@ -50,6 +50,6 @@ func (m *Market) keepsNumber(session uint16) bool {
 // isFullFor reports whether a session may add no further details today.
 func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
 	left := t.left()
-	return left <= 0 || rules >= shareBehaviour && int(sessions.All[session].Said) > left ||
-		2*left <= t.limit && rules.takesTurns() && sessions.Used(session).Details > uint64(left)
+	return left <= 0 || rules.sharesClientIDs() && int(sessions.All[session].Said) > left ||
+		2*left <= t.limit && rules.sharesIDsByFirm() && sessions.Used(session).Details > uint64(left)
 }

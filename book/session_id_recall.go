@@ -36,7 +36,7 @@ func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)
 
 func (m *Market) recall() {
 	r := m.cmd.recalled()
-	if day := m.past.Oldest(); m.cmd.Code != recallPast || m.rules < secondDayBehaviour {
+	if day := m.past.Oldest(); m.cmd.Code != recallPast || !m.rules.keepsPastOutcomes() {
 		m.ids.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())
 	} else if day != nil {
 		day.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())

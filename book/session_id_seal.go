@@ -27,7 +27,7 @@ const MaxForgotten = clientid.MaxForgotten
 func (m *Market) NewIDs() int { return m.ids.New() }
 
 // MaySeal reports whether SealIDs would do anything.
-func (m *Market) MaySeal() bool { return m.rules >= SealBehaviour && m.ids.MaySeal() }
+func (m *Market) MaySeal() bool { return m.rules.sealsIDs() && m.ids.MaySeal() }
 
 // Sealed returns the table that ForgetIDs would drop; nil: there is none, or it still changes.
 func (m *Market) Sealed() *IDTable {
@@ -54,7 +54,7 @@ func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPas
 
 // NewDayNeedsSpare reports whether a NewDay may soon have to make a table.
 func (m *Market) NewDayNeedsSpare() bool {
-	return m.rules >= secondDayBehaviour && m.ids.EndNeedsSpare(&m.past)
+	return m.rules.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
 }
 
 // NeedsSpare reports whether SealIDs would have to make a table, which takes some milliseconds.

@@ -112,7 +112,7 @@ func (m *Market) numbered() CommandKind {
 
 // asSpecified reports whether a session is of OUCH, under rules that follow its specification.
 func (m *Market) asSpecified(session uint16) bool {
-	return m.rules >= secondDayBehaviour && m.sessions.All[session].IsOUCH()
+	return m.rules.followsOUCHSpec() && m.sessions.All[session].IsOUCH()
 }
 
 // comesAfterClose reports whether the command is a request of a connection that has had its

@@ -130,7 +130,7 @@ func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openO
 	case c.Reason != NoReason:
 		return c.Reason
 	case c.Qty < 1 || c.Display < 0 || c.Display > MaxShares || c.MinQty < 0 || c.MinQty > c.Qty,
-		rules >= ReferenceBehaviour && max(c.Qty, c.Display) > maxOUCHShares &&
+		rules.limitsOUCHReplaceQty() && max(c.Qty, c.Display) > maxOUCHShares &&
 			ref.decimals(o.Instrument).WithFee(0) == 0:
 		return QuantityOutOfRange
 	case c.Qty%in.Lot != 0 || c.Display%in.Lot != 0 || c.MinQty%in.Lot != 0:

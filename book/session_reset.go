@@ -7,7 +7,7 @@ func (m *Market) noteReset(number uint16) {
 	if m.waiting.ofSession[number] != 0 {
 		m.refuseSession(number)
 	}
-	if m.rules >= secondDayBehaviour {
+	if m.rules.carriesReportsOver() {
 		m.keepReports()
 		m.delivery.periods[number].reset(m.sessions.All[number].NextIn, m.counters.time)
 	}
@@ -23,7 +23,7 @@ func (m *Market) waitAgain(number uint16, st *period) {
 // keepReports goes through the command's events that it has not seen yet. It is called when they
 // are complete, and before a session's connection or period changes.
 func (m *Market) keepReports() {
-	if m.rules < secondDayBehaviour {
+	if !m.rules.carriesReportsOver() {
 		return
 	}
 	for m.keptUpTo < len(m.out) {
@@ -42,7 +42,7 @@ func (m *Market) keepReports() {
 // takeReceipt drops the reports that the command confirms.
 func (m *Market) takeReceipt() {
 	c, s := m.cmd, m.sessionOf()
-	if m.rules < secondDayBehaviour || s == nil || s.Epoch != c.Epoch {
+	if !m.rules.carriesReportsOver() || s == nil || s.Epoch != c.Epoch {
 		return
 	}
 	m.keepReports()

@@ -30,7 +30,7 @@ func traitsOf(p Protocol, rules rulesVersion) traitSet {
 		return reportsRested | reusesRefusedID | ordersByFunds
 	case p != OUCH:
 		return 0
-	case rules < secondDayBehaviour:
+	case !rules.followsOUCHSpec():
 		return reportsRefreshed | reportsDecrement
 	}
 	return reportsRefreshed | reportsDecrement | reportsCancelOldest | countsPrevented

@@ -113,10 +113,10 @@ func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		c = m.instead(Enter)
 		switch {
-		case c.Type == Stop && m.rules.bounded() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
+		case c.Type == Stop && m.rules.hasStopsWithFunds() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
-		case m.rules.bounded() && !planted.Bug("funds are sized before the checks"):
+		case m.rules.sizesAfterChecks() && !planted.Bug("funds are sized before the checks"):
 			m.sizing = (sizing{active: true, most: c.Qty})
 			if c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
 				c.Qty = 1

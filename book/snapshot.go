@@ -98,7 +98,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.termsSection(),
 		m.feesSection(),
 		m.ref.MinValuesSection(),
-		state.Section{Name: "prices", Empty: !m.rules.bounded(), Code: func(c *state.Codec) { m.codePrices(c) }},
+		state.Section{Name: "prices", Empty: m.rules < IsolationBehaviour, Code: func(c *state.Codec) { m.codePrices(c) }},
 		m.venue.purgesSection(),
 		m.waitingSection(),
 		m.sharesSection(),

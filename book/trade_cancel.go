@@ -64,7 +64,7 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
 	switch original, _ := s.Origin(r.Match); {
-	case r.TradeTime != 0 && !m.rules.bounded():
+	case r.TradeTime != 0 && !m.rules.hasTradeTime():
 		return nil, UnknownRecord
 	case slices.Contains(s.Cancels, r.Match):
 		return nil, TradeCancelledAlready
@@ -154,7 +154,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 	} else if set := &m.ref.Entries[current].Set; original <= set.Match {
 		set.Trades--
 	}
-	inPlace := m.rules.bounded() && !planted.Bug("a correction becomes the last price")
+	inPlace := m.rules.correctsInPlace() && !planted.Bug("a correction becomes the last price")
 	if inPlace {
 		s.AddChange(change)
 	}

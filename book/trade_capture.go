@@ -3,7 +3,7 @@ package book
 // captureTrades applies a CaptureTrades. trade_capture_requests.go has the steps.
 func (m *Market) captureTrades() {
 	c := m.cmd
-	if m.rules < VenueBehaviour || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
+	if !m.rules.hasTradeCapture() || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
 		return
 	}
 	e := m.event(SessionMessageSent)
@@ -23,7 +23,7 @@ func (m *Market) captureTrades() {
 	} else {
 		m.out = m.out[:len(m.out)-1]
 		if c.Code == CaptureBegins {
-			if m.rules.bounded() && r.From > 0 && r.From <= m.capture.horizon.earlier {
+			if m.rules.keepsHorizons() && r.From > 0 && r.From <= m.capture.horizon.earlier {
 				r.Options |= BeforeLog
 			}
 			r.begin(m.tradeLog(), m.day.began)

@@ -30,7 +30,7 @@ type TradeReport struct {
 
 // TradeLogAfter returns the last match number before the log began; false: the rules have no log.
 func (m *Market) TradeLogAfter() (match uint64, logs bool) {
-	return m.capture.after, m.rules >= VenueBehaviour
+	return m.capture.after, m.rules.hasTradeLog()
 }
 
 func (m *Market) tradeLog() logExtent {
