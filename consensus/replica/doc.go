@@ -33,6 +33,7 @@
 //	clients.go                 clients of the leader; clients_limit.go bounds the connections
 //	clients_forwarded.go       when a forwarded client has to connect again
 //	http.go                    clients of a follower, and requests of other replicas
+//	http_requests.go           the table of the requests about members, epochs and recovery
 //	http_secret.go             the secret that guards those requests
 //	http_timeout.go            longer timeouts for members that are far away
 //	stream.go                  clients at every member: their commands pass to the leader by WRITEs

@@ -25,12 +25,9 @@ import (
 //
 // The simulations of Embed have no requests: there each leader has its own policy.
 
-const (
-	durabilityRequest = "/v1/state/members?durability"
-	askVotersEvery    = time.Second
-)
+const askVotersEvery = time.Second
 
-// durabilityAnswer is the answer to durabilityRequest. An earlier program has only the first three
+// durabilityAnswer is the answer to queryDurability. An earlier program has only the first three
 // fields.
 type durabilityAnswer struct {
 	Cluster string `json:"cluster"`
@@ -87,7 +84,7 @@ func (r *Replica) askDurability(client *http.Client, m Member) (a durabilityAnsw
 	if m.ID == r.cfg.ID {
 		return r.ownDurability()
 	}
-	if getJSON(context.Background(), client, m.State, durabilityRequest, &a) != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
+	if getJSON(context.Background(), client, m.State, membersRequest(queryDurability), &a) != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
 		return durabilityAnswer{}
 	}
 	return a

@@ -163,7 +163,7 @@ func (c *Config) deliver(client *http.Client, to Member, out epoch.Message) (ans
 	if err != nil {
 		return nil
 	}
-	request := "/v1/state/members?cluster=" + url.QueryEscape(c.Cluster) + "&message=" + url.QueryEscape(string(text))
+	request := membersRequest(url.Values{"cluster": {c.Cluster}, queryEpochMessage: {string(text)}}.Encode())
 	if getJSON(context.Background(), client, to.State, request, &answer) != nil {
 		return nil // it is repeated
 	}

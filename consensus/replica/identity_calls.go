@@ -59,11 +59,11 @@ func (r *Replica) parseCall(q url.Values) listCall {
 // has no cluster yet admits nobody, but takes note of a call. Any goroutine may call it.
 func (r *Replica) Admits(request string) bool {
 	u, err := url.ParseRequestURI(request)
-	if err != nil || u.Path != "/v1/state/members" || planted.Bug("only listed hosts are answered") {
+	if err != nil || u.Path != membersPath || planted.Bug("only listed hosts are answered") {
 		return false
 	}
 	q := u.Query()
-	if !q.Has("list") || q.Has("message") {
+	if !q.Has(queryList) || q.Has(queryEpochMessage) {
 		return false
 	}
 	c, own := r.parseCall(q), r.identity.number.Load()
@@ -76,14 +76,14 @@ func (r *Replica) Admits(request string) bool {
 // checkRequest refuses a request of another cluster. Messages about epochs name their cluster
 // themselves, and package epoch has to see them.
 func (r *Replica) checkRequest(q url.Values) error {
-	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has("list") { // its answer has the name
+	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) { // its answer has the name
 		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
 	}
 	err := r.CheckCluster(q.Get(clusterKey))
-	if err == nil || q.Has("message") {
+	if err == nil || q.Has(queryEpochMessage) {
 		return nil
 	}
-	if c := r.parseCall(q); c.forThis && q.Has("list") {
+	if c := r.parseCall(q); c.forThis && q.Has(queryList) {
 		r.noteClaim(idOf(c.number))
 	}
 	return err

@@ -103,7 +103,7 @@ func (s *storage) firstStateSum() uint64 {
 // state, and notes the member's sum if so.
 func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	var theirs Standing
-	err := s.r.cfg.askJSON(life, m, "standing", &theirs)
+	err := s.r.cfg.askJSON(life, m, queryStanding, &theirs)
 	if err == nil && theirs.FirstState != 0 && !s.r.intact {
 		_, err = s.r.firstStateLike(theirs.FirstState)
 	}

@@ -170,7 +170,8 @@ func (t startTime) await() uint64 {
 func startAt(units time.Duration) uint64 { return uint64(min(max(units, 0), 1<<30)) + 1 }
 
 func (r *Replica) askMember(client *http.Client, m Member) (other member, err error) {
-	body, err := httpGet(context.Background(), client, m.State, fmt.Sprintf("/v1/state/members?asks=%d", r.cfg.ID))
+	request := membersRequest(fmt.Sprintf("%s=%d", queryAsks, r.cfg.ID))
+	body, err := httpGet(context.Background(), client, m.State, request)
 	if err != nil {
 		var timeout interface{ Timeout() bool }
 		if errors.As(err, &timeout) {

@@ -113,7 +113,7 @@ func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, 
 func (c *Config) askAside(ctx context.Context, m Member) (all []journal.Aside, err error) {
 	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	body, err := httpGet(ctx, client, m.State, "/v1/state/members?aside")
+	body, err := httpGet(ctx, client, m.State, membersRequest(queryAsideFolders))
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 
 // askList asks a member for its known list.
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
-	switch err := getJSON(ctx, client, address, "/v1/state/members?list"+query, &a); {
+	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), &a); {
 	case err != nil:
 		return listAnswer{}, err
 	case a.Cluster != c.Cluster:
@@ -396,7 +396,7 @@ func (r *Replica) MemberProgress() []MemberProgress {
 			}
 			client := r.cfg.httpClient(timeout, 0)
 			defer client.CloseIdleConnections()
-			if err := getJSON(context.Background(), client, m.State, "/v1/state/members?progress", p); err != nil || p.ID != m.ID {
+			if err := getJSON(context.Background(), client, m.State, membersRequest(queryProgress), p); err != nil || p.ID != m.ID {
 				*p = MemberProgress{Text: "does not answer"}
 			} else if !p.Reachable {
 				*p = MemberProgress{Reachable: true, Text: "runs a program that does not know changes of members"}

@@ -215,7 +215,7 @@ func (s *storage) clusterPassed(index uint64) bool {
 	defer end()
 	return slices.ContainsFunc(s.r.others(), func(m Member) bool {
 		var other Standing
-		return s.r.cfg.askJSON(life, m, "standing", &other) == nil && other.Lives && other.Last.Index > index
+		return s.r.cfg.askJSON(life, m, queryStanding, &other) == nil && other.Lives && other.Last.Index > index
 	})
 }
 

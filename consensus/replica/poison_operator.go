@@ -28,7 +28,7 @@ func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator st
 	m, _ := s.List.Member(held.ID)
 	order := url.Values{"entry": {fmt.Sprint(entry)}, "chain": {fmt.Sprint(held.Poison.Chain)}, "operator": {operator}}
 	var decision Poison
-	if err := cfg.askJSON(ctx, m, "set_aside&"+order.Encode(), &decision); err != nil {
+	if err := cfg.askJSON(ctx, m, querySetAside+"&"+order.Encode(), &decision); err != nil {
 		return Poison{}, fmt.Errorf("replica %d: %w", held.ID, err)
 	}
 	return decision, nil
@@ -132,7 +132,7 @@ func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, err
 }
 
 func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err error) {
-	if err := c.askJSON(ctx, m, "decisions", &all); err != nil {
+	if err := c.askJSON(ctx, m, queryDecisions, &all); err != nil {
 		return nil, err // an earlier program answers with an object
 	}
 	return all, nil
@@ -142,7 +142,7 @@ func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err 
 func (c *Config) askJSON(ctx context.Context, m Member, query string, into any) error {
 	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	body, err := httpGet(ctx, client, m.State, "/v1/state/members?"+query)
+	body, err := httpGet(ctx, client, m.State, membersRequest(query))
 	if err != nil {
 		return err
 	}

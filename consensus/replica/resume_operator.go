@@ -150,7 +150,7 @@ func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 }
 
 func (c *Config) askStanding(ctx context.Context, client *http.Client, m Member) (s Standing) {
-	body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
+	body, err := httpGet(ctx, client, m.State, membersRequest(queryStanding))
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s)
 		body.Close()
@@ -229,7 +229,7 @@ func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 		}
 		client := cfg.httpClient(askTimeout, 0)
 		defer client.CloseIdleConnections()
-		body, err := httpGet(ctx, client, m.State, "/v1/state/members?continue="+order(s))
+		body, err := httpGet(ctx, client, m.State, membersRequest(queryContinue+"="+order(s)))
 		if err != nil {
 			return fmt.Errorf("continue from replica %d: %w", s.ID, err)
 		}

@@ -298,7 +298,7 @@ func (f *fetch) askPolicy() error {
 		return nil
 	}
 	var source durabilityAnswer
-	err := f.get(durabilityRequest, func(body io.Reader) error {
+	err := f.get(membersRequest(queryDurability), func(body io.Reader) error {
 		return json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&source)
 	})
 	p := &f.policy

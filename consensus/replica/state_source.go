@@ -21,7 +21,7 @@ import (
 //	GET /v1/state/stores?has=H        a piece of the stores that only grow, if the application has any; repeated until there is no more
 //	GET /v1/state?has=H               the state at one position of the log; from a leader only if nobody else can: then with &urgent=1
 //	GET /v1/state?saved=INDEX         the newest snapshot on disk up to this entry
-//	GET /v1/state/members             whether the cluster has begun (identity_join.go); messages about epochs (epoch_members.go)
+//	GET /v1/state/members             see http_requests.go
 //	GET /v1/state/entries?after=INDEX the entries applied since; repeated until the log still holds what follows
 //	GET /v1/state/entries?after=INDEX&records=1  the same as records of the journal (journal_repair.go)
 //
@@ -73,40 +73,15 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 	if q.Get("spare") == "leader" && r.Status().Current {
 		return nil, errLeads
 	}
-	if s := r.storage; s != nil && !s.opened.Load() && u.Path != "/v1/state/members" && !q.Has("records") {
+	if s := r.storage; s != nil && !s.opened.Load() && u.Path != membersPath && !q.Has("records") {
 		return nil, s.errLoading()
 	}
 	if joins, err := strconv.ParseUint(q.Get("epoch"), 10, 64); err == nil && r.storage != nil && !r.storage.serves(joins) {
 		return nil, errNoState
 	}
 	switch u.Path {
-	case "/v1/state/members":
-		switch {
-		case q.Has("message"):
-			return r.takeMessage(q.Get("cluster"), q.Get("message"))
-		case q.Has("list"):
-			return r.answerList(q)
-		case q.Has("progress"):
-			return r.ownProgress()
-		case q.Has("durability"):
-			return r.answerDurability()
-		case q.Has("standing"):
-			return r.standing()
-		case q.Has("aside"):
-			return r.asideList()
-		case q.Has("decisions"):
-			return r.decisions()
-		case q.Has("set_aside"):
-			return r.takeDecision(q)
-		case q.Has("take_over"):
-			return r.answerTakeOver(q)
-		case q.Has("withdraw"):
-			return r.answerWithdrawal()
-		case q.Has("continue"):
-			return r.takeOrder(q.Get("continue"))
-		}
-		asks, _ := strconv.Atoi(q.Get("asks"))
-		return r.asMember(asks)
+	case membersPath:
+		return r.answerMembersRequest(q)
 	case "/v1/state":
 		if until, err := strconv.ParseUint(q.Get("saved"), 10, 64); err == nil && r.storage != nil {
 			return r.storage.savedState(until, q.Get("after"))

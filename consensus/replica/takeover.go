@@ -201,7 +201,7 @@ func (s *storage) noteTakeOver(a *journal.Aside, t epoch.Fork) error {
 
 // answerTakeOver takes the operator's order.
 func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
-	voters, err1 := strconv.ParseUint(q.Get("take_over"), 10, 16)
+	voters, err1 := strconv.ParseUint(q.Get(queryTakeOver), 10, 16)
 	survivors, err2 := strconv.ParseUint(q.Get("survivors"), 10, 16)
 	seen, err3 := strconv.ParseUint(q.Get("after"), 10, 64)
 	if errors.Join(err1, err2, err3) != nil || voters == 0 {

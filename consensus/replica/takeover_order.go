@@ -148,7 +148,7 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 	}
 	client := cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
-	request := fmt.Sprintf("/v1/state/members?take_over=%d&survivors=%d&after=%d", voters, survivors, before)
+	request := membersRequest(fmt.Sprintf("%s=%d&survivors=%d&after=%d", queryTakeOver, voters, survivors, before))
 	ordered, unanswered, err := orderTakeOver(ctx, client, members, request)
 	if err == nil {
 		var now Standing
@@ -230,7 +230,7 @@ func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member
 	for i, m := range members {
 		asking.Go(func() {
 			errs[i] = askWithin(ctx, func(ctx context.Context) error {
-				return getJSON(ctx, client, m.State, "/v1/state/members?withdraw", &answers[i])
+				return getJSON(ctx, client, m.State, membersRequest(queryWithdraw), &answers[i])
 			})
 		})
 	}

@@ -1,0 +1,78 @@
+package replica
+
+import (
+	"io"
+	"net/url"
+	"strconv"
+)
+
+// membersPath is the path of all requests about members, epochs and recovery. Each request is a
+// GET, and a key in its query says which request it is.
+const membersPath = "/v1/state/members"
+
+// These are the keys of the requests at membersPath. Each line says who sends the request, and what
+// the member answers. Answers are JSON. Replicas of different releases send these keys to each
+// other, so a key must never change.
+const (
+	// A member sends an epoch.Message, and gets the epoch.Messages that reply to it.
+	queryEpochMessage = "message"
+	// A member, a joining host or a command asks for the list of members, and gets a listAnswer.
+	queryList = "list"
+	// Replica.MemberProgress asks how far a member has caught up, and gets a MemberProgress.
+	queryProgress = "progress"
+	// A member asks for another member's durability policy and epoch, and gets a durabilityAnswer.
+	queryDurability = "durability"
+	// A command or a recovering member asks what a member's journal has, and gets a Standing.
+	queryStanding = "standing"
+	// A command asks for the folders with entries that were set aside, and gets []journal.Aside.
+	queryAsideFolders = "aside"
+	// A command or a recovering member asks which commands were set aside, and gets []Poison.
+	queryDecisions = "decisions"
+	// SetCommandAside sets aside a command that crashes the replicas, and gets its Poison.
+	querySetAside = "set_aside"
+	// Survivors.TakeOver requests a takeover, and gets an empty answer.
+	queryTakeOver = "take_over"
+	// Survivors.TakeOver withdraws that request after a failure, and gets a Standing.
+	queryWithdraw = "withdraw"
+	// ContinueFrom tells a member to continue the cluster from its journal. The answer is empty.
+	queryContinue = "continue"
+	// A member asks who answers and whether the cluster has begun, and gets asMember's answer.
+	queryAsks = "asks"
+)
+
+// membersRequest returns the path and query of a request at membersPath.
+func membersRequest(query string) string { return membersPath + "?" + query }
+
+// answerMembersRequest answers a request at membersPath. If a query has several keys, the first
+// one in this order counts. Admits relies on that order.
+//
+// A query without a known key is answered like queryAsks. So an earlier release gives that answer
+// to the requests that it does not know, and their senders must expect it.
+func (r *Replica) answerMembersRequest(q url.Values) (io.WriterTo, error) {
+	switch {
+	case q.Has(queryEpochMessage):
+		return r.takeMessage(q.Get("cluster"), q.Get(queryEpochMessage))
+	case q.Has(queryList):
+		return r.answerList(q)
+	case q.Has(queryProgress):
+		return r.ownProgress()
+	case q.Has(queryDurability):
+		return r.answerDurability()
+	case q.Has(queryStanding):
+		return r.standing()
+	case q.Has(queryAsideFolders):
+		return r.asideList()
+	case q.Has(queryDecisions):
+		return r.decisions()
+	case q.Has(querySetAside):
+		return r.takeDecision(q)
+	case q.Has(queryTakeOver):
+		return r.answerTakeOver(q)
+	case q.Has(queryWithdraw):
+		return r.answerWithdrawal()
+	case q.Has(queryContinue):
+		return r.takeOrder(q.Get(queryContinue))
+	}
+	sender, _ := strconv.Atoi(q.Get(queryAsks))
+	return r.asMember(sender)
+}
