@@ -88,13 +88,18 @@ func (m *Market) retryFrom(slot uint32) {
 	case m.rules.bounded():
 		m.backlogOf(o.Instrument).retry[o.Side] = true
 	default:
-		// Those tried leave the ladder only by trading, and then are all that leaves it on this
-		// side.
-		for slot != 0 && m.orders.crossesAny(m.order(slot)) {
-			next := m.orders.After(slot)
-			m.tryAgain(slot)
-			slot = next
-		}
+		m.retryEachOnce(slot)
+	}
+}
+
+// retryEachOnce tries each all-or-none order from slot on, as far as they cross the other side.
+func (m *Market) retryEachOnce(slot uint32) {
+	// Those tried leave the ladder only by trading, and then are all that leaves it on this
+	// side.
+	for slot != 0 && m.orders.crossesAny(m.order(slot)) {
+		next := m.orders.After(slot)
+		m.tryAgain(slot)
+		slot = next
 	}
 }
 

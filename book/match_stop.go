@@ -57,8 +57,14 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b.Traded(price, qty)
 	if m.rules.bounded() {
 		m.notePrice(instrument, price*b.Tick, price != last)
-		return
+	} else {
+		m.followTradeAtOnce(instrument, price, last)
 	}
+}
+
+// followTradeAtOnce moves the trailing stops and elects the stops that a trade's price reaches. last
+// is the price of the trade before it.
+func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 	if price != last {
 		m.trail(instrument, price)
 	}

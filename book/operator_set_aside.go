@@ -51,6 +51,11 @@ func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
 	if rules.haltsWholeMarket() {
 		return append(dst, Command{Kind: TradingAction, Code: StateHalted})
 	}
+	return ref.appendHaltOfEach(dst)
+}
+
+// appendHaltOfEach appends one halt for each instrument.
+func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
 	for number := 1; number <= ref.numInstruments(); number++ {
 		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
 	}

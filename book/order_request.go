@@ -37,6 +37,11 @@ func (m *Market) Supports(c *Command) bool {
 	if m.rules.knowsAllFIXRequests() || c.Protocol == OUCH || c.Session == 0 {
 		return true
 	}
+	return m.supportsOldRequest(c)
+}
+
+// supportsOldRequest reports whether a request needs none of the rules of knowsAllFIXRequests.
+func (m *Market) supportsOldRequest(c *Command) bool {
 	switch {
 	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:
 		return false

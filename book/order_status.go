@@ -20,12 +20,8 @@ func (m *Market) status() {
 	m.statusSlots = m.statusSlots[:0]
 	switch {
 	case c.Reason != NoReason:
-	case !m.rules.listsOldestFirst(): // book by book, each as it would have traded
-		for slot := range m.orders.All {
-			if m.order(slot).Session == c.Session {
-				m.statusSlots = append(m.statusSlots, slot)
-			}
-		}
+	case !m.rules.listsOldestFirst():
+		m.statusSlots = m.appendBookByBook(m.statusSlots, c.Session)
 	case m.asksForParticipant(c.Session):
 		m.statusSlots = m.orders.ofParticipant(&m.sessions, c.Session, m.statusSlots)
 	default:
@@ -46,6 +42,17 @@ func (m *Market) status() {
 		m.tellOf(e, StatusOfAll)
 		e.setStatusCount(StatusCount{Total: int64(len(m.statusSlots)), Following: int64(len(m.statusSlots) - 1 - i)})
 	}
+}
+
+// appendBookByBook appends the slots of a session's open orders: book by book, and in each book in
+// the order in which they would trade.
+func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
+	for slot := range m.orders.All {
+		if m.order(slot).Session == session {
+			slots = append(slots, slot)
+		}
+	}
+	return slots
 }
 
 // statusOfOne answers the Status of one order.
