@@ -120,6 +120,89 @@
 // nothing is released, and Status.Held says why. The policy in force is lowered only when most
 // voters ask for that. A replica whose journal fails stops, and the others continue.
 //
+// # The identifiers of recovery
+//
+// When replicas meet after an outage, these identifiers decide whose data counts. The first four
+// are compared in the order of the table. The "epoch file" is the file named epoch in
+// Config.Journal, and "Dir" is Config.Dir.
+//
+//	cluster id    is       a hash of the cluster's secret number, which is random
+//	              code     Replica.ClusterID; the number is identity.number and Origin.Founded
+//	              set by   the founders, once. A restore and Config.Found make a new cluster
+//	              stored   in the epoch file, and in Dir/replica-N.id
+//	              wins     neither: replicas of two clusters refuse each other
+//
+//	takeover      is       the time at which an operator last replaced the voters
+//	              code     epoch.TakeOver.At, Membership.TookOver
+//	              set by   Survivors.TakeOver. It equals the history that the takeover begins
+//	              stored   in the epoch file, and in each later list of members
+//	              wins     the later one, even against a running cluster (but see below)
+//
+//	history       is       the time at which the cluster last continued with a possible loss
+//	              code     epoch.Origin.History, Membership.History, Replica.History
+//	              set by   a takeover, a restore, ContinueFrom, or Config.Found after a loss
+//	              stored   in the epoch file
+//	              wins     the later one. If the earlier one has restarted since the later one
+//	                       began, a running one wins, and the other's replicas fail to start
+//
+//	epoch         is       the number of a period in which the cluster keeps a majority
+//	              code     epoch.Epoch.Number, Membership.Epoch; Epoch.Memory for connections
+//	              set by   the voters, when they agree where to continue (the epoch's "base")
+//	              stored   in the epoch file, and in each record of the journal
+//	              wins     the higher one within a history. Within an epoch, the longer journal
+//
+//	ballot        is       the number of one attempt to agree on the next epoch
+//	              code     epoch.Ballot, Record.Promised, Record.Accepted
+//	              set by   the member that coordinates the attempt
+//	              stored   in the epoch file, until that epoch has begun
+//	              wins     the higher one, as in Paxos
+//
+//	list version  is       the number of changes of the list of members
+//	              code     Membership.Version, epoch.List.Version
+//	              set by   the leader, with each entry that changes the list, and by a takeover
+//	              stored   in those entries and in snapshots. The newest known list is in the epoch
+//	                       file, or without a journal in Dir/replica-N.members
+//	              wins     the higher one, if takeover, history and epoch are equal. If a list
+//	                       names no cluster, its version counts before history and epoch
+//
+//	directory     is       a number that tells a member's journal directory from its earlier ones
+//	number        code     epoch.Record.Directory; Record.Others has those of the other members
+//	              set by   the member, when a new or outdated directory first takes part, or
+//	                       when it has to cancel a promise
+//	              stored   in the epoch file of the member, and in those of the other members
+//	              wins     the higher one: the promises of a replaced directory are ignored
+//
+//	incarnation   is       a number that tells a replica's start from its earlier ones
+//	              code     incarnation.number, Replica.Incarnation
+//	              set by   the replica, at each start, and when it enters another epoch
+//	              stored   in Dir/replica-N.incarnation, and in the epoch file
+//	              wins     the higher one: its connections replace those of a lower one. A journal
+//	                       with a lower incarnation than Dir is an old copy
+//
+// The term, which decides between leaders within an epoch, belongs to package consensus.
+//
+// # A replica that has missed a takeover
+//
+// The replica learns of the takeover from another member's list (members_http.go), or from a
+// message about epochs (epoch_members.go). A replica that starts asks for the lists before it
+// takes part in any epoch. Replica.heeds in takeover_rivals.go then decides. The replica ignores
+// a takeover that was given up. While its own cluster runs, it also ignores a takeover that does
+// not run, or that has had an outage since the operator's command. Otherwise it follows:
+//
+//   - A voter of the old site leaves its epoch, even if it has a leader (resume.go). It sets aside
+//     the entries that the new history lacks (storage.yield in takeover.go, and
+//     journal_set_aside.go). If its application has executed those entries, Run returns an error,
+//     and the replica must be started again. It then fetches what it lacks (state_continue.go),
+//     and joins as a non-voter, because the takeover names the new voters.
+//   - A non-voter with a journal does the same, and stays a non-voter.
+//   - A member that the new site has removed gets only the list of members, which names the new
+//     epoch (Replica.hearAnswer in takeover_rivals.go). It sets its entries aside too, and then
+//     Run returns ErrRemoved. If its loop was running, it may stop first, and set the entries
+//     aside at its next start.
+//   - A replica without a journal has nothing to set aside. When it has lost its leader, it asks
+//     the new voters for their epoch. It joins that epoch if it has applied no entry. Otherwise it
+//     stops, and takes their state at its next start (epoch_without_journal.go).
+//
 // # Limits
 //
 // Without a journal the state is only in memory: when a majority of the replicas has ended, the
