@@ -43,18 +43,6 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 	return m.limits.Bounds(), false
 }
 
-// earlierBounds returns the bounds of the limits, lowered to those of Earlier where it has any.
-func (l *Limits) earlierBounds() Bounds {
-	lower := func(bound, earlier int) int {
-		if earlier > 0 {
-			return min(bound, earlier)
-		}
-		return bound
-	}
-	b, e := l.Bounds(), l.Earlier
-	return Bounds{lower(b.Orders, e.Orders), lower(b.ClientIDs, e.ClientIDs), lower(b.PriceNodes, e.PriceNodes)}
-}
-
 // setBounds ends no order: where more are open than may be now, new ones are rejected.
 func (m *Market) setBounds() {
 	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {

@@ -92,17 +92,6 @@ func (m *Market) retryFrom(slot uint32) {
 	}
 }
 
-// retryEachOnce tries each all-or-none order from slot on, as far as they cross the other side.
-func (m *Market) retryEachOnce(slot uint32) {
-	// Those tried leave the ladder only by trading, and then are all that leaves it on this
-	// side.
-	for slot != 0 && m.orders.crossesAny(m.order(slot)) {
-		next := m.orders.After(slot)
-		m.tryAgain(slot)
-		slot = next
-	}
-}
-
 // tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)

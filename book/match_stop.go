@@ -62,55 +62,6 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	}
 }
 
-// followTradeAtOnce moves the trailing stops and elects the stops that a trade's price reaches. last
-// is the price of the trade before it.
-func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
-	if price != last {
-		m.trail(instrument, price)
-	}
-	m.elect(instrument, levels.Stopped+uint8(Buy), price)
-	m.elect(instrument, levels.Stopped+uint8(Sell), price)
-}
-
-// elect takes all stops that were reached out of their ladder, to come in when the order at hand is
-// done. From IsolationBehaviour on, followPrice does that in pieces.
-func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
-	for slot := m.orders.firstReached(instrument, ladder, price); slot != 0; slot = m.orders.firstReached(instrument, ladder, price) {
-		m.withdraw(slot)
-		m.holdElected(slot, 1)
-		m.order(slot).Next = 0
-		if m.electedLast != 0 {
-			m.order(m.electedLast).Next = slot
-		} else {
-			m.electedFirst = slot
-		}
-		m.electedLast = slot
-	}
-}
-
-// runElected lets come in what elect has taken, until nothing more is reached.
-func (m *Market) runElected() {
-	for m.electedFirst != 0 {
-		if len(m.out) >= m.parts.from {
-			m.packEvents()
-		}
-		slot := m.electedFirst
-		m.electedFirst = m.order(slot).Next
-		if m.electedFirst == 0 {
-			m.electedLast = 0
-		}
-		m.holdElected(slot, -1)
-		switch why := m.ending(slot); {
-		case why != NoReason:
-			m.drop(slot, why)
-		case m.venue.of[m.order(slot).Instrument].phase == PhaseContinuous:
-			m.trigger(slot)
-		default: // a volatility call has begun
-			m.waitAnew(slot)
-		}
-	}
-}
-
 // trigger lets a stop come in, under a reference that tells when it did.
 func (m *Market) trigger(slot uint32) {
 	m.counters.ref++

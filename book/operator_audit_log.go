@@ -107,13 +107,6 @@ func (o *operations) codeActions(c *state.Codec) {
 	o.number(c)
 }
 
-func (o *operations) codeFewActions(c *state.Codec) {
-	for i := range state.Each[uint8](c, len(o.actions), int(min(fewActionsKept, o.count)), "actions of operators") {
-		state.Element(c, &o.actions, i-1).code(c)
-	}
-	o.number(c)
-}
-
 func (a *Action) code(c *state.Codec) {
 	c.Values(&a.Request, &a.Time, &a.Code, &a.Done, &a.Instrument, &a.Orders, &a.Operator, &a.About)
 }

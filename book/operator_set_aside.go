@@ -54,14 +54,6 @@ func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
 	return ref.appendHaltOfEach(dst)
 }
 
-// appendHaltOfEach appends one halt for each instrument.
-func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
-	for number := 1; number <= ref.numInstruments(); number++ {
-		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
-	}
-	return dst
-}
-
 // refusalOf returns the command that rejects c; false: nobody waits for an answer under a sequence
 // number. If the reject of a request is set aside in turn, less of the request is repeated.
 func refusalOf(c Command) (_ Command, is bool) {

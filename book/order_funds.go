@@ -38,14 +38,6 @@ func (m *Market) product(instrument uint16) product {
 	return product{m.ref.units(instrument), *names}
 }
 
-// holdElected keeps the hold of a stop that has left its ladder, until it comes in. Otherwise a
-// market order before it could spend its cover. Before IsolationBehaviour.
-func (m *Market) holdElected(slot uint32, sign int64) {
-	if o := m.order(slot); m.accountOf(o.Session).funded {
-		m.accountOf(o.Session).hold(m.product(o.Instrument), o, m.orders.Terms(slot).Stop, sign)
-	}
-}
-
 // fundsReason returns the reject reason if an order, or an order with new terms, is worth too
 // little or has no cover.
 func (m *Market) fundsReason(p *proposal) Reason {

@@ -40,22 +40,6 @@ func (m *Market) Supports(c *Command) bool {
 	return m.supportsOldRequest(c)
 }
 
-// supportsOldRequest reports whether a request needs none of the rules of knowsAllFIXRequests.
-func (m *Market) supportsOldRequest(c *Command) bool {
-	switch {
-	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:
-		return false
-	case c.Kind == MassCancel, c.Kind == Status && c.Code == StatusOfAll:
-		return c.OrigID[0] == 0
-	case c.Kind == Replace:
-		priced := !unpriced.has(c.Type)
-		return !c.namesByOrderID() && !c.Says(KeepsQty|AnyInstrument) && (!c.Says(KeepsPrice) || !priced)
-	case c.Kind == Cancel, c.Kind == Status:
-		return !c.namesByOrderID()
-	}
-	return true
-}
-
 // namesByOrderID reports whether a request has no client id of its order, but the order's id.
 func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID() != 0 }
 

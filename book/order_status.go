@@ -44,17 +44,6 @@ func (m *Market) status() {
 	}
 }
 
-// appendBookByBook appends the slots of a session's open orders: book by book, and in each book in
-// the order in which they would trade.
-func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
-	for slot := range m.orders.All {
-		if m.order(slot).Session == session {
-			slots = append(slots, slot)
-		}
-	}
-	return slots
-}
-
 // statusOfOne answers the Status of one order.
 func (m *Market) statusOfOne() {
 	var slot uint32

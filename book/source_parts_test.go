@@ -15,8 +15,8 @@ import (
 // partFiles has the files of each part that must not know Market.
 var partFiles = map[string][]string{
 	"ledger": {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "ledger_fees.go", "ledger_rows.go",
-		"ledger_amount.go"},
-	"blotters": {"session_blotter.go"},
+		"ledger_amount.go", "old_rules_transfers.go"},
+	"blotters": {"session_blotter.go", "old_rules_blotter.go"},
 	"delivery": {"session_delivery.go", "session_delivery_period.go", "session_delivery_queue.go"},
 	"capture":  {"trade_capture_requests.go"},
 }
@@ -26,6 +26,7 @@ var matchingFiles = []string{
 	"match_all_or_none.go", "match_dry_run.go", "match_backlog.go", "auction_call.go", "order_cancel.go", "match_conditions.go", "match_price_band.go", "match_displayed.go",
 	"order_expiry.go", "match_iceberg.go", "match.go", "order_open.go", "order.go", "order_by_funds.go", "day_phase.go", "order_replace.go",
 	"match_self_trade.go", "match_stop.go", "trade.go", "match_trailing.go", "auction_uncross.go", "match_budget.go",
+	"old_rules_matching.go",
 }
 
 // refuseNames fails for each of some names that the code of some files has.

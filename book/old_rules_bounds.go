@@ -1,0 +1,27 @@
+package book
+
+import "exchange/book/internal/state"
+
+// Only lower cluster versions reach this file. They have smaller tables:
+//
+//	earlierBounds   versions 1 and 2 (hasHigherBounds)
+//	codeFewActions  versions 4 to 11 (keepsLongAuditLog)
+
+// earlierBounds returns the bounds of the limits, lowered to those of Earlier where it has any.
+func (l Limits) earlierBounds() Bounds {
+	lower := func(bound, earlier int) int {
+		if earlier > 0 {
+			return min(bound, earlier)
+		}
+		return bound
+	}
+	b, e := l.Bounds(), l.Earlier
+	return Bounds{lower(b.Orders, e.Orders), lower(b.ClientIDs, e.ClientIDs), lower(b.PriceNodes, e.PriceNodes)}
+}
+
+func (o *operations) codeFewActions(c *state.Codec) {
+	for i := range state.Each[uint8](c, len(o.actions), int(min(fewActionsKept, o.count)), "actions of operators") {
+		state.Element(c, &o.actions, i-1).code(c)
+	}
+	o.number(c)
+}

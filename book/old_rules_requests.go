@@ -1,0 +1,42 @@
+package book
+
+// Only lower cluster versions reach this file. It has their forms of requests and answers:
+//
+//	appendBookByBook    versions 1 to 5 (listsOldestFirst)
+//	supportsOldRequest  versions 1 to 10 (knowsAllFIXRequests)
+//	appendHaltOfEach    versions 1 to 11 (haltsWholeMarket)
+
+// appendBookByBook appends the slots of a session's open orders: book by book, and in each book in
+// the order in which they would trade.
+func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
+	for slot := range m.orders.All {
+		if m.order(slot).Session == session {
+			slots = append(slots, slot)
+		}
+	}
+	return slots
+}
+
+// supportsOldRequest reports whether a request needs none of the rules of knowsAllFIXRequests.
+func (m *Market) supportsOldRequest(c *Command) bool {
+	switch {
+	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:
+		return false
+	case c.Kind == MassCancel, c.Kind == Status && c.Code == StatusOfAll:
+		return c.OrigID[0] == 0
+	case c.Kind == Replace:
+		priced := !unpriced.has(c.Type)
+		return !c.namesByOrderID() && !c.Says(KeepsQty|AnyInstrument) && (!c.Says(KeepsPrice) || !priced)
+	case c.Kind == Cancel, c.Kind == Status:
+		return !c.namesByOrderID()
+	}
+	return true
+}
+
+// appendHaltOfEach appends one halt for each instrument.
+func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
+	for number := 1; number <= ref.numInstruments(); number++ {
+		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
+	}
+	return dst
+}
