@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"exchange/book"
 	"exchange/consensus/replica"
@@ -125,10 +126,18 @@ func (s *Staged) Skip() { _ = s.Apply(nil) }
 // unless so many follow that it must have been released.
 func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	defer func() {
-		if p := recover(); p != nil {
-			if err, _ = p.(error); !errors.Is(err, book.ErrTables) {
-				panic(p)
-			}
+		// A wrong program or too small tables refuse the start. Any other panic counts as a death at
+		// this entry, which an operator could then set aside.
+		p := recover()
+		failure, _ := p.(error)
+		switch {
+		case p == nil:
+		case errors.Is(failure, book.ErrTables):
+			err = failure
+		case slices.ContainsFunc(s.executor.commands, raisesToUnknownRules):
+			err = fmt.Errorf("%v", p)
+		default:
+			panic(p)
 		}
 	}()
 	o := &s.Outbox
@@ -175,4 +184,8 @@ func (s *Staged) Discard() {
 		s.options.Memory.keep(s.Market)
 		s.Market = nil
 	}
+}
+
+func raisesToUnknownRules(c book.Command) bool {
+	return c.Kind == book.RaiseBehaviour && c.Code > book.KnownBehaviour()
 }

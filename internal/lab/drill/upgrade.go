@@ -114,10 +114,13 @@ func (o operator) install(id int, program string) func() error {
 	}
 }
 
-// refusesOlder is a step that checks that a replica ends because its program is too old.
+// refusesOlder is a step that checks that a replica ends because its program is too old. Release
+// 1.0.0 ends with status 1 if it meets the new version in its journal, and not in a snapshot.
 func (o operator) refusesOlder(id int) func() error {
 	return func() error {
-		if status, err := o.own.ExitStatus(o.ctx, id); status != 2 || o.own.Said("run the newer program") == 0 {
+		status, err := o.own.ExitStatus(o.ctx, id)
+		inJournal := status == 1 && o.own.Said("this program knows 1 to 14: run the newer program") > 0
+		if !inJournal && (status != 2 || o.own.Said("run the newer program") == 0) {
 			return fmt.Errorf("the older program has to refuse the new cluster version with status 2, but replica "+
 				"%d has status %d (%v): %s",
 				id, status, err, o.own.LastWords(id))
