@@ -145,14 +145,14 @@ const (
 
 var rejectTexts = map[RejectReason]string{
 	RejectClosed: "market is closed", RejectDisplay: "display not supported",
-	RejectMaxFloor: "displayed quantity cannot be", RejectHalted: "instrument is halted",
+	RejectMaxFloor: "displayed quantity is invalid", RejectHalted: "instrument is halted",
 	RejectSweep: "intermarket sweep not allowed", RejectSide: "unknown side",
 	RejectProcessing: "capacity reached or auction in progress, try again later", RejectNotAuthorized: "order entry is disabled",
-	RejectMinQuantity: "minimum quantity cannot be", RejectOther: "not supported",
+	RejectMinQuantity: "minimum quantity is invalid or not available", RejectOther: "not supported",
 	RejectPegging: "pegging not supported", RejectCrossed: "post only, but would trade",
-	RejectQuantity: "quantity cannot be", RejectCross: "not accepted in this phase or cross",
+	RejectQuantity: "quantity is off the lot or out of range", RejectCross: "not accepted in this phase or cross",
 	RejectRouting: "routing not supported", RejectSymbol: "unknown symbol",
-	RejectPrice: "price cannot be", RejectTooManyMessages: "too many messages in a second",
+	RejectPrice: "price is off the tick or out of range", RejectTooManyMessages: "too many messages in a second",
 	RejectPegType: "unknown type of peg", RejectRetail: "retail orders are not supported",
 	RejectCollar: "price is outside the collar", RejectMaxQuantity: "quantity is above the instrument's limit",
 	RejectMaxValue: "value is above the instrument's limit", RejectExposure: "participant would exceed a limit or its funds",
