@@ -34,15 +34,19 @@ type playOptions struct {
 func playCommand() *cobra.Command {
 	var o playOptions
 	c := &cobra.Command{
-		Use: "play FILE", Short: "Send recorded or generated order flow into a running market", Args: cobra.ExactArgs(1),
+		Use: "play FILE [TRADES]", Short: "Send recorded or generated order flow into a running market",
+		Args: cobra.RangeArgs(1, 2),
 		Long: `Sends the orders of a file as an ordinary OUCH client, and continues after a change of leader. A
 recorded execution becomes an order that takes liquidity, so your own orders are filled in price-time priority. The
-recorded traders do not react to you.
+recorded traders do not react to you. The summary compares the trades that were made with the file's.
 
-FILE may be compressed with gzip, and - is standard input. Its format is detected from its content:
+FILE may be compressed with gzip or zstd, and - is standard input. Its format is detected from its content:
 
   LOBSTER      a message file
   ITCH 5.0     as NASDAQ stores it, or as watch --capture and replay --feed-to do
+  Databento    the schema MBO, as CSV
+  Tardis       incremental_book_L2; each level becomes one order. TRADES is the file
+               of its trades (default: the one beside FILE, by Tardis' names)
   order flow   from exchange generate; at speed 1, 100 records a second
   CSV          a header time,action,id,side,quantity,price and optionally symbol;
                the actions are add, ioc, market, execute, reduce and cancel
@@ -51,11 +55,13 @@ In a demo it trades as the participant ` + cluster.PlayerFirm + `. Elsewhere it 
 account's orders in the instruments. The flow's open orders stay when it ends.`,
 		Example: `  exchange play AAPL_message_10.csv --symbol XYZ1 --speed 10
   exchange play 01302020.NASDAQ_ITCH50.gz --symbol XYZ1 --recorded MSFT --from 09:30
+  exchange play xnas-itch-20240508.mbo.csv.zst --symbol XYZ1 --recorded MSFT --from 13:30
+  exchange play book.csv.gz trades.csv.gz --symbol BTC-USD
   exchange play flow.bin --symbol XYZ1,XYZ2,XYZ3,XYZ4 --speed max --dir /tmp/my-demo
   exchange play flow.bin --symbol XYZ1 --speed max --ouch ring
   exchange play orders.csv --symbol ABC --loop -c replica.toml --username FLOW1 --password-file flow1.txt
   exchange play - --symbol ABC --ouch venue.example:9111 --http venue.example:9151 --username FLOW1`,
-		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0]) },
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args) },
 	}
 	f := c.Flags()
 	f.StringSliceVar(&o.symbols, "symbol", nil, "the instrument that gets the flow; several with commas")
@@ -75,8 +81,11 @@ account's orders in the instruments. The flow's open orders stay when it ends.`,
 	return c
 }
 
-func (o *playOptions) run(c *cobra.Command, path string) (err error) {
-	file := play.File{Path: path, Input: c.InOrStdin(), Recorded: o.recorded, Notice: onStandardError}
+func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
+	file := play.File{Path: paths[0], Input: c.InOrStdin(), Recorded: o.recorded, Notice: playNotice}
+	if len(paths) > 1 {
+		file.Second = paths[1]
+	}
 	if len(o.symbols) == 0 {
 		return errors.New("--symbol is missing: the instrument that gets the flow")
 	}
@@ -88,7 +97,7 @@ func (o *playOptions) run(c *cobra.Command, path string) (err error) {
 			return fmt.Errorf("--from: %w", err)
 		}
 	}
-	if o.Loop && path == "-" {
+	if o.Loop && slices.Contains(paths, "-") {
 		return errors.New("--loop needs a file: standard input cannot be read again")
 	}
 	market, err := o.market()
@@ -110,9 +119,7 @@ func (o *playOptions) run(c *cobra.Command, path string) (err error) {
 	defer stop()
 	o.Progress = playProgress(o.Speed != play.Max)
 	result, err := play.Run(ctx, flow, o.Options)
-	if onTerminal(os.Stderr) {
-		fmt.Fprint(os.Stderr, "\r\x1b[K")
-	}
+	erasePlayProgress()
 	if err == nil && result.Accepted == 0 {
 		err = errors.New("the market has accepted no order; the result has the reasons")
 	}
@@ -245,6 +252,17 @@ func playProgress(paced bool) func(play.Progress) {
 	}
 }
 
+func erasePlayProgress() {
+	if onTerminal(os.Stderr) {
+		fmt.Fprint(os.Stderr, "\r\x1b[K")
+	}
+}
+
+func playNotice(text string) {
+	erasePlayProgress()
+	onStandardError(textfile.Printable(text))
+}
+
 func printPlayed(w io.Writer, r play.Result) {
 	line := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "%-12s%s\n", name, fmt.Sprintf(format, args...))
@@ -256,8 +274,15 @@ func printPlayed(w io.Writer, r play.Result) {
 	if r.Unknown+r.Hidden > 0 {
 		line("left out", "%d messages about unknown orders, %d hidden trades and auctions", r.Unknown, r.Hidden)
 	}
+	if r.Stale > 0 {
+		line("cancelled", "%d orders that a later line proved gone", r.Stale)
+	}
 	line("trades", "%d (%d with other traders)", r.Trades, r.WithOthers)
 	line("volume", "%d", r.Volume)
+	if r.RecordedTrades > 0 {
+		line("in the file", "%d trades with a volume of %d; its orders made %d with a volume of %d",
+			r.RecordedTrades, r.RecordedVolume, r.Trades-r.WithOthers, r.Volume-r.VolumeWithOthers)
+	}
 	line("resting", "%d", r.Resting)
 	line("trade hash", "%s", r.TradeHash)
 	if r.Loops+r.Reconnected > 0 {

@@ -1,13 +1,9 @@
 package play
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -43,184 +39,194 @@ var actionColumns = map[string][]int{
 	"cancel":  {columnID},
 }
 
-// comment begins a line that is left out.
-const comment = '#'
-
-// maxLine bounds a line of a CSV file.
-const maxLine = 64 << 10
-
-// lineLimiter ends a text at a line that is too long.
-type lineLimiter struct {
-	io.Reader
-	length int
+type csvReader struct {
+	*table
+	// columns has the index in the file of each column of a row, or -1.
+	columns [len(columnNames)]int
+	symbols []string
+	seen    []bool // by instrument
+	sign    decimalSign
+	book    *recordedBook[string]
+	// begun is set by the first line with a known action.
+	begun bool
 }
 
-func (l *lineLimiter) Read(b []byte) (int, error) {
-	n, err := l.Reader.Read(b)
-	if l.length += n; l.length > maxLine+readBuffer {
-		return 0, fmt.Errorf("a line has more than %d bytes; is a quotation mark missing?", maxLine)
-	}
-	return n, err
-}
-
-var (
-	actionCell  = regexp.MustCompile(`(?i)(^|[,;\t])[ "]*action[ "]*([,;\t\r\n]|$)`)
-	lobsterLine = regexp.MustCompile(`^[\d.]+([,;\t] *-?\d+){5}`)
-)
-
-// isHeader reports whether a line has a cell "action" and is no comment.
-func isHeader(line []byte) bool { return actionCell.Match(line) && line[0] != comment }
-
-// headerBelow returns the number of the line with the header, in a file that has a title or other
-// lines above it; 0: there is none. It reads nothing away, and waits for no line after a message of
-// LOBSTER.
-func headerBelow(in *bufio.Reader) int {
-	const mostLines = 20
-	for number, start, n := 1, 0, 1; number <= mostLines; n++ {
-		text, err := in.Peek(n)
-		if err == nil && text[n-1] != '\n' {
-			continue
-		}
-		switch line := text[start:]; {
-		case isHeader(line):
-			return number
-		case err != nil || lobsterLine.Match(line):
-			return 0
-		}
-		number, start = number+1, n
-	}
-	return 0
-}
-
-// csv reads the header, whose line also shows the separator.
-func (f *File) csv(text io.Reader, header []byte) (reader, error) {
-	limited := &lineLimiter{Reader: text}
-	in := csv.NewReader(limited)
-	if in.FieldsPerRecord, in.ReuseRecord, in.Comment = -1, true, comment; bytes.ContainsAny(header, ";\t") {
-		in.Comma = rune(header[bytes.IndexAny(header, ";\t")])
-	}
-	names, err := in.Read()
+// csv reads the header of play's own CSV.
+func (f *File) csv(c content) (reader, error) {
+	t, err := newTable(c)
 	if err != nil {
 		return nil, err
 	}
-	for len(names) > 1 && strings.TrimSpace(names[len(names)-1]) == "" {
-		names = names[:len(names)-1] // a spreadsheet's empty columns
-	}
-	var columns []int
-	for _, name := range names {
-		name = strings.ToLower(strings.TrimSpace(name))
-		column := slices.Index(columnNames[:], name)
-		if column < 0 || slices.Contains(columns, column) {
-			line, _ := in.FieldPos(0)
-			return nil, fmt.Errorf("line %d: column %q: the header may name each of %s once%s",
-				line, name, strings.Join(columnNames[:], ", "), spelling.Hint(name, columnNames[:]))
+	r := &csvReader{table: t, seen: make([]bool, len(f.Instruments)), sign: signOf(t.in.Comma),
+		symbols: f.recorded(func(i int) string { return f.Instruments[i].Symbol })}
+	var absent []string
+	for column, name := range columnNames {
+		index := t.column(name)
+		r.columns[column] = index
+		if index < 0 {
+			absent = append(absent, name)
+		} else if slices.Contains(t.names[index+1:], name) {
+			return nil, fmt.Errorf("the header has the column %q twice; remove or rename one", name)
 		}
-		columns = append(columns, column)
 	}
-	if columns[0] == columnID || columns[0] == columnSymbol {
-		in.Comment = 0 // a line that begins with #1 is about that order
+	for _, name := range t.names {
+		if hint := spelling.Hint(name, absent); hint != "" && !slices.Contains(columnNames[:], name) {
+			f.notify(fmt.Sprintf("the column %q is ignored%s", name, hint))
+		}
 	}
-	hasSymbols := slices.Contains(columns, columnSymbol)
-	if !hasSymbols && (f.Recorded != nil || len(f.Instruments) > 1) {
-		return nil, errors.New("it has no column symbol; name one symbol, and no recorded one")
+	if r.columns[columnTime] < 0 && slices.ContainsFunc(t.names, likeTime) {
+		f.notify("the file has no column named time, so its lines are played without pauses")
 	}
-	symbols := f.recorded(func(i int) string { return f.Instruments[i].Symbol })
+	if !slices.Contains([]string{"time", "action", "side", "quantity", "price"}, t.names[0]) {
+		t.in.Comment = 0 // the first column is text, so a line that begins with #1 is about an order
+	}
+	if r.columns[columnSymbol] < 0 && (f.Recorded != nil || len(f.Instruments) > 1) {
+		return nil, errNoSymbols
+	}
 	return func(emit func(step) error) error {
-		b, sign, seen := newRecordedBook[string](f, emit, true), signOf(in.Comma), make([]bool, len(symbols))
-		misspelt := func(symbol string) bool {
-			return slices.ContainsFunc(symbols, func(s string) bool { return strings.EqualFold(s, symbol) })
-		}
-		for {
-			fields, err := in.Read()
-			if limited.length = 0; err == io.EOF {
-				if missing := slices.Index(seen, false); missing >= 0 && hasSymbols {
-					return fmt.Errorf("%w in %s; name the recorded symbol", errNoOrders, symbols[missing])
-				}
-				return b.finish()
-			} else if err != nil {
-				return err
-			}
-			var r row
-			for i, field := range fields[:min(len(fields), len(columns))] {
-				r[columns[i]] = strings.TrimSpace(field)
-			}
-			switch instrument := slices.Index(symbols, r[columnSymbol]); {
-			case len(fields) > len(columns) && strings.TrimSpace(strings.Join(fields[len(columns):], "")) != "":
-				err = fmt.Errorf("%d fields, and the header has %d", len(fields), len(columns))
-			case hasSymbols && r[columnSymbol] == "" && r != row{}:
-				err = errors.New("the symbol is missing")
-			case r == row{}:
-			case instrument >= 0 || !hasSymbols:
-				if seen[max(instrument, 0)] = true; in.Comma != ',' {
-					err = sign.usePoints(&r)
-				}
-				if err == nil {
-					err = f.takeRow(b, max(instrument, 0), &r)
-				}
-			case misspelt(r[columnSymbol]):
-				err = fmt.Errorf("symbol %q: write %s in the same case in all lines, or name the recorded symbol",
-					r[columnSymbol], strings.Join(symbols, ", "))
-			}
-			if err != nil {
-				line, _ := in.FieldPos(0)
-				return fmt.Errorf("line %d: %w", line, err)
-			}
-		}
+		r.book = newRecordedBook[string](f, emit, requests)
+		return r.readAll()
 	}, nil
 }
 
-func (f *File) takeRow(b *recordedBook[string], instrument int, r *row) error {
-	action := strings.ToLower(r[columnAction])
-	needed, known := actionColumns[action]
-	if !known {
-		return fmt.Errorf("action %q: use add, ioc, market, execute, reduce or cancel", r[columnAction])
-	}
-	s := step{instrument: instrument}
-	for _, column := range needed {
-		if r[column] == "" {
-			return fmt.Errorf("%s needs the column %s", action, columnNames[column])
+func likeTime(name string) bool { return strings.Contains(name, "time") || name == "ts" }
+
+func (r *csvReader) readAll() error {
+	for r.book.err == nil {
+		line, err := r.read()
+		if err == io.EOF {
+			if missing := slices.Index(r.seen, false); missing >= 0 && r.columns[columnSymbol] >= 0 {
+				return fmt.Errorf("%w in %s; name the recorded symbol", errNoOrders, r.symbols[missing])
+			}
+			return r.book.finish()
+		} else if err != nil {
+			return err
 		}
-		if err := s.set(column, r[column], &f.Instruments[instrument]); err != nil {
-			return fmt.Errorf("%s %q: %w", columnNames[column], r[column], err)
+		if err := r.take(&line); err != nil {
+			return line.fail(err)
 		}
 	}
-	at, err := rowTime(r[columnTime], b.now)
-	if err == nil {
-		err = b.advance(at)
+	return r.book.err
+}
+
+// take checks a line's form, and plays the line if it is about a wanted symbol.
+func (r *csvReader) take(line *record) error {
+	var fields row
+	for column, index := range r.columns {
+		fields[column] = line.at(index)
 	}
+	symbol, instrument := fields[columnSymbol], 0
+	if r.columns[columnSymbol] >= 0 {
+		instrument = slices.Index(r.symbols, symbol)
+	}
+	_, known := actionColumns[strings.ToLower(fields[columnAction])]
+	switch {
+	case len(line.fields) > len(r.names) && slices.ContainsFunc(line.fields[len(r.names):], filled):
+		return r.fieldCount(line)
+	case fields == row{}:
+		return nil
+	case !known && !r.begun:
+		return otherFormat(unknownAction(fields[columnAction]))
+	case r.columns[columnSymbol] >= 0 && symbol == "":
+		return errors.New("the symbol is missing")
+	case instrument < 0 && slices.ContainsFunc(r.symbols, func(s string) bool { return strings.EqualFold(s, symbol) }):
+		return fmt.Errorf("symbol %q: write %s in the same case in all lines, or name the recorded symbol",
+			symbol, strings.Join(r.symbols, ", "))
+	}
+	r.begun = true
+	if instrument < 0 {
+		return nil
+	}
+	r.seen[instrument] = true
+	if r.in.Comma != ',' {
+		if err := r.sign.usePoints(&fields); err != nil {
+			return err
+		}
+	}
+	s, err := r.parse(instrument, &fields)
 	if err != nil {
 		return err
 	}
-	switch key := r[columnSymbol] + "," + r[columnID]; action {
-	case "add":
-		return b.add(key, s)
-	case "execute":
-		return b.execute(key, s.qty)
-	case "reduce":
-		return b.reduce(key, s.qty)
-	case "cancel":
-		if o := b.open[key]; o != nil && s.set(columnQuantity, r[columnQuantity], &f.Instruments[instrument]) == nil &&
-			s.qty < o.qty {
-			return fmt.Errorf("cancel has the quantity %s, and more is open; use reduce, or leave the quantity out",
-				r[columnQuantity])
+	return r.follow(s, &fields)
+}
+
+func unknownAction(action string) string {
+	return fmt.Sprintf("action %q: use add, ioc, market, execute, reduce or cancel", action)
+}
+
+// parse reads the fields that a row's action uses.
+func (r *csvReader) parse(instrument int, fields *row) (step, error) {
+	s, action := step{instrument: instrument}, strings.ToLower(fields[columnAction])
+	used, known := actionColumns[action]
+	if !known {
+		return s, errors.New(unknownAction(fields[columnAction]))
+	}
+	for _, column := range used {
+		if fields[column] == "" {
+			return s, fmt.Errorf("%s needs the column %s", action, columnNames[column])
 		}
-		return b.cancel(key)
+	}
+	if action == "execute" {
+		used = []int{columnSide, columnQuantity, columnPrice}
+	}
+	for _, column := range used {
+		if fields[column] == "" {
+			continue
+		}
+		if err := s.set(column, fields[column], r.book.books[instrument].Instrument); err != nil {
+			return s, fmt.Errorf("%s %q: %w", columnNames[column], fields[column], err)
+		}
+	}
+	return s, nil
+}
+
+func (r *csvReader) follow(s step, fields *row) error {
+	b := r.book
+	at, err := rowTime(fields[columnTime], b.now)
+	if err != nil {
+		return err
+	}
+	b.advance(at)
+	key := fields[columnSymbol] + "," + fields[columnID]
+	o := b.open[key]
+	switch strings.ToLower(fields[columnAction]) {
+	case "add":
+		b.add(key, s)
+	case "execute":
+		if o == nil && fields[columnSide] == "" {
+			s.price = 0 // without a side, the trade cannot be made
+		}
+		b.execute(key, s)
+	case "reduce":
+		b.reduce(key, s.qty)
+	case "cancel":
+		err := s.set(columnQuantity, fields[columnQuantity], b.books[s.instrument].Instrument)
+		if o != nil && err == nil && s.qty < o.qty {
+			return fmt.Errorf("cancel has the quantity %s, and more is open; use reduce, or leave the quantity out",
+				fields[columnQuantity])
+		}
+		b.cancel(key)
 	case "ioc":
 		s.op = orderflow.IOC
+		b.take(s)
 	default:
 		s.op = orderflow.Market
+		b.take(s)
 	}
-	return b.take(s)
+	return nil
 }
+
+var sideNames = map[string]book.Side{"buy": book.Buy, "b": book.Buy, "bid": book.Buy,
+	"sell": book.Sell, "s": book.Sell, "ask": book.Sell, "a": book.Sell}
 
 // set reads a field of a row into the step.
 func (s *step) set(column int, text string, in *Instrument) (err error) {
 	switch column {
 	case columnSide:
-		if strings.EqualFold(text, "sell") {
-			s.side = book.Sell
-		} else if !strings.EqualFold(text, "buy") {
-			err = errors.New("write buy or sell")
+		side, known := sideNames[strings.ToLower(text)]
+		s.side = side
+		if !known {
+			err = errors.New("write buy or sell, or B or S")
 		}
 	case columnQuantity:
 		s.qty, err = decimal(text, in.Decimals.Quantity())

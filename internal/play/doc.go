@@ -7,13 +7,17 @@
 // A reader turns its format into steps, and the player turns steps into requests:
 //
 //	flow.go       instruments, steps, and what a Flow is
-//	file.go       opens a file and finds its format; LOBSTER and order-flow files
-//	itch.go       ITCH 5.0, as NASDAQ stores it or as SoupBinTCP packets
-//	csv.go        the CSV of docs/replaying.md
-//	decimals.go   tells its decimal signs from signs between thousands
-//	recorded.go   the recorded book, which turns executions into orders that take liquidity
+//	file.go       opens a file, or Tardis' two, and chooses the reader
+//	formats.go    finds a file's compression and format
+//	order_flow.go, lobster.go, itch.go, csv.go, databento.go, tardis.go   the readers
+//	table.go      CSV with a header; symbols.go and clock.go its symbols and timestamps
+//	decimals.go   tells decimal signs from signs between thousands
+//	recorded.go   the recorded book, which the readers keep; ladder.go its queues
+//	placing.go    keeps recorded orders from trading where the file has no trade
+//	executions.go turns executions into orders that take liquidity
 //	generated.go  an endless flow from a seed
-//	player.go     the pace, the connection and the requests
+//	player.go     the pace and the connection; requests.go the requests for each step
 //	session.go    what the player does at a report, a new day or a refused login
 //	orders.go     the player's open orders and its Result, from reports
+//	reasons.go    the reasons of rejects, and the warnings
 package play

@@ -31,6 +31,8 @@ type Flow struct {
 	close  func()
 	// done returns the part that has been read, 0 to 1; nil: the size is unknown.
 	done func() float64
+	// notice gets the warnings of the Result; it may be nil.
+	notice func(string)
 }
 
 // Close releases the flow's file.
@@ -47,8 +49,12 @@ type step struct {
 	instrument int // index in Flow.instruments
 	time       time.Duration
 	id, newID  uint64
-	// price and qty are in the instrument's units, or unfit.
+	// price and qty are in the instrument's units, or tooFine or tooLarge.
 	price, qty int64
+	// target is the id of the order whose execution an IOC stands for, or 0. queued is set if
+	// further recorded orders are behind the target, at the same price.
+	target uint64
+	queued bool
 }
 
 // The further ops of steps.
@@ -60,12 +66,24 @@ const (
 	// a trade that the displayed book did not take part in. Both are only counted.
 	opUnknown
 	opHidden
+	// opRecorded counts a trade of the file. The steps that make the trade are separate.
+	opRecorded
+	// opStale cancels an order that a later line of the file has proved gone. opNotStale takes
+	// that back in the count, when the file shows that the order was open.
+	opStale
+	opNotStale
+	// opLevel gives the order that stands for a price level its open quantity, which is not above
+	// the recorded one. If other traders have taken too much of the order, it is entered again.
+	opLevel
 	// opRewind ends one pass of a loop.
 	opRewind
 )
 
-// unfit is a price or quantity that the instrument's decimals cannot express.
-const unfit = -1
+// These values stand for a price or quantity that the instrument's decimals cannot express.
+const (
+	tooFine  = -1
+	tooLarge = -2
+)
 
 // rescale converts units with some decimals into units with others.
 func rescale(units int64, from, to int) int64 {
@@ -75,13 +93,13 @@ func rescale(units int64, from, to int) int64 {
 	if unit := fixedpoint.One(from - to); units >= 0 && units%unit == 0 {
 		return units / unit
 	}
-	return unfit
+	return tooFine
 }
 
 // times returns n steps of a size.
 func times(n, size int64) int64 {
 	if n < 0 || n > math.MaxInt64/size {
-		return unfit
+		return tooLarge
 	}
 	return n * size
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"exchange/book"
@@ -54,14 +53,10 @@ type itchReader struct {
 	midnight time.Duration
 }
 
-const (
-	notWanted   = -1
-	othersShown = 8
-	day         = 24 * time.Hour
-)
+const notWanted = -1
 
 func (f *File) readITCH(in *bufio.Reader, framed framing, emit func(step) error) error {
-	r := &itchReader{File: f, book: newRecordedBook[uint64](f, emit, true),
+	r := &itchReader{File: f, book: newRecordedBook[uint64](f, emit, allOrders),
 		symbols: f.recorded(func(i int) string { return f.Instruments[i].FeedSymbol }),
 		units:   make([]book.Decimals, len(f.Instruments)), added: make([]bool, len(f.Instruments))}
 	buffer := make([]byte, 1<<16)
@@ -90,12 +85,8 @@ func (f *File) readITCH(in *bufio.Reader, framed framing, emit func(step) error)
 }
 
 func (r *itchReader) finish() error {
-	if missing := slices.Index(r.added, false); missing >= 0 {
-		hint := ""
-		if len(r.others) > 0 {
-			hint = "; name the recorded symbol, such as " + strings.Join(r.others, ", ")
-		}
-		return fmt.Errorf("%w in %s%s", errNoOrders, r.symbols[missing], hint)
+	if err := missingSymbol(r.symbols, r.added, r.others); err != nil {
+		return err
 	}
 	return r.book.finish()
 }
@@ -121,10 +112,9 @@ func (r *itchReader) take(message []byte) error {
 	if r.midnight+time.Duration(m.Timestamp) < r.book.now-day/2 {
 		r.midnight += day
 	}
-	if err := r.book.advance(r.midnight + time.Duration(m.Timestamp)); err != nil {
-		return err
-	}
-	return r.follow(int(r.located[m.Locate]-1), &m)
+	r.book.advance(r.midnight + time.Duration(m.Timestamp))
+	r.follow(int(r.located[m.Locate]-1), &m)
+	return r.book.err
 }
 
 func (r *itchReader) locate(code uint16, symbol string) {
@@ -135,7 +125,7 @@ func (r *itchReader) locate(code uint16, symbol string) {
 	}
 }
 
-func (r *itchReader) follow(instrument int, m *itch.Message) error {
+func (r *itchReader) follow(instrument int, m *itch.Message) {
 	b, from, to := r.book, r.units[instrument], r.Instruments[instrument].Decimals
 	s := step{instrument: instrument, price: rescale(int64(m.Price), from.Price(), to.Price()),
 		qty: rescale(int64(m.Shares), from.Quantity(), to.Quantity())}
@@ -143,32 +133,37 @@ func (r *itchReader) follow(instrument int, m *itch.Message) error {
 	case itch.StockDirectory:
 		r.units[instrument] = m.Directory.Decimals()
 	case itch.TradingAction:
-		return b.pause(instrument, m.Code != book.StateTrading)
+		b.pause(instrument, m.Code != book.StateTrading)
 	case itch.AddOrder, itch.AddOrderMPID:
-		if r.added[instrument] = true; m.Side == 'S' {
+		r.added[instrument] = true
+		if m.Side == 'S' {
 			s.side = book.Sell
 		}
-		return b.add(m.Ref, s)
+		b.add(m.Ref, s)
 	case itch.OrderExecuted:
-		return b.execute(m.Ref, s.qty)
+		b.execute(m.Ref, s)
 	case itch.ExecutedWithPrice:
 		if m.Printable == 'N' { // an auction's fill, which the feed has for both sides
-			return b.reduce(m.Ref, s.qty)
+			b.reduce(m.Ref, s.qty)
+			return
 		}
-		return b.execute(m.Ref, s.qty)
+		// The message has no side. A price between two ticks becomes the order's price.
+		if b.open[m.Ref] == nil || !b.fits(&s) {
+			s.price = 0
+		}
+		b.execute(m.Ref, s)
 	case itch.OrderCancel:
-		return b.reduce(m.Ref, s.qty)
+		b.reduce(m.Ref, s.qty)
 	case itch.OrderDelete:
-		return b.cancel(m.Ref)
+		b.cancel(m.Ref)
 	case itch.OrderReplace:
 		old := b.open[m.Ref]
-		if err := b.cancel(m.Ref); err != nil || old == nil {
-			return err
+		b.cancel(m.Ref)
+		if old != nil {
+			s.side = old.side
+			b.add(m.NewRef, s)
 		}
-		s.side = old.side
-		return b.add(m.NewRef, s)
 	case itch.Trade, itch.CrossTrade:
-		return b.skip(opHidden)
+		b.send(step{op: opHidden})
 	}
-	return nil
 }

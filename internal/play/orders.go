@@ -22,7 +22,14 @@ type Result struct {
 	// TradeHash covers the trades in which the flow has both sides.
 	TradeHash string `json:"trade_hash"`
 	// WithOthers counts those of the Trades that have another trader on one side.
-	WithOthers int `json:"trades_with_others"`
+	WithOthers       int    `json:"trades_with_others"`
+	VolumeWithOthers uint64 `json:"volume_with_others"`
+	// RecordedTrades and RecordedVolume are the file's trades of displayed orders outside auctions,
+	// as far as it was played. An order-flow file has none.
+	RecordedTrades int    `json:"recorded_trades"`
+	RecordedVolume uint64 `json:"recorded_volume"`
+	// Stale counts the orders that were cancelled because a later line proved them gone.
+	Stale int `json:"stale"`
 	// Gone counts the cancels, reductions and replacements of orders that had ended.
 	Gone        int            `json:"gone"`
 	Rejected    int            `json:"rejected"`
@@ -35,6 +42,8 @@ type Result struct {
 	Loops       int     `json:"loops"`
 	Reconnected int     `json:"reconnected"`
 	Seconds     float64 `json:"seconds"`
+	// Warnings has a sentence for each large difference between the replay and its file.
+	Warnings []string `json:"warnings"`
 }
 
 // order is an order that was sent and has not ended.
@@ -48,6 +57,8 @@ type order struct {
 	// total is the quantity less the reductions that were sent. open and executed follow the
 	// reports.
 	total, open, executed int64
+	// aimed is the quantity of the recorded executions of the order that were sent.
+	aimed int64
 	// asked counts the flow's cancels and reductions that are under way.
 	asked int
 }
@@ -96,6 +107,16 @@ func (b *orders) inDoubt(o *order) bool {
 	return slices.ContainsFunc(b.entering, func(other *order) bool { return other == o || other.crosses(o) })
 }
 
+// filled returns how much of an order is executed when the next request reaches the market. If
+// nothing has disturbed the replay, the file says so. Otherwise only the reports do, and known is
+// false while some may be on the way.
+func (b *orders) filled(o *order) (qty int64, known bool) {
+	if b.result.WithOthers == 0 && b.result.Rejected == 0 {
+		return max(o.aimed, o.executed), true
+	}
+	return o.executed, !b.inDoubt(o)
+}
+
 func (b *orders) reject(reason string) {
 	b.result.Rejected++
 	b.result.RejectedFor[reason]++
@@ -111,7 +132,7 @@ func (b *orders) take(r *ouch.Report) {
 		b.result.Accepted++
 		b.answered(o)
 	case ouch.Rejected:
-		b.reject(r.RejectReason.String())
+		b.reject(marketReason(r.RejectReason))
 		b.answered(o)
 		o.open = 0
 	case ouch.Executed:
@@ -125,7 +146,7 @@ func (b *orders) take(r *ouch.Report) {
 		}
 	case ouch.CancelReject:
 		o.asked = max(o.asked-1, 0)
-		b.reject("cancel during an auction")
+		b.reject("the order cannot be cancelled while the instrument's auction is in progress")
 	}
 	if o.open <= 0 {
 		b.end(o)
@@ -156,6 +177,7 @@ func (b *orders) executed(o *order, r *ouch.Report) {
 		b.result.Trades++
 		b.result.WithOthers++
 		b.result.Volume += lots
+		b.result.VolumeWithOthers += lots
 		b.half.match, b.half.id = r.Match, o.id
 		return
 	}
@@ -164,6 +186,7 @@ func (b *orders) executed(o *order, r *ouch.Report) {
 		resting, incoming = incoming, resting
 	}
 	b.result.WithOthers--
+	b.result.VolumeWithOthers -= lots
 	b.hash.Add(resting, incoming, r.Price/uint64(in.Tick), lots)
 }
 

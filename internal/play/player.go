@@ -6,15 +6,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"exchange/book"
 	"exchange/internal/client"
-	"exchange/internal/lab/orderflow"
 	"exchange/ouch"
 )
 
@@ -106,6 +103,12 @@ func Run(ctx context.Context, flow *Flow, o Options) (result Result, err error) 
 	result.Seconds = time.Since(start).Seconds()
 	fail(nil)
 	running.Wait()
+	result.Warnings = result.warnings()
+	for _, warning := range result.Warnings {
+		if flow.notice != nil {
+			flow.notice("warning: " + warning)
+		}
+	}
 	return result, err
 }
 
@@ -256,86 +259,6 @@ func (p *player) sendBatch(ctx context.Context, s *step, steps <-chan step) (nex
 		}
 	})
 	return next, err
-}
-
-// send makes a step's requests. It returns false if the step has to wait for reports.
-func (p *player) send(i *ouch.Initiator, now int64, s *step) bool {
-	switch s.op {
-	case opUnknown:
-		p.result.Unknown++
-		return true
-	case opHidden:
-		p.result.Hidden++
-		return true
-	case opSweep:
-		if o := p.live(s.id); o != nil {
-			p.lower(i, now, o, 0)
-		}
-		return true
-	case orderflow.Add, orderflow.IOC, orderflow.Market:
-		p.enter(i, now, s, s.id)
-		p.result.Orders++
-		return true
-	}
-	o := p.live(s.id)
-	switch {
-	case o == nil:
-		p.result.Gone++
-	case s.op == orderflow.Replace && p.inDoubt(o): // only a live order's replacement is entered
-		p.ask(i, now)
-		return false
-	case s.op == orderflow.Reduce && s.qty <= 0:
-		p.reject(unfitReason)
-	case s.op == orderflow.Reduce:
-		o.asked++
-		p.lower(i, now, o, max(o.total-s.qty, 0))
-	default:
-		o.asked++
-		if p.lower(i, now, o, 0); s.op == orderflow.Replace {
-			p.enter(i, now, s, s.newID)
-		}
-	}
-	p.result.Orders++
-	return true
-}
-
-const unfitReason = "the instrument's decimals cannot express the price or quantity"
-
-func (p *player) enter(i *ouch.Initiator, now int64, s *step, id uint64) {
-	o := &order{id: id, instrument: s.instrument, side: s.side, market: s.op == orderflow.Market, price: s.price,
-		total: s.qty, open: s.qty}
-	// OUCH takes higher prices for a market order.
-	if s.qty < 0 || s.qty > math.MaxUint32 || !o.market && (s.price < 0 || s.price > ouch.MaxPrice) {
-		p.reject(unfitReason)
-		return
-	}
-	q := client.OUCHOrder(ouch.EnterOrder, "", uint32(s.qty), uint64(s.price))
-	q.ClOrdID, q.Symbol, q.Side = p.mark, ouch.MakeSymbol(p.instruments[s.instrument].FeedSymbol), ouch.SideBuy
-	if s.side == book.Sell {
-		q.Side = ouch.SideSell
-	}
-	if o.market {
-		q.Price = ouch.MarketPrice
-	} else if s.op == orderflow.IOC {
-		q.TimeInForce = ouch.TIFImmediate
-	}
-	o.number = p.request(i, now, &q)
-	p.sent(o)
-}
-
-// lower gives an order a lower total. A total includes the executions, so it is right whatever
-// reports are on the way, and it is safe to send again.
-func (p *player) lower(i *ouch.Initiator, now int64, o *order, total int64) {
-	o.total = total
-	p.request(i, now, &ouch.Request{Type: ouch.CancelOrder, UserRefNum: o.number, Quantity: uint32(total)})
-}
-
-func (p *player) request(i *ouch.Initiator, now int64, q *ouch.Request) uint32 {
-	number, err := i.Send(now, q)
-	if err != nil {
-		p.fail(err)
-	}
-	return number
 }
 
 // clear cancels the account's orders in the flow's instruments.

@@ -26,7 +26,8 @@ func (s step) String() string {
 		orderflow.Market: fmt.Sprintf("market %s %d", side, s.qty),
 		orderflow.Reduce: fmt.Sprintf("reduce %d by %d", s.id, s.qty),
 		orderflow.Cancel: fmt.Sprint("cancel ", s.id), opSweep: fmt.Sprint("sweep ", s.id),
-		opUnknown: "unknown", opHidden: "hidden",
+		opUnknown: "unknown", opHidden: "hidden", opStale: fmt.Sprint("stale ", s.id),
+		opLevel: fmt.Sprintf("level %d to %d", s.id, s.qty),
 	}[s.op]
 }
 
@@ -39,7 +40,9 @@ func read(f File, content string) string {
 	flow, err := Open(f)
 	if err == nil {
 		err = flow.read(func(s step) error {
-			lines = append(lines, s.String())
+			if s.op != opRecorded {
+				lines = append(lines, s.String())
+			}
 			return nil
 		})
 	}
@@ -85,7 +88,8 @@ func TestFilesBecomeSteps(t *testing.T) {
 	state := func(code byte) itch.Message {
 		return itch.Message{Type: itch.TradingAction, Locate: 2, Stock: itch.MakeSymbol("MSFT"), Code: code}
 	}
-	day := feed(itch.Message{Type: itch.SystemEvent, Code: 'O'}, add(1, "AAPL", 1, 'B', 500), add(2, "MSFT", 2, 'S', 700),
+	day := feed(itch.Message{Type: itch.SystemEvent, Code: 'O'}, add(1, "AAPL", 1, 'B', 500), add(2, "MSFT", 2,
+		'S', 700),
 		itch.Message{Type: itch.OrderDelete, Locate: 1, Ref: 1},
 		itch.Message{Type: itch.OrderReplace, Locate: 2, Ref: 2, NewRef: 3, Shares: 8, Price: 600},
 		itch.Message{Type: itch.OrderExecuted, Locate: 2, Ref: 3, Shares: 8}) + "\x00\x03V\x00\x00"
@@ -94,27 +98,35 @@ func TestFilesBecomeSteps(t *testing.T) {
 		itch.Message{Type: itch.ExecutedWithPrice, Locate: 2, Ref: 2, Shares: 10, Printable: 'N'}, state('T'))
 	msft := File{Recorded: []string{"MSFT"}}
 	coin := File{Instruments: []Instrument{{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}}
-	const header, ofDay = "time,action,id,side,quantity,price\n", "add 1 sell 10@700; cancel 1; add 2 sell 8@600; ioc buy 8@600; sweep 2"
+	const header, ofDay = "time,action,id,side,quantity,price\n",
+		"add 1 sell 10@700; cancel 1; add 2 sell 8@600; ioc buy 8@600; sweep 2"
 	const semicolons, symbols = "action;side;quantity;price\n", "symbol,action,side,quantity\nABC,market,buy,1\n"
 	for name, c := range map[string]struct {
 		File
 		content, want string
 	}{
-		"LOBSTER": {File{}, lobster, "add 1 buy 100@1000000; add 2 sell 50@1001000; unknown; ioc sell 30@1000000; hidden; " +
-			"reduce 2 by 20; cancel 1; add 4 buy 5@990000"},
+		"LOBSTER": {File{}, lobster,
+			"add 1 buy 100@1000000; add 2 sell 50@1001000; unknown; ioc sell 30@1000000; hidden; " +
+				"reduce 2 by 20; cancel 1; add 4 buy 5@990000"},
 		"LOBSTER from a time": {File{From: 34260 * time.Second}, lobster,
-			"add 1 buy 70@1000000; add 2 sell 50@1001000; hidden; reduce 2 by 20; cancel 1; add 3 buy 5@990000"},
+			"add 1 buy 70@1000000; add 2 sell 50@1001000; hidden; reduce 2 by 20; cancel 1; add 4 buy 5@990000"},
 		"other decimals":  {coin, lobster[:27], "add 1 buy 10000000@10000"},
 		"ITCH":            {msft, day, ofDay},
 		"ITCH with gzip":  {msft, packed(day), ofDay},
-		"ITCH with calls": {msft, auction, "add 1 sell 10@700; reduce 1 by 10; add 3 buy 10@600"},
+		"ITCH with calls": {msft, auction, "add 1 sell 10@700; cancel 1; add 3 buy 10@600"},
 		"CSV": {File{}, header + "09:30,add,a,buy,10,1.5\n,execute,a,,4\n34201,reduce,a,,1\n,ioc,,sell,1,1\n" +
 			",market,,buy,2\n,cancel,a\n,cancel,a\n",
 			"add 1 buy 10@15000; ioc sell 4@15000; reduce 1 by 1; ioc sell 1@10000; market buy 2; cancel 1; unknown"},
-		"CSV of a spreadsheet": {File{}, "\xEF\xBB\xBFSymbol;Action;Side;Price;Quantity;ID\r\nDEF;add;buy;1;1;1\r\nABC;Add;Sell;2,5;3;1\r\n",
+		"CSV of a spreadsheet": {File{},
+			"\xEF\xBB\xBFSymbol;Action;Side;Price;Quantity;ID\r\nDEF;add;buy;1;1;1\r\nABC;Add;Sell;2,5;3;1\r\n",
 			"add 1 sell 3@25000"},
 		"CSV with comments": {File{}, "# first; try\n\n" + header + "#1,add,a,buy,1,1\n1,add,b,buy,2,1\n,cancel,b,,2\n",
 			"add 1 buy 2@10000; cancel 1"},
+		"CSV with more columns and short sides": {File{},
+			"trader,action,id,side,quantity,price,note\n#7,add,a,B,5,1,x\n" +
+				"ann,add,b,s,5,2,\n", "add 1 buy 5@10000; add 2 sell 5@20000"},
+		"CSV from a time": {File{From: time.Hour}, header + "1,add,a,sell,5,1\n2,market,,buy,2\n3600,market,,buy,1\n",
+			"add 1 sell 3@10000; market buy 1"},
 		"CSV with ids like #1": {File{}, "id,action,side,quantity,price,\n#1,add,buy,5,1,\n", "add 1 buy 5@10000"},
 		"CSV with three decimals": {File{}, semicolons + "ioc;buy;1;1,5\nioc;buy;1;1,125\n",
 			"ioc buy 1@15000; ioc buy 1@11250"},
@@ -124,18 +136,19 @@ func TestFilesBecomeSteps(t *testing.T) {
 		}
 	}
 	for says, got := range map[string]string{
-		"it is empty":         read(File{}, ""),
-		"it is not a LOBSTER": read(File{}, "dear reader\n"),
+		"it is empty":                              read(File{}, ""),
+		"its format is unknown":                    read(File{}, "dear reader\n"),
 		"ends at 09:31:00, before the start at 10": read(File{From: 10 * time.Hour}, lobster),
 		"line 11: 2 fields":                        read(File{}, lobster+"1,2\n"),
 		"header is in line 2, but":                 read(File{}, "Orders of March\n"+header+"1,add,a,buy,1,1\n"),
-		"header is in line 3, but":                 read(File{}, "2027-03-01,,,,,\r\n,,,,,\r\n"+header+"1,add,a,buy,1,1\n"),
-		"header is in line 4, but":                 read(File{}, "Transactions;;;\n# action;x\n\n"+semicolons),
-		"has one instrument":                       read(msft, lobster),
+		"header is in line 3, but": read(File{},
+			"2027-03-01,,,,,\r\n,,,,,\r\n"+header+"1,add,a,buy,1,1\n"),
+		"header is in line 4, but": read(File{}, "Transactions;;;\n# action;x\n\n"+semicolons),
+		"has one instrument":       read(msft, lobster),
 		"no orders in ABC; name the recorded symbol, such as AAPL, MSFT": read(File{}, day),
 		"cut off in message 7":        read(msft, day[:len(day)-1]),
 		"cut off in message":          read(msft, packed(day)[:40]),
-		`column "prise"`:              read(File{}, "action,prise\n"),
+		`column "id" twice`:           read(File{}, "action,id,ID\n"),
 		"line 2: add needs the colu":  read(File{}, header+"1,add,a,buy,1\n"),
 		`line 2: price "1.00001"`:     read(File{}, header+"1,add,a,buy,1,1.00001\n"),
 		"line 3: time 1 is earlier":   read(File{}, header+"2,cancel,a\n1,cancel,a\n"),
@@ -151,15 +164,6 @@ func TestFilesBecomeSteps(t *testing.T) {
 		if !strings.Contains(got, says) {
 			t.Errorf("%.200s\nshould say: %s", got, says)
 		}
-	}
-}
-
-func TestWhatIsLeftOutBeforeTheStartIsTold(t *testing.T) {
-	told := ""
-	read(File{From: time.Hour, Notice: func(text string) { told += text }},
-		"time,action,side,quantity\n1,market,buy,1\n2,market,buy,1\n3600,market,buy,1\n")
-	if !strings.HasPrefix(told, "2 ioc and market orders before 01:00:00 are left out") {
-		t.Error(told)
 	}
 }
 

@@ -26,7 +26,8 @@ func (p *player) report(i *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
 	case r.Type == ouch.SystemEvent: // a new day's query would be answered with 1
 		p.settleBelow(i.NextUserRefNum())
 	case r.Type == ouch.Rejected && r.UserRefNum == p.cleared:
-		p.fail(fmt.Errorf("the market refuses the instrument: %v; see `exchange admin instrument list`", r.RejectReason))
+		p.fail(fmt.Errorf("the market refuses the instrument: %v; see `exchange admin instrument list`",
+			r.RejectReason))
 	case p.alone && (r.Type == ouch.Accepted && r.ClOrdID != p.mark ||
 		r.Type == ouch.MassCancelAnswer && r.UserRefNum != p.cleared):
 		p.fail(fmt.Errorf("another program trades with the account %s; end it, or choose another account",
@@ -45,7 +46,7 @@ func (p *player) settleBelow(number uint32) {
 func (p *player) sessionEnded(unanswered []ouch.Request) {
 	for _, q := range unanswered {
 		if o := p.byNumber[q.UserRefNum]; o != nil && q.Type == ouch.EnterOrder {
-			p.reject("the day has ended")
+			p.reject("the trading day ended before the market took the order")
 			p.end(o)
 		}
 	}
@@ -56,6 +57,7 @@ func (p *player) sessionEnded(unanswered []ouch.Request) {
 func (p *player) refused(address string, why error) {
 	p.refusal.Store(&why)
 	if refusal, is := errors.AsType[*ouch.LoginError](why); is && refusal.Reason == soupbin.NotAuthorized {
-		p.fail(fmt.Errorf("no login as %s at %s: %w; check the account and its password", p.Session.Username, address, why))
+		p.fail(fmt.Errorf("no login as %s at %s: %w; check the account and its password", p.Session.Username,
+			address, why))
 	}
 }

@@ -43,7 +43,7 @@ type LobsterLine struct {
 	Time            float64 // in seconds after midnight
 	Type, Direction int
 	ID, Size        uint64
-	// Price is in cents. In a line about a halt it is 1 if trading resumes.
+	// Price is in 1/10,000. In a line about a halt it is 1 if trading resumes.
 	Price int64
 }
 
@@ -66,6 +66,11 @@ func DecodeLobster(r io.Reader) (*Lobster, error) {
 			l.Unseen++
 			continue
 		}
+		if line.Price%lobsterTick != 0 || line.Price/lobsterTick > 1<<31-1 {
+			return nil, fmt.Errorf("%w: line %d: price %d: replay needs whole cents; use `exchange play`",
+				ErrLobster, line.Number, line.Price)
+		}
+		line.Price /= lobsterTick
 		side := uint8(0)
 		if line.Direction < 0 {
 			side = 1
@@ -111,7 +116,7 @@ func DecodeLobster(r io.Reader) (*Lobster, error) {
 	return l, nil
 }
 
-// readLobsterLine reads a line; its price comes out in cents.
+// readLobsterLine reads a line.
 func readLobsterLine(fields []string) (line LobsterLine, seconds float64, err error) {
 	if len(fields) < 6 { // some files have a seventh, of attributions
 		return line, 0, fmt.Errorf("%d fields, there must be 6: time, type, order id, size, price, direction", len(fields))
@@ -135,9 +140,8 @@ func readLobsterLine(fields []string) (line LobsterLine, seconds float64, err er
 		return line, 0, fmt.Errorf("direction %d: it is 1 or -1", line.Direction)
 	case v[2] < 1 || v[2] > 1<<32-1:
 		return line, 0, fmt.Errorf("size %d: it is 1 to %d", v[2], uint32(1<<32-1))
-	case line.Price < lobsterTick || line.Price%lobsterTick != 0 || line.Price/lobsterTick > 1<<31-1:
-		return line, 0, fmt.Errorf("price %d: it is a multiple of a cent, %d", line.Price, lobsterTick)
+	case line.Price < 1:
+		return line, 0, fmt.Errorf("price %d: it is above 0", line.Price)
 	}
-	line.Price /= lobsterTick
 	return line, seconds, nil
 }
