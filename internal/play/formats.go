@@ -93,7 +93,8 @@ func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 
 // lobsterLine matches a time, a type, an id, a size, a price and a direction.
 var lobsterLine = regexp.MustCompile(strings.ReplaceAll(
-	`^[ "]*\d{1,5}([.,]\d+)?~[1-7]~[-−]?\d+~\d+~[-−]?\d[\d.,E+]*~[-−]?[01][ "]*([,;\t\n]|$)`, "~", `[ "]*[,;\t][ "]*`))
+	`^[ "]*\d{1,5}([.,]\d+)?~[1-7]~[-−]?\d+~\d+~[-−]?\d[\d.,E+]*~[-−]?[01][ "]*([,;\t\n]|$)`,
+	"~", `[ "]*[,;\t][ "]*`))
 
 // detectText looks for a header or a message of LOBSTER in the first lines.
 func detectText(in *bufio.Reader) (content, error) {

@@ -185,8 +185,8 @@ func TestRejectsHaveReasonsAndALargeDifferenceIsAWarning(t *testing.T) {
 	result, notices := newMarket(t).play("FLOW", lines(mboHeader, "1,A,B,0.1,5,1 1,A,B,0.105,5,2 1,A,B,0.1000001,5,3 "+
 		"1,A,B,0.1,0.5,4 1,A,A,300000,1,5 1,A,B,-2,1,6 1,A,B,0.1,1000000,7 2,F,B,0.105,5,2 2,F,B,0.1,5,1"))
 	want := "map[the price is above 199999.99, the highest price of ABC:1 the price is not a multiple of " +
-		"0.01, the tick of ABC:3 the price is not above 0:1 the quantity is above the market's largest order, which is 999,999 for " +
-		"shares:1 the quantity is not a multiple of 1, the lot of ABC:1]"
+		"0.01, the tick of ABC:3 the price is not above 0:1 the quantity is above the market's largest " +
+		"order, which is 999,999 for shares:1 the quantity is not a multiple of 1, the lot of ABC:1]"
 	if got := fmt.Sprint(result.RejectedFor); got != want {
 		t.Errorf("the reasons are\n%s\nand should be\n%s", got, want)
 	}
