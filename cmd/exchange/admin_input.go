@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
-	"time"
 
 	"exchange/internal/admin"
 	"exchange/internal/cli/textfile"
@@ -64,42 +62,6 @@ func addHolidayFiles(c *cobra.Command, request url.Values) error {
 		request.Set(holidaysKey, strings.TrimPrefix(request.Get(holidaysKey)+","+strings.Join(dates, ","), ","))
 	}
 	return nil
-}
-
-var (
-	looksLikeDate = regexp.MustCompile(`\d{1,4}[-./]\d{1,2}[-./]\d{1,4}`)
-	// shortRange matches a range whose end is no whole date, like 2027-12-24..28.
-	shortRange = regexp.MustCompile(`\d{4}-\d\d-\d\d([-–/]|\s*\.\.+\s*|\s+(to|until|through)\s+)\d`)
-)
-
-// readHolidays returns all dates of a text. A line may also have a name, and a comment after #.
-// Only a first line, the header, may have a text and no date. Several dates on a line may be the
-// ends of a range, unless they are a bare list.
-func readHolidays(text string) (dates []string, err error) {
-	first, hasHeader := true, false
-	for i, line := range strings.Split(text, "\n") {
-		if line, _, _ = strings.Cut(line, "#"); strings.Trim(line, " \t\r,;") == "" {
-			continue
-		}
-		found := looksLikeDate.FindAllString(line, -1)
-		if len(found) == 0 && (!first || strings.ContainsAny(line, "0123456789")) {
-			found = []string{strings.TrimSpace(line)}
-		}
-		for _, date := range found {
-			if _, err := time.Parse(time.DateOnly, date); err != nil {
-				return nil, fmt.Errorf("line %d: %q is not a date; write it like 2027-01-01", i+1, date)
-			}
-		}
-		rest := strings.Trim(looksLikeDate.ReplaceAllString(line, ""), " \t\r,;\"")
-		if len(found) > 1 && (hasHeader || rest != "") || shortRange.MatchString(line) {
-			return nil, fmt.Errorf("line %d may mean a range of dates; write each holiday on a line of its own", i+1)
-		}
-		dates, first, hasHeader = append(dates, found...), false, hasHeader || len(found) == 0
-	}
-	if len(dates) == 0 {
-		return nil, errors.New("there is no date in it; write one on each line, like 2027-01-01")
-	}
-	return dates, nil
 }
 
 // askFirst asks an operation's question on a terminal, and returns an error unless the answer is
