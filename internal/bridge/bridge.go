@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -131,6 +132,10 @@ func Run(ctx context.Context, o Options) (err error) {
 	if b.kinds, err = o.complete(); err != nil {
 		return err
 	}
+	if others := (^b.kinds).names(); len(others) > 0 {
+		b.notices.note("stream %s gets no events of these kinds, which --only leaves out: %s", o.Stream,
+			strings.Join(others, ", "))
+	}
 	b.source = newSource(&o, b.notices)
 	if b.stream, err = connect(ctx, &o, b.kinds, b.notices); err == nil {
 		defer b.stream.close()
@@ -168,6 +173,7 @@ func (b *bridge) follow(ctx context.Context) (err error) {
 	} else if from, err = b.firstDay(ctx); err != nil {
 		return err
 	}
+	b.stream.noteFromDay(ctx)
 
 	ctx, cancel := context.WithCancel(ctx)
 	queue := make(chan []message, queuedBatches)

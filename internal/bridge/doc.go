@@ -7,7 +7,7 @@
 // # Flow
 //
 //  1. stream.go: the last message of the stream has its position in the log. An empty stream begins
-//     with a kept day (first_day.go).
+//     with a kept day (first_day.go), if it is new or an operator asks for that (refill.go).
 //  2. source.go: a replica that does not lead sends a market from before that position, and then
 //     its entries. The bridge executes them (records.Follower).
 //  3. encoder.go, reference.go, ledger.go: the events become messages (message.go). A message

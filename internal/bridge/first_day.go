@@ -73,9 +73,9 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 	return *b.start, nil
 }
 
-// checkRefill is for a stream whose messages were purged or have expired. A supervisor may have
-// started the bridge with the flags of the first time, so a day that began after the stream's last
-// message is refused: the events between them would be missing, and no sequence number would tell.
+// checkRefill is for a stream whose messages were purged or have expired. It refuses a day that
+// began after the stream's last message: the events between them would be missing, and no sequence
+// number would tell.
 func (b *bridge) checkRefill(day *records.Day, name string, kept *records.Head) error {
 	reaches := func(d *records.Day) bool { return d.First == 1 || d.Began.Before(b.stream.storedAt) }
 	if reaches(day) {

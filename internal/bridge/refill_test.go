@@ -1,6 +1,10 @@
 package bridge
 
 import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,4 +35,18 @@ func TestANewStreamMayBeginWithAnySequenceNumber(t *testing.T) {
 	s.trade(2)
 	s.start()
 	s.equal("all")
+}
+
+// The streams that the manual recommends for heavy load must have every kind of event once.
+func TestTheManualsStreamsHaveAllKinds(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/bridge.md")
+	must(t, err)
+	var got []string
+	for _, line := range regexp.MustCompile(`(?m)^exchange bridge nats .* --only (\S+)$`).FindAllSubmatch(manual, -1) {
+		got = append(got, strings.Split(string(line[1]), ",")...)
+	}
+	slices.Sort(got)
+	if want := slices.Sorted(slices.Values(KindNames)); !slices.Equal(got, want) {
+		t.Errorf("the streams have %v, want %v", got, want)
+	}
 }

@@ -144,7 +144,8 @@ const (
 
 func (s *stream) create(ctx context.Context) (jetstream.Stream, error) {
 	c := jetstream.StreamConfig{Name: s.Stream, Description: "Events of an exchange, from: exchange bridge nats",
-		Subjects: s.subjects(), Replicas: s.Copies, Duplicates: duplicateWindow, AllowBatchPublish: s.serverHasBatches()}
+		Subjects: s.subjects(), Replicas: s.Copies, Duplicates: duplicateWindow, AllowBatchPublish: s.serverHasBatches(),
+		Metadata: map[string]string{fromDayKey: s.fromDayNote()}}
 	if s.MemoryBytes != 0 {
 		c.Storage, c.MaxBytes = jetstream.MemoryStorage, s.MemoryBytes
 	}
@@ -246,6 +247,9 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 	case known && at == s.sequence:
 		return found(s.last, at)
 	case !known && (unused || s.FromDay != "" && !hasOlder):
+		if err := s.checkRefillIsAsked(js.CachedInfo()); !unused && err != nil {
+			return unsettledError{err}
+		}
 		if s.emptied, s.storedAt = !unused, state.LastTime; s.storedAt.Unix() <= 0 {
 			s.storedAt = time.Time{}
 		}

@@ -88,11 +88,10 @@ func TestCredentialsAndPermissions(t *testing.T) {
 	s.start().fails("Permissions Violation")
 }
 
-// A supervisor starts the bridge with the same flags on a later day, when its stream is empty.
+// An operator asks to refill an emptied stream from a day that began after its last message.
 func TestRefillsNoStreamWithAGap(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	s.options.FromDay = "today"
 	s.trade(1)
 	b := s.start()
 	s.equal("all")
@@ -102,8 +101,45 @@ func TestRefillsNoStreamWithAGap(t *testing.T) {
 	s.newDay("DAY2")
 	s.trade(1)
 	must(t, s.stream().Purge(t.Context()))
+	s.options.FromDay = "today"
 	s.start().fails("To publish them, give --from-day DAY1")
 	s.options.FromDay = "DAY1"
 	s.start()
 	s.equal("all")
+}
+
+// A supervisor restarts the bridge with its usual flags after the stream has lost its messages.
+func TestARestartRepeatsNothing(t *testing.T) {
+	t.Parallel()
+	for _, ownStream := range []bool{false, true} {
+		s := newScene(t)
+		if ownStream {
+			s.create(jetstream.StreamConfig{})
+		}
+		s.options.FromDay = "all"
+		s.trade(1)
+		b := s.start()
+		s.equal("all")
+		b.stop()
+		must(t, s.stream().Purge(t.Context()))
+		s.start().fails("start the bridge once with another --from-day")
+		if n := s.stream().CachedInfo().State.Msgs; n != 0 {
+			t.Fatalf("%d messages are repeated", n)
+		}
+		s.options.FromDay = "DAY1"
+		s.start()
+		s.equal("all")
+	}
+}
+
+// A bridge of an earlier release, or one without the permission, has noted no --from-day.
+func TestAnExpiredStreamWithoutANoteIsNotRefilled(t *testing.T) {
+	s := &stream{Options: &Options{FromDay: "all"}}
+	info := &jetstream.StreamInfo{State: jetstream.StreamState{LastTime: time.Now().Add(-48 * time.Hour)}}
+	for maxAge, refused := range map[time.Duration]bool{0: false, 24 * time.Hour: true, 72 * time.Hour: false} {
+		info.Config.MaxAge = maxAge
+		if err := s.checkRefillIsAsked(info); (err != nil) != refused {
+			t.Errorf("max_age %v: %v", maxAge, err)
+		}
+	}
 }
