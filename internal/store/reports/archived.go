@@ -74,21 +74,21 @@ func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, 
 
 // chunksToKeep is how many chunks a session may have when it gets one more. The writer's.
 func (s *Store) chunksToKeep(r *sessionReports) int {
-	has := len(r.state.Load().chunks)
-	if s.archive == nil || has < s.keep {
-		return s.keep
+	has, share := len(r.state.Load().chunks), s.share(r)
+	if s.archive == nil || has < share {
+		return share
 	}
 	if unsaved := r.unsaved(); unsaved < has {
-		return max(unsaved+1, s.keep)
+		return max(unsaved+1, share)
 	}
 	beyond := 0
 	for _, other := range *s.sessions.Load() {
-		d, keep := other.state.Load(), max(other.unsaved(), s.keep)
+		d, keep := other.state.Load(), max(other.unsaved(), s.share(other))
 		if drop := len(d.chunks) - keep; drop > 0 && other != r { // of a burst, after which the session was quiet
 			other.state.Store(&directory{generation: d.generation, first: d.first + uint64(drop)*chunkLen,
 				chunks: slices.Clone(d.chunks[drop:])})
 		}
-		beyond += keep - s.keep
+		beyond += keep - s.share(other)
 	}
 	if beyond >= unsavedChunks {
 		return has

@@ -51,7 +51,25 @@ type sessionReports struct {
 	shared uint64
 	// appended is the number of the last report while the session is in Store.pending, else 0.
 	appended uint64
+	// carried is how many chunks the session may have beyond Store.keep: see noteChunk.
+	carried int
 }
+
+// noteChunk is called before a chunk is added for a report. The Logon after a reset is followed by
+// all undelivered reports in one entry, before any connection can read. Those reports must not push
+// the Logon or each other out, so they get chunks of their own, and the book bounds their number.
+// Once the session's memory is full, it gives one such chunk back for each new one.
+func (s *Store) noteChunk(r *sessionReports, first *book.Event) {
+	switch {
+	case first.Kind == book.CarriedOver:
+		r.carried++
+	case r.carried > 0 && len(r.state.Load().chunks) >= s.share(r):
+		r.carried--
+	}
+}
+
+// share is how many chunks a session keeps, apart from those that wait for the archive.
+func (s *Store) share(r *sessionReports) int { return s.keep + r.carried }
 
 // spareChunks bounds the chunks kept to be filled again.
 const spareChunks = 4
@@ -122,11 +140,13 @@ func (s *Store) Append(e *book.Event) {
 		s.handOver(e.Session, r)
 		d = &directory{generation: d.generation + 1, first: 1,
 			ended: &directory{generation: d.generation, first: d.first, chunks: d.chunks, last: r.last.Load()}}
+		r.carried = 0
 		r.last.Store(0)
 		r.state.Store(d)
 	}
 	at := e.OutSeq - d.first
 	if at/chunkLen == uint64(len(d.chunks)) {
+		s.noteChunk(r, e)
 		n := d.extended(s.chunksToKeep(r), r.chunkAfter(d.chunks))
 		if n.first > r.last.Load()+1 {
 			s.Publish() // no report is dropped before readers could see it
@@ -173,6 +193,7 @@ func (s *Store) Restart(session uint16, first uint64) {
 		r = s.grow(session)
 	}
 	s.handOver(session, r)
+	r.carried = 0
 	r.last.Store(0)
 	r.state.Store(&directory{generation: r.state.Load().generation + 1, first: first})
 }
@@ -190,7 +211,7 @@ func (s *Store) Clone() *Store {
 			d.chunks = append(d.chunks[:n-1:n-1], d.chunks[n-1].clone())
 		}
 		r.shared = r.last.Load()
-		all[i] = &sessionReports{shared: r.shared}
+		all[i] = &sessionReports{shared: r.shared, carried: r.carried}
 		all[i].state.Store(&d)
 		all[i].last.Store(r.last.Load())
 	}

@@ -196,3 +196,28 @@ func TestABatchIsPublishedAtItsEnd(t *testing.T) {
 		s.EndBatch()
 	}
 }
+
+// A connection reads nothing before the whole entry with its Logon is stored.
+func TestCarriedOverReportsDoNotPushOutTheLogon(t *testing.T) {
+	const keep, carried = 4 * chunkLen, 6000
+	s, number := New(keep), uint64(0)
+	add := func(kind book.EventKind, count int) {
+		for range count {
+			number++
+			s.Append(&book.Event{Kind: kind, Session: 1, OutSeq: number})
+		}
+	}
+	for range 2 {
+		number = 0
+		add(book.SessionMessageSent, 1)
+		add(book.CarriedOver, carried)
+		add(book.Filled, keep-chunkLen)
+		if first, next := s.Kept(1); first != 1 || next != number+1 {
+			t.Fatalf("the store has the reports %d to %d, want 1 to %d", first, next-1, number)
+		}
+	}
+	add(book.Filled, carried+keep)
+	if first, next := s.Kept(1); next-first > keep {
+		t.Errorf("the store still has %d reports, want at most %d", next-first, keep)
+	}
+}
