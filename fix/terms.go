@@ -366,8 +366,9 @@ func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Rea
 	return units / i.Tick, book.NoReason
 }
 
-// money turns a sum above 0 into ticks x lots. One between two of those is refused: rounding it
-// would be another's decision.
+// money turns a budget above 0 into ticks x lots. The budget is the most that a buy may pay, or the
+// least that a sell must get. Fills always add up to whole ticks x lots, so rounding a buy's budget
+// down and a sell's up does not change whether the order trades.
 func (t *termsReader) money(tag int) int64 {
 	unit := t.instrument.Tick * t.instrument.Lot // the feed's bounds keep this below 2^63
 	units, status := fixedpoint.Parse(t.m.get(tag), t.instrument.Decimals.Value())
@@ -375,9 +376,10 @@ func (t *termsReader) money(tag int) int64 {
 	case status == fixedpoint.TooLarge, units < 0, units == 0 && status == fixedpoint.Exact:
 		t.refuse(book.BudgetOutOfRange)
 		return 0
-	case status == fixedpoint.Inexact, units%unit != 0:
-		t.refuse(book.BudgetInexact)
-		return 0
+	case t.c.Side == book.Sell && (status == fixedpoint.Inexact || units%unit != 0):
+		return units/unit + 1
+	case units < unit:
+		t.refuse(book.BudgetOutOfRange)
 	}
 	return units / unit
 }

@@ -134,7 +134,8 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange, tagProduct, tagCFICode}, namesInstrument...)
 
 // tradeTimes reads the group NoDates (580) at a position: where the trades begin, and perhaps where
-// they end. A TradeDate alone means that whole date. false: the group has more.
+// they end. Without a TransactTime, the range begins with the first date and includes the second.
+// It returns false if the group has more.
 func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 	zones, dates := timeZones(a.dir), 0
 	for i, end := at+1, a.session.Version.behindField(m, at); i < end; i++ {
@@ -144,11 +145,11 @@ func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 			date = min(max(date, 1), lastExpireDay)
 			if dates++; dates == 1 {
 				r.From = endOfDate(date-1, zones[len(zones)-1])
+			} else {
+				r.To = endOfDate(date, zones[len(zones)-1])
 			}
-			r.To = endOfDate(date, zones[len(zones)-1])
 		case tag == tagTransactTime && dates == 1:
 			r.From, _ = parseTimestamp(m.valueAt(i), &m.seconds)
-			r.To = math.MaxInt64
 		case tag == tagTransactTime:
 			r.To, _ = parseTimestamp(m.valueAt(i), &m.seconds)
 		default:

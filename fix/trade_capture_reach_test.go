@@ -86,3 +86,20 @@ func TestANewPersonCapturesNoTradeOfTheOldOne(t *testing.T) {
 		}
 	}
 }
+
+// One date means "since", so the trades of later dates in the same trading day come too.
+func TestACaptureSinceADateGoesPastMidnight(t *testing.T) {
+	tr := clearing(t)
+	date := time.Unix(0, tr.now).UTC().Format("20060102")
+	tr.trade(1)
+	tr.now = time.Unix(0, tr.now).Truncate(24 * time.Hour).Add(24 * time.Hour).UnixNano()
+	tr.trade(1)
+	since, until := "580=1|75="+date, "580=2|75="+date+"|75="+date
+	for dates, want := range map[string]string{since: "748=4", until: "748=2"} {
+		tr.out.Reset()
+		tr.send(tr.client("G"), "AD", "568=r|569=1|"+dates)
+		if told := tr.out.String(); !strings.Contains(told, want) {
+			t.Errorf("%s: want %s in\n%s", dates, want, told)
+		}
+	}
+}
