@@ -13,9 +13,6 @@ import (
 
 // balances gives the participant's balance in each currency that it has or can trade, by name.
 func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
-	if bad = c.params.left(); bad != nil {
-		return nil, bad
-	}
 	if bad = g.catchUp(c.login); bad != nil {
 		return nil, bad
 	}
@@ -42,6 +39,9 @@ func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 }
 
 func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
+	if bad := c.params.left(); bad != nil {
+		return dst, bad
+	}
 	all, bad := g.balances(c)
 	return appendArray(dst, all, func(dst []byte, b *book.Balance) []byte { return appendAccount(dst, b, c) }), bad
 }

@@ -16,9 +16,9 @@
 // orders.go has the routes that create and cancel, lists.go and accounts.go those that read, and
 // products.go the names of instruments. user.go is the WebSocket channel, and user_messages.go
 // makes its messages. A read first waits until the replica has applied all that was decided
-// (sequencing.go), and a list takes turns with other lists (list_turns.go). page_ends.go keeps
-// lists whole, ids.go has the ids of accounts and those in paths, ccxt.go what that library needs
-// beyond the format, and counts.go the figures for /metrics. fees.go has the fee rates, and
-// ledger.go the ledger and the transfers. dropped.go has the orders and fills that have left the
-// book.
+// (sequencing.go), and a list takes turns with other lists (list_turns.go). paging.go says where
+// a page ends. ids.go has the ids of accounts and those in paths, ccxt.go the further messages that
+// ccxt needs on the channel user, and counts.go the figures for /metrics. fees.go has the fee
+// rates, and ledger.go the ledger and the transfers. dropped.go has the orders and fills that have
+// left the book, and horizon.go the limits of a replica that has no records of them.
 package web

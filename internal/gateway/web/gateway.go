@@ -156,7 +156,9 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if c.params, bad = paramsOf(http.QueryArgs(), body); bad != nil {
 		return bad
 	}
-	c.params.take("profile_id") // a participant has one profile
+	// A participant has one profile, and all products are of the type spot.
+	c.params.take("profile_id")
+	c.params = slices.DeleteFunc(c.params, func(p param) bool { return p == param{"market_type", "spot"} })
 	if c.id = id; strings.Contains(id, "%") {
 		c.id = unescaped(id)
 	}

@@ -58,14 +58,12 @@ func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 	return g.listRows(dst, c, ledger.Query{Transfers: true, Kind: t.kind, Sign: t.sign}, appendTransfer)
 }
 
-// listRows completes a query with the request's parameters and account, and answers it. Transfers
-// count as a bounded set: ccxt sends no time for them, and filters by itself.
+// listRows completes a query with the request's parameters and account, and answers it. Without a
+// cursor, transfers come whole, whatever the limit is. ccxt sends no time for them: it filters the
+// answer by time, and only then applies its limit.
 func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([]byte, *ledger.Row) []byte) ([]byte,
 	*refusal) {
 	c.params.dropUnset("before")
-	if q.Transfers && fromCCXT(c.http) { // it applies its limit after that filter
-		c.params.take("limit")
-	}
 	cursors := []rowCursor{{}} // an id does not fit into a position, so the page has its place here
 	p, bad := g.pageOf(c, q.Transfers, func(text string) (low, high uint64, valid bool) {
 		cursor, valid := parseRowCursor(text)
@@ -83,12 +81,18 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	if bad != nil {
 		return dst, bad
 	}
-	q.Participant, q.Low, q.From = c.key.Participant, cursors[p.low].id, cursors[p.low].end
-	if p.high != math.MaxUint64 {
-		q.High, q.To = cursors[p.high].id, cursors[p.high].start
+	if q.Transfers && p.byTime {
+		p.limit, p.limited, p.whole = maxWhole, false, true
 	}
-	rows, _, bad := readPage(&p, func(r *ledger.Row) int64 { return r.Time },
-		func(p *page) ([]ledger.Row, *refusal) { return g.collectRows(c, p, q) })
+	find := func(p *page) ([]ledger.Row, *refusal) {
+		q := q
+		q.Participant, q.Low, q.From = c.key.Participant, cursors[p.low].id, cursors[p.low].end
+		if p.high != math.MaxUint64 {
+			q.High, q.To = cursors[p.high].id, cursors[p.high].start
+		}
+		return g.collectRows(c, p, q)
+	}
+	rows, _, bad := readPage(&p, func(r *ledger.Row) int64 { return r.Time }, find)
 	if bad != nil {
 		return dst, bad
 	}

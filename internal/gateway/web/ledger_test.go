@@ -8,17 +8,26 @@ import (
 	"exchange/book"
 )
 
-func TestCCXTGetsAllTransfers(t *testing.T) {
+func TestTransfersComeWhole(t *testing.T) {
 	r := withFees(t)
 	for i := range 120 {
 		r.propose(book.Transfer{ID: fmt.Sprint("more-", i), Participant: "BOB", Currency: "USD", Amount: "1"})
 	}
 	for _, target := range []string{"/transfers?type=deposit", "/accounts/USD/transfers?limit=5",
 		"/accounts/USD/ledger?start_date=2026-01-01"} {
-		if rows, _ := r.send(r.bob, "GET "+target, asCCXT).value.([]any); len(rows) != 121 {
+		if rows, _ := r.send(r.bob, "GET "+target).value.([]any); len(rows) != 121 {
 			t.Errorf("%s has %d rows", target, len(rows))
 		}
 	}
+}
+
+func TestTooManyTransfersForOneAnswerAreAnError(t *testing.T) {
+	r := withFees(t)
+	for i := range maxWhole {
+		r.propose(book.Transfer{ID: fmt.Sprint("more-", i), Participant: "BOB", Currency: "USD", Amount: "1"})
+	}
+	r.expect(r.bob, "GET /transfers?limit=5", 400, "more than 10000 items: give start_date")
+	r.expect(r.bob, "GET /transfers?limit=5&after=2030-01-01", 200)
 }
 
 // A trade and its fee have one time, so no page may end between them.
@@ -28,27 +37,14 @@ func TestCCXTPagesTheLedgerByTime(t *testing.T) {
 	for range 4 {
 		r.expect(r.bob, post(`"side":"buy","price":"10","size":"10"`), 200)
 	}
-	for _, forward := range []bool{true, false} {
-		found, bound := 0, map[bool]string{true: "&start_date=2026-01-01"}[forward]
-		for {
-			a := r.send(r.bob, "GET /accounts/USD/ledger?limit=5"+bound, asCCXT)
-			rows, _ := a.value.([]any)
-			if found += len(rows); len(rows) == 0 || len(rows) > 5 {
-				break
+	for limit := 2; limit <= 9; limit++ {
+		for _, forward := range []bool{true, false} {
+			list := fmt.Sprint("GET /accounts/USD/ledger?limit=", limit)
+			if got := r.pageAsCCXT(list, limit, forward); got.items != 9 || got.last.status != 200 {
+				t.Errorf("limit %d, forward %v: %d rows of 9, and %s", limit, forward, got.items, got.last.text)
 			}
-			if bound = "&end_date=" + timeText(millisecond(timeOfRow(rows[len(rows)-1]))-1); forward {
-				bound = "&start_date=" + timeText(millisecond(timeOfRow(rows[0]))+1)
-			}
-		}
-		if found != 9 {
-			t.Errorf("forward %v: %d rows of 9", forward, found)
 		}
 	}
-}
-
-func timeOfRow(row any) int64 {
-	ns, _ := parseTime(row.(map[string]any)["created_at"].(string))
-	return ns
 }
 
 // coinbasepro-csharp pages transfers by times without a zone.
@@ -56,7 +52,7 @@ func TestTransfersBeforeAndAfterATime(t *testing.T) {
 	r := withFees(t)
 	r.time += int64(time.Hour)
 	r.propose(book.Transfer{ID: "later", Participant: "BOB", Currency: "USD", Amount: "7"})
-	last := r.expect(r.bob, "GET /transfers?limit=1", 200).column("created_at")
+	last := r.expect(r.bob, "GET /transfers?start_date=2026-03-09T15:00:00", 200).column("created_at")
 	for cursor, want := range map[string]string{"before=2026-03-09T15:00:00": "7", "after=2026-03-09T15:00:00": "1002.5",
 		"before=" + last: "", "after=" + last: "1002.5"} {
 		if got := r.expect(r.bob, "GET /transfers?type=deposit&limit=100&"+cursor, 200).column("amount"); got != want {

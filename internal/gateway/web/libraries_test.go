@@ -144,3 +144,22 @@ func TestCCXTGetsTheStateOfOpenOrders(t *testing.T) {
 	r.propose(book.TradeCancel{Match: 1})
 	s.expect("trade_cancel", "received restated=true size=5 remaining_size=5", "match trade_id=1 size=0")
 }
+
+// coinbase-api adds a parameter body to each cancel, and it and the Go SDK may name market_type.
+func TestUnknownParametersCannotWidenARequestForOneOrder(t *testing.T) {
+	r := newReplica(t)
+	for _, oid := range []string{"a", "b", "c"} {
+		r.expect(r.ann, post(`"side":"buy","size":"1","price":"9","client_oid":"`+oid+`"`), 200)
+	}
+	const body = "?body=%5Bobject%20Object%5D"
+	r.expect(r.ann, "GET /orders/"+idOf(1)+"?market_type=spot&other=1", 200, `"status":"open"`)
+	r.expect(r.ann, "GET /orders?sorted_by=created_at&market_type=spot", 200, idOf(1))
+	r.expect(r.ann, "GET /accounts/USD?other=1", 200)
+	r.expect(r.ann, "GET /accounts?other=1", 400, "unknown")
+	r.expect(r.ann, "DELETE /orders"+body, 400, "unknown")
+	r.expect(r.ann, "DELETE /orders?market_type=futures", 400, "unknown")
+	r.expect(r.ann, "DELETE /orders/"+idOf(1)+body+"&product_id=NO-USD", 404)
+	r.expect(r.ann, "DELETE /orders/"+idOf(1)+body, 200)
+	r.expect(r.ann, "DELETE /orders/client:b"+body, 200)
+	r.expect(r.ann, "DELETE /orders?market_type=spot", 200, `["`+idOf(3)+`"]`)
+}

@@ -14,7 +14,7 @@ import (
 const (
 	// maxPage is the highest limit, and that of a request which names none.
 	maxPage = 1000
-	// maxWhole bounds an answer that goes beyond its limit to be whole (page_ends.go).
+	// maxWhole bounds an answer that goes beyond its limit to be whole (paging.go).
 	maxWhole = 10_000
 	// lookedAtOnce is how many orders or fills a list looks at between two turns of the loop.
 	lookedAtOnce = 2048
@@ -23,15 +23,22 @@ const (
 // page is what a request asks of a list.
 type page struct {
 	limit int
-	// whole: the request names no limit, and asks for a bounded set. byTime: it has no cursor, so
-	// the next request may go on from a time. ccxt: see ccxt.go.
-	whole, byTime, ccxt bool
+	// limited is set if the request names a limit. whole is set if it names neither a limit nor a
+	// cursor, and asks for a bounded set.
+	limited, whole bool
+	// byTime is set if the request has no cursor, so that the next one may go on from a time.
+	byTime bool
+	// afterItem is set if the only cursor is after, and lacks a prefix. afterPrefix is the prefix
+	// for the answer's CB-AFTER (paging.go).
+	afterItem   bool
+	afterPrefix string
 	// Its items have positions between low and high, both left out. With rising they are the oldest
 	// of those, else the newest.
 	low, high uint64
 	rising    bool
 	// start and end are times in whole ms since the Unix epoch, both included.
 	start, end int64
+	hasStart   bool
 	product    *product
 	// numbers tells of each instrument number whether it is the product's.
 	numbers []bool
@@ -39,44 +46,80 @@ type page struct {
 	order uint64
 }
 
-// pageOf takes the parameters that all lists have. bounded says that the route's own parameters
-// select a set with an end. cursor gives the lowest and the highest position of a cursor's item.
-func (g *Gateway) pageOf(c *call, bounded bool, cursor func(string) (low, high uint64, valid bool)) (p page, bad *refusal) {
-	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64, ccxt: fromCCXT(c.http)}
-	c.params.dropUnset("after", "product_id")
-	limit := c.params.takeSet("limit")
-	if limit != "" {
-		if p.limit, _ = strconv.Atoi(limit); p.limit < 1 || p.limit > maxPage {
-			return p, invalid("limit must be a number from 1 to %d", maxPage)
-		}
+// cursorParser gives the lowest and the highest position of a cursor's item.
+type cursorParser func(string) (low, high uint64, valid bool)
+
+// takeCursors takes the parameters after and before.
+func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
+	after, before := from.take("after"), from.take("before")
+	p.byTime = after == "" && before == ""
+	p.afterItem = after != "" && before == ""
+	if id, found := strings.CutPrefix(after, towardNewer); found && before == "" && id != "" {
+		after, before = "", id
+		p.afterItem, p.afterPrefix = false, towardNewer
+	} else if id, found := strings.CutPrefix(after, towardOlder); found && id != "" {
+		after = id
+		p.afterItem = false
 	}
 	validAfter, validBefore := true, true
-	if text := c.params.take("after"); text != "" {
-		p.high, _, validAfter = cursor(text)
+	if after != "" {
+		p.high, _, validAfter = parse(after)
 	}
-	if text := c.params.take("before"); text != "" {
-		_, p.low, validBefore = cursor(text)
+	if before != "" {
+		_, p.low, validBefore = parse(before)
 		p.rising = true
 	}
 	if !validAfter || !validBefore {
-		return p, invalid("before and after must be values of the headers CB-BEFORE and CB-AFTER")
+		return invalid("before and after must be values of the headers CB-BEFORE and CB-AFTER")
 	}
-	for name, ms := range map[string]*int64{"start_date": &p.start, "end_date": &p.end} {
-		text := c.params.takeSet(name)
-		if ns, valid := parseTime(text); valid {
-			*ms = millisecond(ns)
-		} else if text != "" {
-			return p, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
-		}
+	return nil
+}
+
+// takeTime takes a time as whole ms, and leaves ms as it is if the request has no such time.
+func takeTime(from *params, name string, ms *int64) (found bool, _ *refusal) {
+	text := from.takeSet(name)
+	ns, valid := parseTime(text)
+	if valid {
+		*ms = millisecond(ns)
+	} else if text != "" {
+		return false, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
 	}
-	p.byTime = !p.rising && p.high == math.MaxUint64
-	if p.whole = limit == "" && p.byTime && (bounded || p.start > 0); p.whole {
-		p.limit = maxWhole
+	return valid, nil
+}
+
+// listFormats are the parameters of lists that can have only one value. Coinbase's Go SDK writes
+// sorted_by.
+var listFormats = [...]param{{"sortedBy", "created_at"}, {"sorted_by", "created_at"}, {"sorting", "desc"},
+	{"market_type", "spot"}}
+
+// pageOf takes the parameters that all lists have. bounded says that the route's own parameters
+// select a set with an end.
+func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, bad *refusal) {
+	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64}
+	c.params.dropUnset("after", "product_id")
+	if limit := c.params.takeSet("limit"); limit != "" {
+		p.limit, _ = strconv.Atoi(limit)
+		p.limited = true
 	}
-	p.rising = p.rising || p.ccxt && p.byTime && p.start > 0
-	for name, only := range map[string]string{"sortedBy": "created_at", "sorting": "desc", "market_type": "spot"} {
-		if cmp.Or(c.params.take(name), only) != only {
-			return p, invalid("%s must be %s", name, only)
+	if p.limit < 1 || p.limit > maxPage {
+		return p, invalid("limit must be a number from 1 to %d", maxPage)
+	}
+	badCursor := p.takeCursors(&c.params, cursor)
+	hasStart, badStart := takeTime(&c.params, "start_date", &p.start)
+	_, badEnd := takeTime(&c.params, "end_date", &p.end)
+	if bad = cmp.Or(badCursor, badStart, badEnd); bad != nil {
+		return p, bad
+	}
+	if hasStart {
+		p.hasStart, p.rising = true, p.rising || p.byTime
+		p.afterPrefix = cmp.Or(p.afterPrefix, towardOlder)
+	}
+	if !p.limited && p.byTime && (bounded || hasStart) {
+		p.whole, p.limit = true, maxWhole
+	}
+	for _, only := range listFormats {
+		if cmp.Or(c.params.take(only.name), only.value) != only.value {
+			return p, invalid("%s must be %s", only.name, only.value)
 		}
 	}
 	if p.product, bad = g.productFilter(c); bad != nil {
@@ -140,7 +183,11 @@ func appendPage[T any](dst []byte, c *call, p *page, items []T, cursor func(*T) 
 	}
 	if len(items) > 0 {
 		c.http.Response.Header.SetBytesV("CB-BEFORE", cursor(&items[0]))
-		c.http.Response.Header.SetBytesV("CB-AFTER", cursor(&items[len(items)-1]))
+		last := &items[len(items)-1]
+		if p.afterPrefix == towardNewer {
+			last = &items[0]
+		}
+		c.http.Response.Header.Set("CB-AFTER", p.afterPrefix+string(cursor(last)))
 	}
 	return appendArray(dst, items, func(dst []byte, item *T) []byte { return appendItem(dst, item, c.key.Participant) })
 }

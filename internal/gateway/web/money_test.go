@@ -95,6 +95,11 @@ func TestUnitsAboveOne(t *testing.T) {
 		`"size":"90000000000"`)
 	r.expect(r.bob, order("SHIB-USD", `"side":"buy","type":"market","funds":"1000000"`), 200,
 		`"filled_size":"83333333000"`, `"executed_value":"999999.996"`, `"done_reason":"filled"`)
+	r.expect(r.bob, order("SHIB-USD", `"side":"buy","type":"market","funds":"33.33333333"`), 200,
+		`"filled_size":"2777000"`, `"executed_value":"33.324"`, `"done_reason":"filled"`)
+	r.expect(r.bob, order("SHIB-USD", `"side":"buy","type":"market","funds":"11.99999999"`), 200,
+		`"filled_size":"999000"`)
+	r.expect(r.bob, order("SHIB-USD", `"side":"buy","type":"market","funds":"0.00000001"`), 400, "funds is too small")
 	r.expect(r.bob, order("SHIB-USD", `"side":"buy","price":"0.000012","size":"1500"`), 400, "multiple of 1000")
 	r.expect(r.bob, order("SHIB-USD", `"side":"buy","price":"0.000012","size":"2000"`), 400, "min_value: 5")
 	r.expect(r.ann, order("BTC-IDR", `"side":"sell","price":"2500000000","size":"2"`), 200)
@@ -113,11 +118,11 @@ func TestTheLedgerIsNotCutInSilence(t *testing.T) {
 	const since = "start_date=2026-03-09T00:00:00.000Z"
 	for request, want := range map[string]int{"/transfers?type=deposit": maxPage + 1,
 		"/accounts/USD/ledger?" + since: maxPage + 7, "/accounts/USD/ledger": maxPage} {
-		if got := len(r.send(r.bob, "GET "+request, asCCXT).value.([]any)); got != want {
-			t.Errorf("ccxt gets %d rows of %s, want %d", got, request, want)
+		if got := len(r.send(r.bob, "GET "+request).value.([]any)); got != want {
+			t.Errorf("%d rows of %s, want %d", got, request, want)
 		}
 	}
-	first := r.send(r.bob, "GET /accounts/USD/ledger?limit=2&"+since, asCCXT)
+	first := r.send(r.bob, "GET /accounts/USD/ledger?limit=2&"+since)
 	if got := first.column("balance"); got != "1003.5 1002.5" {
 		t.Errorf("the first rows since a time have the balances %s", got)
 	}

@@ -188,13 +188,14 @@ func (f *orderForm) lots(name string) int64 {
 		"%s is too precise: use a multiple of %s")
 }
 
-// funds reads that sum of money likewise.
+// funds reads an amount of money. It is an upper bound, and every trade's value is a whole number
+// of units, so the digits below one unit are dropped.
 func (f *orderForm) funds() uint64 {
-	return uint64(f.steps("funds", 1, f.product.Decimals.Value(), "%s is too small: the least is %s",
-		"%s is too precise: use a multiple of %s"))
+	return uint64(f.steps("funds", 1, f.product.Decimals.Value(), "%s is too small: the least is %s", ""))
 }
 
-// steps reads a decimal as a multiple of step, which is in units of 10^-places.
+// steps reads a decimal as a multiple of step, which is in units of 10^-places. If
+// tooPrecise is empty, it rounds a value between two steps down.
 func (f *orderForm) steps(name string, step int64, places int, tooSmall, tooPrecise string) int64 {
 	text := f.params.take(name)
 	switch units, status := fixedpoint.Parse([]byte(text), places); {
@@ -205,7 +206,7 @@ func (f *orderForm) steps(name string, step int64, places int, tooSmall, tooPrec
 		f.fail("%s has too many digits", name)
 	case units < step:
 		f.fail(tooSmall, name, fixedpoint.Format(step, places, 0))
-	case status == fixedpoint.Inexact || units%step != 0:
+	case tooPrecise != "" && (status == fixedpoint.Inexact || units%step != 0):
 		f.fail(tooPrecise, name, fixedpoint.Format(step, places, 0))
 	default:
 		return units / step

@@ -161,3 +161,21 @@ func (r *replica) checkExamples(request string, body node) {
 		r.t.Errorf("no example has %v", slices.Collect(maps.Keys(unused)))
 	}
 }
+
+// oapi-codegen makes one Go type of each component, so no two of them may have the same Go name.
+func TestComponentsHaveDifferentGoNames(t *testing.T) {
+	seen := map[string]string{}
+	for _, kind := range []string{"schemas", "parameters", "responses", "requestBodies"} {
+		for name := range described.at("components", kind) {
+			goName, named := described.at("components", kind, name)["x-go-name"].(string)
+			if !named {
+				goName = name
+			}
+			goName = strings.ToLower(goName)
+			if other := seen[goName]; other != "" {
+				t.Errorf("%s/%s has the Go name of %s: give it x-go-name", kind, name, other)
+			}
+			seen[goName] = kind + "/" + name
+		}
+	}
+}

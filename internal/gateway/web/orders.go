@@ -75,9 +75,10 @@ func orderNamed(text string) (id uint64, name book.ClientID, bad *refusal) {
 	return id, name, bad
 }
 
+// getOrder ignores all parameters, because none can change which order the path names.
 func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
-	if bad = cmp.Or(bad, c.params.left()); bad != nil {
+	if bad != nil {
 		return dst, bad
 	}
 	order, bad := g.findOrder(c, id, &name)
@@ -116,9 +117,12 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 	return order, bad
 }
 
+// cancelOrder ignores unknown parameters, because the cancel of one order cannot become wider. The
+// library coinbase-api always sends such a parameter.
 func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad == nil {
+		c.params.keepOnly("product_id")
 		c.params.dropUnset("product_id")
 		cancel := book.Command{Kind: book.Cancel, OrigID: name}
 		cancel.SetOrderID(id)

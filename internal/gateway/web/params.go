@@ -10,7 +10,8 @@ import (
 )
 
 // params are those of a request's query and body. A route takes the ones that it knows, and refuses
-// the request if any is left: a filter that is not understood must not cancel everything.
+// the request if any is left: a filter that is not understood must not cancel everything. Only a
+// route whose path names one order or one account ignores the parameters that it does not know.
 type params []param
 
 // param has its value as text, also a JSON number or a boolean. That of null is empty.
@@ -141,6 +142,11 @@ func (p *params) takeSet(name string) string {
 // dropUnset removes the parameters of some names that say nothing.
 func (p *params) dropUnset(names ...string) {
 	*p = slices.DeleteFunc(*p, func(p param) bool { return slices.Contains(names, p.name) && saysNothing(p.value) })
+}
+
+// keepOnly removes the parameters of all other names.
+func (p *params) keepOnly(name string) {
+	*p = slices.DeleteFunc(*p, func(p param) bool { return p.name != name })
 }
 
 // left refuses a request with a parameter that was not taken, unless that says nothing.

@@ -6,6 +6,7 @@ import ccxt from 'ccxt';
 import { firms, like, pause, subscribed, until } from './venue.js';
 
 const symbol = 'CALLS/USD', [e, other] = await firms('CALLS');
+e.userAgent = 'my-bot/1.0'; // many bots set their own, and no answer may depend on it
 const ids = all => all.map(item => item.id);
 const notOffered = call => assert.rejects(call, error => error.constructor === ccxt.ExchangeError && /not offered/.test(error.message));
 const trade = async (size = 1) => {
@@ -32,6 +33,15 @@ async function watching(call) {
   call.then(a => { answer = a; }, error => { failure = error; });
   await until(async () => await trade() && (answer || failure));
   return failure ? Promise.reject(failure) : answer;
+}
+
+// walked reads a list with the loop of ccxt's manual, and compares the items with those of one call.
+async function walked(fetch, name, limit) {
+  const found = [];
+  for (let page, since = 0; (page = await e[fetch](name, since, limit)).length; since = page.at(-1).timestamp + 1) {
+    found.push(...page);
+  }
+  assert.deepEqual(ids(found).sort(), ids(await e[fetch](name)).sort(), `${fetch} in pages of ${limit}`);
 }
 
 // In ccxt 4.5.84 three calls wait under a symbol, and its handlers answer under a product's id. So
@@ -81,6 +91,13 @@ const calls = {
     assert.equal(await count(), 213);
     assert.equal(await count(undefined, { paginate: true }), 213);
     assert.equal(await count(first.timestamp, { paginate: true, paginationDirection: 'forward' }), 213);
+    for (const limit of [73, 100, 150]) {
+      await walked('fetchMyTrades', symbol, limit);
+      await walked('fetchLedger', 'CALLS', limit);
+    }
+    await walked('fetchOrders', symbol, 2);
+    await walked('fetchClosedOrders', symbol, 2);
+    await walked('fetchDepositsWithdrawals', undefined, 2);
     await pause(3);
     const large = await trade(250);
     assert.equal((await e.fetchOrderTrades(large.id)).length, 250);
