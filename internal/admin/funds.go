@@ -359,7 +359,7 @@ func (a *Balances) Print(out io.Writer) {
 func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	a := &Balances{Participants: []string{}, Balances: []Balance{}}
 	balances, marketCurrency := map[string][]book.Balance{}, ""
-	var supplies []book.Supply
+	var supplies, unbacked []book.Supply
 	err := r.Read(func(m *book.Market, _ bool) {
 		a.CoverRequired = book.AccountsOf(m).CoverRequired()
 		first, last := uint16(1), uint16(m.NumParticipants())
@@ -367,7 +367,7 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 			first, refusal = holder(m, request.Get("participant"))
 			last = first
 		} else {
-			supplies = m.Supplies()
+			supplies, unbacked = m.Supplies(), Unbacked(m, r.Config())
 		}
 		for number := first; number <= last; number++ {
 			if name := m.Participant(number); holdsFunds(m, number) {
@@ -385,11 +385,9 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	for _, s := range supplies {
 		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(), s.Unfunded.String()})
 	}
-	for _, s := range supplies {
-		if s.Unfunded.IsNegative() {
-			a.Warnings = append(a.Warnings, fmt.Sprintf("%v %s of the balances are not backed by deposits",
-				book.Amount{}.Sub(s.Unfunded), s.Currency))
-		}
+	for _, s := range unbacked {
+		a.Warnings = append(a.Warnings, fmt.Sprintf("%v %s of the balances are not backed by deposits",
+			book.Amount{}.Sub(s.Unfunded), s.Currency))
 	}
 	if configured := r.Config().Web.Quote; marketCurrency != "" && marketCurrency != configured {
 		a.Warnings = append(a.Warnings, fmt.Sprintf("web.quote_currency is %s, but instruments without a quote are paid in %s, "+

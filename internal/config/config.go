@@ -38,6 +38,8 @@ type Config struct {
 	// FollowsJumps lets the market's time follow any jump of the clocks. Demos and drills have it:
 	// their host may sleep for days, and has nobody to confirm that.
 	FollowsJumps bool `toml:"-" json:"-"`
+	// TestMarket is set if a demo or a drill runs the replica. No file can set it.
+	TestMarket bool `toml:"-" json:"-"`
 	// begin a new cluster although not all members answer: only by the command line, for one start
 	Found       bool   `toml:"-"`
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`

@@ -19,6 +19,10 @@ type Funds struct {
 	RequireCover bool `toml:"require_cover" comment:"Check the buying power of every participant, even before its first deposit, unless it has without_cover. To turn this off, remove it from all files and run exchange admin require-cover off."`
 }
 
+// DemoFirm matches the participants that the demo of a market file adds for itself: those of its
+// page, flows, counterparties and sample traders. They have no funds.
+var DemoFirm = regexp.MustCompile(`^(PAGE|PLAY|COUNTERPARTY|SAMPLE\d+)$`)
+
 // EncodeWithFunds is Encode with the table funds also if it is not set. Encode leaves it out then,
 // because other replicas read its text, and older programs do not know the table.
 func (c *Config) EncodeWithFunds() ([]byte, error) {

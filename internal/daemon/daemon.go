@@ -109,7 +109,7 @@ func Run(o Options) (err error) {
 		gateway.HashGuessesWith(program, HashPeer)
 	}
 	pages.Prepare(tablesBytes)
-	cfg.FollowsJumps = o.Leashed
+	cfg.FollowsJumps, cfg.TestMarket = o.Leashed, o.Leashed
 	r, err := server.Open(cfg, log)
 	if err != nil {
 		return err

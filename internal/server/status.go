@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/admin"
 	"exchange/internal/disk"
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
@@ -71,7 +72,7 @@ func (r *Replica) publishStatus(now int64) {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}
 	}
-	for _, u := range book.AccountsOf(m).Unbacked() {
+	for _, u := range admin.Unbacked(m, r.cfg) {
 		s.Unbacked = append(s.Unbacked, replicaapi.Unbacked{Currency: u.Currency,
 			Amount: book.Amount{}.Sub(u.Unfunded).String()})
 	}
