@@ -18,7 +18,7 @@ import (
 
 const marketHelp = `--market runs your own market in place of the sample one. Its file has what exchange admin export prints, and these tables:
 
-  [demo]              seed (fixes all keys and passwords), ranking (a currency)
+  [demo]              seed (fixes keys, passwords, prices), ranking (a currency)
   [[firms]]           name, count, password, funds, and a participant's limits
   [[flows]]           symbol, speed; file, recorded, from, loop
   [[traders]]         symbols, count

@@ -3,6 +3,7 @@
 //
 //	demo.go       start, run, reset, stop
 //	round.go      one market, from its opening to a reset: flows, traders and counterparties
+//	prices.go     the seeds of generated flows
 //	funds.go      the firms' deposits and keys
 //	actions.go    admin commands and faults at given times
 //	sample.go     the market without a file; short_day.go its instrument with auctions

@@ -110,7 +110,7 @@ func (r *round) openFlows() error {
 func (r *round) play(index int, opened chan<- error) {
 	spec := &r.market.Flows[index]
 	notice := func(text string) { r.options.Notice("the flow of " + spec.Symbol + ": " + text) }
-	flow, err := spec.Open(uint64(index), notice)
+	flow, err := spec.Open(r.flowSeed(index), notice)
 	if err != nil {
 		opened <- err
 		return

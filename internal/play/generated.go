@@ -1,6 +1,7 @@
 package play
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	generatedDepth   = 20 // steps from the middle, at most
 	// A step is a tick, or this part of the price if that is more.
 	generatedStepsInPrice = 10_000
+	// backstopEvery is how often the backstops follow the middle.
+	backstopEvery = time.Second
 )
 
 // generator quotes around a middle that wanders, cancels its oldest orders, and takes liquidity.
@@ -24,41 +27,82 @@ type generator struct {
 	size        int64 // of the smallest order, in units
 	stepInUnits int64
 	lastID      uint64
+	now         time.Duration
+	resting     []uint64 // the ids of the quotes, the oldest first
+
+	backstop    int64     // the quantity of a backstop, in units; 0: the flow has none
+	backstopIDs [2]uint64 // by side
+	backstopDue time.Duration
 }
 
 // Generate returns an endless flow around a price, in units. It begins with a full book. The same
-// arguments give the same flow.
+// arguments give the same flow, and its orders tell nothing about the seed or about later orders.
 func Generate(in Instrument, price int64, seed uint64) *Flow {
+	return GenerateWithBackstops(in, price, seed, 0)
+}
+
+// GenerateWithBackstops is Generate with a backstop on each side: an order of a quantity, in units,
+// just behind the quotes. While nobody can afford to fill a backstop, no trade and no auction has a
+// price beyond it, whatever other traders agree among themselves.
+func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int64) *Flow {
 	read := func(emit func(step) error) error {
-		g := generator{random: rand.New(rand.NewPCG(seed, uint64(price))), size: 10 * in.Lot,
+		var key [32]byte
+		binary.LittleEndian.PutUint64(key[:], seed)
+		g := generator{random: rand.New(rand.NewChaCha8(key)), size: 10 * in.Lot, backstop: quantity,
 			stepInUnits: max(price/generatedStepsInPrice/in.Tick, 1) * in.Tick}
 		g.start = max(price/g.stepInUnits, 1)
 		g.mid = g.start
-		var resting []uint64
-		for now := time.Duration(0); ; {
-			s := step{op: opSweep}
-			switch {
-			case len(resting) > generatedResting:
-				s.id, resting = resting[0], resting[1:]
-			case len(resting) < generatedResting:
-				s = g.quote()
-				resting = append(resting, s.id)
-			default:
-				now += generatedGap
-				if g.wander(); g.random.IntN(5) == 0 {
-					s = g.order(orderflow.IOC, -3)
-				} else {
-					s = g.quote()
-					resting = append(resting, s.id)
+		for {
+			for _, s := range g.moveBackstops() {
+				if err := emit(s); err != nil {
+					return err
 				}
 			}
-			s.time = now
-			if err := emit(s); err != nil {
+			if err := emit(g.next()); err != nil {
 				return err
 			}
 		}
 	}
 	return &Flow{instruments: []Instrument{in}, read: read}
+}
+
+// next returns the flow's next order or cancel. Time passes only while the book is full.
+func (g *generator) next() step {
+	if len(g.resting) > generatedResting {
+		oldest := g.resting[0]
+		g.resting = g.resting[1:]
+		return step{op: opSweep, time: g.now, id: oldest}
+	}
+	if len(g.resting) == generatedResting {
+		g.now += generatedGap
+		g.wander()
+		if g.random.IntN(5) == 0 {
+			return g.order(orderflow.IOC, -3)
+		}
+	}
+	s := g.quote()
+	g.resting = append(g.resting, s.id)
+	return s
+}
+
+// moveBackstops returns the steps that renew the backstops, if that is due. A new backstop comes
+// before the cancel of the old one, so that a side is never without one. The renewal also brings
+// the backstops back after a halt or a close.
+func (g *generator) moveBackstops() (steps []step) {
+	if g.backstop == 0 || g.now < g.backstopDue {
+		return nil
+	}
+	g.backstopDue = g.now + backstopEvery
+	for side, old := range g.backstopIDs {
+		s := g.orderOn(book.Side(side), orderflow.Add, generatedDepth+1)
+		s.qty = g.backstop
+		g.backstopIDs[side] = s.id
+		steps = append(steps, s)
+		if old != 0 {
+			steps = append(steps, step{op: opSweep, time: g.now, id: old})
+		}
+	}
+	return steps
 }
 
 // wander moves the middle. The chance of a step away from the start falls with the distance, so
@@ -80,10 +124,16 @@ func (g *generator) quote() step {
 
 // order makes an order on a random side, so many steps behind the middle.
 func (g *generator) order(op orderflow.Op, away int64) step {
-	side := book.Side(g.random.IntN(2))
-	if g.lastID++; side == book.Buy {
+	s := g.orderOn(book.Side(g.random.IntN(2)), op, away)
+	s.qty = (1 + g.random.Int64N(20)) * g.size
+	return s
+}
+
+// orderOn makes an order without a quantity.
+func (g *generator) orderOn(side book.Side, op orderflow.Op, away int64) step {
+	g.lastID++
+	if side == book.Buy {
 		away = -away
 	}
-	return step{op: op, side: side, id: g.lastID, price: max(g.mid+away, 1) * g.stepInUnits,
-		qty: (1 + g.random.Int64N(20)) * g.size}
+	return step{op: op, side: side, time: g.now, id: g.lastID, price: max(g.mid+away, 1) * g.stepInUnits}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,8 +23,7 @@ const (
 )
 
 // ownFirm matches the participants that the demo adds for itself.
-var ownFirm = regexp.MustCompile(`^(` + PageFirm + `|` + cluster.PlayerFirm + `|` + counterpartyFirm + `|` +
-	traderFirm + `\d+)$`)
+var ownFirm = config.DemoFirm
 
 // Logons are the credentials that Configure has given out. The lists are in the file's order.
 type Logons struct {
@@ -80,7 +78,7 @@ func (f *File) CurrencyWarnings() []string { return f.reference.Disagreements(f.
 // NetworkWarnings says who could trade as another firm, if the market is open to other hosts. The
 // seeds of the Samples are their names.
 func (f *File) NetworkWarnings() (warnings []string) {
-	if slices.Contains(Samples, f.Demo.Seed) {
+	if slices.Contains(Samples, f.Demo.Seed) || f.Demo.Seed == exampleSeed {
 		warnings = append(warnings, "everybody knows this sample's seed, and so all keys and passwords; "+
 			"remove the seed from the file, which `exchange demo sample` prints")
 	}

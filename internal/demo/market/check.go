@@ -66,6 +66,7 @@ func (f *File) check() error {
 	err := cmp.Or(
 		each("firms", f.Firms, (*Firm).check),
 		each("flows", f.Flows, func(flow *Flow) error { return flow.check(f.Dir, find) }),
+		each("flows", f.Flows, f.sizeBackstop),
 		each("traders", f.Traders, func(t *Traders) error { return t.check(find) }),
 		each("counterparties", f.Counterparties, func(c *Counterparty) error {
 			in, err := find("counterparties", c.Symbol)
@@ -197,7 +198,7 @@ func (flow *Flow) check(dir string, find finder) (err error) {
 // Open begins the flow. Generated flows with different seeds differ.
 func (flow *Flow) Open(seed uint64, notice func(string)) (*play.Flow, error) {
 	if flow.File == "" {
-		return play.Generate(flow.instrument.Instrument, flow.instrument.price, seed), nil
+		return play.GenerateWithBackstops(flow.instrument.Instrument, flow.instrument.price, seed, flow.backstop), nil
 	}
 	file := play.File{Path: flow.File, Instruments: []play.Instrument{flow.instrument.Instrument}, From: flow.start,
 		Notice: notice}

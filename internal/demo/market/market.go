@@ -69,6 +69,7 @@ type Flow struct {
 	// Pace is the Speed as a number.
 	Pace       float64 `toml:"-"`
 	start      time.Duration
+	backstop   int64 // in units; see sizeBackstop
 	instrument instrument
 }
 
