@@ -132,7 +132,15 @@ func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 }
 
 func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
-	r, bad := g.cancel(c, &book.Command{Kind: book.MassCancel, Code: book.CancelOfSession})
+	command := book.Command{Kind: book.MassCancel, Code: book.CancelOfSession}
+	switch c.params.take("all_sessions") {
+	case "true":
+		command.Code = book.CancelOfParticipant
+	case "", "false":
+	default:
+		return dst, invalid("all_sessions must be true or false")
+	}
+	r, bad := g.cancel(c, &command)
 	if bad != nil {
 		return dst, bad
 	}

@@ -271,6 +271,9 @@ func TestCancelAllListsWhatItEnds(t *testing.T) {
 	}
 	r.expect(r.ann, "DELETE /orders", 200, `["`+idOf(1501)+`"]`)
 	r.expect(r.ann, "DELETE /orders", 200, "[]")
+	r.expect(r.ann, "DELETE /orders?all_sessions=true", 200, "[]")
+	r.expect(r.ann, "DELETE /orders?all_sessions=false", 200, "[]")
+	r.expect(r.ann, "DELETE /orders?all_sessions=yes", 400, "true or false")
 	r.expect(r.bob, "GET /orders", 200, idOf(1502))
 	r.apply(book.Command{Kind: book.MassCancel, Code: 'P'}) // as exchange admin end-day does
 	r.expect(r.bob, "GET /orders/"+idOf(1502), 200, `"cancel_reason":"cancelled by the exchange"`)
