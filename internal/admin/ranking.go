@@ -28,6 +28,9 @@ type Ranking struct {
 	Firms    []Ranked `json:"firms"`
 	// Prices has the value of one unit of each other currency that a participant has.
 	Prices map[string]string `json:"prices"`
+	// OpeningPrices has the value of one unit of each currency at the instruments' reference_price
+	// settings. An instrument without that setting counts with its last price.
+	OpeningPrices map[string]string `json:"opening_prices"`
 	// Unpriced are the currencies without a price, which count as 0.
 	Unpriced []string `json:"unpriced,omitempty"`
 }
@@ -58,7 +61,7 @@ func (a *Ranking) Print(out io.Writer) {
 	}
 }
 
-// rate is an instrument's last price, or else its reference price; nil: it has neither.
+// rate is an instrument's price; nil: it has none.
 type rate struct {
 	base, quote string
 	price       *big.Rat
@@ -72,10 +75,10 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 			return answer, err
 		}
 		// One read, so that the balances and the prices are of one moment.
-		var rates []rate
+		var rates, opening []rate
 		held := map[string][]book.Balance{}
 		err = r.Read(func(m *book.Market, _ bool) {
-			rates = ratesOf(m, r.Config().Web.Quote)
+			rates, opening = ratesOf(m, r.Config().Web.Quote)
 			for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 				if holdsFunds(m, number) {
 					held[m.Participant(number)] = m.Balances(number)
@@ -86,27 +89,58 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 			return nil, err
 		}
 		ranking, err := rank(held, rates, request.Get(ValueInKey))
-		if err == nil && request.Has("participant") {
+		if err != nil {
+			return nil, err
+		}
+		ranking.OpeningPrices = map[string]string{}
+		for currency, price := range pricesIn(ranking.Currency, opening) {
+			ranking.OpeningPrices[currency] = rounded(price)
+		}
+		if request.Has("participant") {
 			ranking.Firms = slices.DeleteFunc(ranking.Firms,
 				func(f Ranked) bool { return f.Participant != request.Get("participant") })
 		}
 		answer.(*Balances).Ranking = ranking
-		return answer, err
+		return answer, nil
 	}
 }
 
-func ratesOf(m *book.Market, marketCurrency string) (all []rate) {
+// ratesOf returns the instruments' last prices, and their reference_price settings. Where an
+// instrument lacks one of the two, the other stands in.
+func ratesOf(m *book.Market, marketCurrency string) (last, opening []rate) {
 	for number := uint16(1); int(number) <= m.NumInstruments(); number++ {
 		if entry := m.InstrumentEntry(number); !entry.Retired {
 			base, quote := m.Currencies(number)
-			r := rate{base: base, quote: cmp.Or(quote, marketCurrency)}
-			if units := m.Bands(number).Reference * m.Instrument(number).Tick; units > 0 {
-				r.price, _ = new(big.Rat).SetString(listing.Of(entry.InstrumentSpec).Price(units))
+			at := func(units int64) rate {
+				r := rate{base: base, quote: cmp.Or(quote, marketCurrency)}
+				if units > 0 {
+					r.price, _ = new(big.Rat).SetString(listing.Of(entry.InstrumentSpec).Price(units))
+				}
+				return r
 			}
-			all = append(all, r)
+			units := m.Bands(number).Reference * m.Instrument(number).Tick
+			last, opening = append(last, at(units)), append(opening, at(cmp.Or(entry.ReferencePrice, units)))
 		}
 	}
-	return all
+	return last, opening
+}
+
+// Profit returns how much more than some opening funds a value is. The funds are amounts by
+// currency, and count at the OpeningPrices.
+func (a *Ranking) Profit(value string, funds map[string]string) string {
+	profit := exact(value)
+	for currency, amount := range funds {
+		profit.Sub(profit, new(big.Rat).Mul(exact(amount), exact(a.OpeningPrices[currency])))
+	}
+	return rounded(profit)
+}
+
+// exact reads a decimal. A text that is none, such as the price of an unpriced currency, is 0.
+func exact(decimal string) *big.Rat {
+	if number, valid := new(big.Rat).SetString(decimal); valid {
+		return number
+	}
+	return new(big.Rat)
 }
 
 // pricesIn values each currency through the fewest instruments. Among equally short ways, the

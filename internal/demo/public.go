@@ -12,6 +12,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cluster"
+	"exchange/internal/demo/market"
 	"exchange/internal/page"
 
 	"github.com/valyala/fasthttp"
@@ -31,6 +32,8 @@ type marketState struct {
 	// Resets counts the resets. A page that sees another count loads itself again.
 	Resets  int64          `json:"resets"`
 	Ranking *admin.Ranking `json:"ranking,omitempty"`
+	// Profits has what each ranked firm of the market file has gained since its opening funds.
+	Profits map[string]string `json:"profits,omitempty"`
 }
 
 // publicPage serves what everybody may see. It has no token, and none of the routes /demo/.
@@ -40,6 +43,7 @@ type publicPage struct {
 
 	mu      sync.Mutex
 	ranking *admin.Ranking
+	profits map[string]string
 	ranked  time.Time
 }
 
@@ -110,11 +114,11 @@ func (p *publicPage) answerMarket(c *fasthttp.RequestCtx) bool {
 	defer p.mu.Unlock()
 	if p.demo.market.Demo.Ranking != "" && time.Since(p.ranked) > rankingLasts {
 		if ranking, err := p.demo.rank(); err == nil {
-			p.ranking = ranking
+			p.ranking, p.profits = ranking, profitsOf(p.demo.market.Firms, ranking)
 		}
 		p.ranked = time.Now()
 	}
-	give(c, marketState{p.demo.resets.Load(), p.ranking}, nil)
+	give(c, marketState{p.demo.resets.Load(), p.ranking, p.profits}, nil)
 	return true
 }
 
@@ -125,6 +129,24 @@ func (d *Demo) rank() (*admin.Ranking, error) {
 		return nil, err
 	}
 	return answer.(*admin.Balances).Ranking, nil
+}
+
+// profitsOf returns the profits of the firms that are in a ranking, by their names.
+func profitsOf(firms []market.Firm, ranking *admin.Ranking) map[string]string {
+	values, profits := map[string]string{}, map[string]string{}
+	for _, ranked := range ranking.Firms {
+		values[ranked.Participant] = ranked.Value
+	}
+	for _, firm := range firms {
+		funds := map[string]string{}
+		for currency, amount := range firm.Funds {
+			funds[currency] = market.Text(amount)
+		}
+		if value := values[firm.Name]; value != "" && len(funds) > 0 {
+			profits[firm.Name] = ranking.Profit(value, funds)
+		}
+	}
+	return profits
 }
 
 // checkRanking refuses a currency in which the page could show no ranking.

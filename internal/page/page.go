@@ -20,8 +20,9 @@
 //	assets/ticket.js     the order form's types and times in force
 //	assets/orders.js     order entry, and the participant's orders
 //	assets/money.js      its balances and fills; an order's value and fee
+//	assets/afford.js     the largest order that a balance covers
 //	assets/demo.js       a demo's key, and its buttons that end the leader
-//	assets/market.js     a demo's ranking, and its resets
+//	assets/market.js     a demo's ranking, a firm's rank and profit, and the resets
 //
 // The operator's page, on the port admin, shares the style sheet, the charts and answer.js:
 //

@@ -20,6 +20,15 @@ function nearPrice(indicative, bids, asks, count) {
   return all.slice(first, first + count);
 }
 
+// scaleOf returns the total that fills a bar or the picture. A level that is hundreds of times as
+// large as the usual one, like a flow's backstop, would flatten all others, so it is left out.
+function scaleOf(...sides) {
+  const sizes = sides.flat().map((level) => level.size).sort((a, b) => a - b);
+  const huge = 200 * sizes[sizes.length >> 1];
+  const total = (levels) => levels.reduce((sum, level) => (level.size > huge ? sum : sum + level.size), 0);
+  return Math.max(Number.MIN_VALUE, ...sides.map(total));
+}
+
 // markOwn shows in a cell how much of a level is the user's, and returns that.
 function markOwn(cell, side, level, own) {
   const mine = own.reduce((sum, o) => (o.side === side && o.price === level?.price ? sum + o.size : sum), 0);
@@ -81,7 +90,7 @@ export class Book {
   draw(auction, own) {
     const bids = this.sorted('buy');
     const asks = this.sorted('sell');
-    const most = Math.max(Number.MIN_VALUE, bids[Math.min(bids.length, rows) - 1]?.total ?? 0, asks[Math.min(asks.length, rows) - 1]?.total ?? 0);
+    const most = scaleOf(bids.slice(0, rows), asks.slice(0, rows));
     const overlap = auction.price !== null;
     id('sides').hidden = overlap;
     id('crossed').hidden = !overlap;
@@ -103,7 +112,7 @@ export class Book {
       cells[0].textContent = level ? level.text : '';
       cells[1].textContent = level ? number(level.size) : '';
       cells[2].textContent = level ? number(level.total) : '';
-      row.style.setProperty('--part', `${level ? (100 * level.total) / most : 0}%`);
+      row.style.setProperty('--part', `${level ? Math.min(100, (100 * level.total) / most) : 0}%`);
       row.classList.toggle('own', markOwn(cells[1], side, level, own) > 0);
     });
   }
@@ -137,9 +146,9 @@ export class Book {
     const away = [bids, asks].flatMap((levels) => levels.slice(0, reach).map((l) => Math.abs(l.price - middle))).sort((a, b) => a - b);
     const half = 1.02 * Math.min(away.at(-1), 3 * away[away.length >> 1]); // a few orders far off do not count
     const near = (level) => Math.abs(level.price - middle) <= half;
-    const most = Math.max(...[bids, asks].map((levels) => levels.filter(near).at(-1).total));
+    const most = scaleOf(bids.filter(near), asks.filter(near));
     const x = (price) => (500 + (500 * (price - middle)) / half).toFixed(1);
-    const y = (total) => (100 - (95 * total) / most).toFixed(1);
+    const y = (total) => Math.max(0, 100 - (95 * total) / most).toFixed(1);
     const path = (levels, edge) =>
       `M${x(levels[0].price)} 100` + levels.filter(near).map((l) => `H${x(l.price)}V${y(l.total)}`).join('') + `H${edge}V100Z`;
     id('depth-bids').setAttribute('d', path(bids, 0));

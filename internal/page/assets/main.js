@@ -38,7 +38,7 @@ let listed = new Map(); // products by id
 let session = ''; // of the feed
 let changed = true;
 const orders = new Orders(() => (changed = true), (product) => (listed.has(product) ? symbolOf(listed.get(product)) : product ?? ''),
-  (product) => listed.get(product));
+  (product) => listed.get(product), () => book.sorted('sell'));
 
 const feed = new Feed(cluster.replicas, {
   async begin(replica, now) {
@@ -92,15 +92,17 @@ const feed = new Feed(cluster.replicas, {
 function trade(account, fields) {
   orders.use(account, fields);
   feed.use(account);
+  market?.drawStanding();
 }
 
+// Only a demo serves the page without being a replica.
+const market = cluster.replica ? null : new Market(() => id('firm').dataset.name, () => login?.afterReset());
 const login = cluster.token ? null : new Login(cluster.replicas, trade);
 if (cluster.token) { // a demo's own page alone has it
   const key = await new Demo(cluster.token, feed).request('key');
   trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
   showFirm(key.participant);
 }
-if (!cluster.replica) new Market(() => id('firm').dataset.name, () => login?.afterReset()); // a demo serves the page
 
 function say(text) {
   id('source').textContent = text;
@@ -194,6 +196,7 @@ setInterval(() => {
   changed = false;
   book.draw(auction, orders.resting());
   trades.draw();
+  orders.afford();
 }, redrawEvery);
 
 // begin asks the replicas for the instruments until one answers.

@@ -1,5 +1,7 @@
-// The participant's balances and fills, and the value and the fee of the order in the ticket.
+// The participant's balances and fills. For the order in the ticket: its value, its fee, and the
+// largest quantity that the participant can afford.
 
+import { mostToBuy, mostToSell } from './afford.js';
 import { amount, decimal, number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
@@ -22,7 +24,8 @@ export class Money {
 
   // clear shows nothing, and does not say that a list is empty before it has been read.
   clear() {
-    Object.assign(this, { rates: undefined, ratesOf: undefined });
+    Object.assign(this, { rates: undefined, ratesOf: undefined, held: [] });
+    id('buying-power').hidden = id('use-most').disabled = true;
     drawRows(id('balance-rows'), []);
     drawRows(id('fill-rows'), []);
     id('no-balances').hidden = true;
@@ -33,6 +36,7 @@ export class Money {
   async readBalances(account, current) {
     const held = (await account.request('GET', '/accounts')).filter((a) => Number(a.balance) !== 0);
     if (!current()) return;
+    this.held = held;
     drawRows(id('balance-rows'), held.map((a) => [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
     id('no-balances').hidden = held.length > 0;
   }
@@ -51,6 +55,26 @@ export class Money {
     if (!product) return;
     const rates = await account.request('GET', `/fees?product_id=${encodeURIComponent(product)}`);
     Object.assign(this, { rates, ratesOf: product });
+  }
+
+  // afford shows how much of a product the available balance buys or sells. offers are what a buy
+  // would pay, as for mostToBuy. A participant without balances may not need any, and sees nothing.
+  afford(productId, side, offers) {
+    const product = this.productOf(productId);
+    id('buying-power').hidden = !product || this.held.length === 0;
+    if (id('buying-power').hidden) {
+      id('use-most').disabled = true;
+      return;
+    }
+    const currency = side === 'buy' ? product.quote_currency : product.base_currency;
+    const available = this.held.find((a) => a.currency === currency)?.available ?? '0';
+    let most = '';
+    if (side === 'sell') most = mostToSell(product, available);
+    else if (offers.length > 0 && this.ratesOf === productId) most = mostToBuy(product, available, this.rates, offers);
+    const limit = most && `\nYou can ${side} up to ${amount(most)} ${product.base_currency}`;
+    id('afford').textContent = `${amount(available)} ${currency} available${limit}`;
+    id('use-most').value = most;
+    id('use-most').disabled = !(most > 0);
   }
 
   // estimate shows what an order is worth, and its fee if it trades at once and if it rests. A

@@ -4,7 +4,7 @@
 
 import { Refusal } from './account.js';
 import { Money } from './money.js';
-import { number } from './numbers.js';
+import { decimal, number } from './numbers.js';
 import { arrange, inFormWords, orderOf, termsOf } from './ticket.js';
 
 const id = (name) => document.getElementById(name);
@@ -16,8 +16,9 @@ const average = (o) => (o.executed_value / o.filled_size).toLocaleString('en', {
 
 export class Orders {
   // changed() is called when an order has changed. symbolOf(id) names a product, and productOf(id)
-  // gives it.
-  constructor(changed, symbolOf, productOf) {
+  // gives it. asks() gives the order book's offers, the best first.
+  constructor(changed, symbolOf, productOf, asks) {
+    this.asks = asks;
     this.money = new Money(productOf, symbolOf);
     this.changed = changed;
     this.symbolOf = symbolOf;
@@ -28,6 +29,11 @@ export class Orders {
       event.preventDefault();
       this.enter(new FormData(form));
     };
+    id('use-most').onclick = () => {
+      id('quantity').value = id('use-most').value;
+      this.label();
+    };
+    id('cancel-all').onclick = () => this.cancelAll();
   }
 
   // use begins to trade with an account, or with null ends it. Each order gets the further fields.
@@ -41,7 +47,7 @@ export class Orders {
     document.body.classList.toggle('trading', account !== null);
     for (const name of ['ticket', 'orders', 'balances', 'fills']) id(name).hidden = !account;
     this.money.clear();
-    id('answer').textContent = '';
+    id('answer').textContent = id('cancel-result').textContent = '';
     this.draw();
     this.read();
   }
@@ -84,6 +90,18 @@ export class Orders {
     id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbolOf(this.product)}`;
     id('enter').className = order.get('side');
     this.money.estimate(this.product, order.get('quantity'), order.get('price') ?? order.get('stop_price') ?? this.lastPrice, market);
+    this.afford();
+  }
+
+  // afford shows the largest order of the form's kind. The exchange checks a buy at its limit
+  // price, or else at its stop price, or else against the order book.
+  afford() {
+    const order = new FormData(id('ticket-form'));
+    const price = order.get('price') ?? order.get('stop_price');
+    let offers = [];
+    if (price === null) offers = this.asks().map((level) => ({ price: level.text, size: level.size.toFixed(8) }));
+    else if (decimal(price) > 0) offers = [{ price: price.trim() }];
+    this.money.afford(this.product, order.get('side'), offers);
   }
 
   // enter sends an order when the earlier ones are answered, so that they keep their sequence.
@@ -96,6 +114,7 @@ export class Orders {
       id('answer').textContent = `Not sent: ${error.message}`;
       return;
     }
+    id('cancel-result').textContent = '';
     const entered = Date.now();
     const own = { ...order, status: 'sent', filled_size: '0', created_at: new Date(entered).toISOString() };
     this.unlisted = [own, ...this.unlisted].slice(0, shown);
@@ -124,6 +143,24 @@ export class Orders {
     this.read();
   }
 
+  // cancelAll cancels the participant's orders in all markets, also those of FIX and OUCH, which
+  // the page cannot list. It waits for the orders that are on their way, so it cancels them too.
+  cancelAll() {
+    const { account } = this;
+    id('cancel-result').textContent = 'Cancelling…';
+    this.sending = this.sending.then(async () => {
+      if (account !== this.account) return;
+      let result = 'All your orders are cancelled, in every market, including those sent over FIX or OUCH.';
+      try {
+        await account.request('DELETE', '/orders?all_sessions=true');
+      } catch (error) {
+        result = `${error instanceof Refusal ? 'Not cancelled' : 'Your orders may still be open'}: ${error.message}`;
+      }
+      if (account === this.account) id('cancel-result').textContent = result;
+      this.read();
+    });
+  }
+
   // read reads the lists again. One reading runs at a time, so that no old answer follows a newer one.
   async read() {
     this.stale = true;
@@ -136,7 +173,7 @@ export class Orders {
       // Each list is drawn when it comes, so one that fails or is slow leaves the others as they are.
       const lists = {
         orders: this.readOrders(account, current),
-        balances: this.money.readBalances(account, current),
+        balances: this.money.readBalances(account, current).then(() => this.afford()),
         fills: this.money.readFills(account, current),
         fees: this.money.readRates(account, this.product).then(() => this.label()),
       };
