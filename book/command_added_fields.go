@@ -34,10 +34,11 @@ func (d *Details) added() []uint64 {
 }
 
 // eventHalves is an Event in two parts. The compiler clears and copies a whole event in a loop,
-// and each half without one, which takes 40 % fewer instructions.
+// and each half without one, which takes 40 % fewer instructions. It moves two words at a time,
+// so front has an even number of them.
 type eventHalves struct {
-	front [eventWords / 2]uint64
-	back  [eventWords - eventWords/2]uint64
+	front [fixedEventWords / 2]uint64
+	back  [eventWords - fixedEventWords/2]uint64
 }
 
 // clear is *e = Event{}, and set is *e = *from.
@@ -54,7 +55,10 @@ func (e *Event) set(from *Event) {
 }
 
 // HasAddedFields reports whether a field behind OrigID is set.
-func (c *Command) HasAddedFields() bool { return wordsSet(c.added()) > 0 }
+func (c *Command) HasAddedFields() bool {
+	type addedWords = [commandWords - fixedCommandWords]uint64
+	return *(*addedWords)(c.added()) != addedWords{}
+}
 
 // MaxAddedLen returns how many bytes the added fields of a command or an event may take when it is
 // encoded, besides MaxCommandLen or MaxEventLen.

@@ -24,7 +24,7 @@ const (
 	trailing typeSet = 1<<TrailingStop | 1<<TrailingStopLimit
 )
 
-func (s typeSet) has(t OrderType) bool { return t < 32 && s&(1<<(t&31)) != 0 }
+func (s typeSet) has(t OrderType) bool { return s&(1<<(t&31)) != 0 && t < 32 }
 
 // conditionsReason returns the reject reason if the command's conditions are invalid.
 func (c *Command) conditionsReason(now int64, ref *catalog) Reason {

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"math"
 
-	"exchange/book/internal/session"
 	"exchange/book/internal/state"
 	"exchange/internal/planted"
 )
@@ -59,15 +58,16 @@ const (
 // outlivesReset reports whether a message is carried over. Other answers to requests are not: the
 // client knows that it waits for one, and asks for the order's status.
 func outlivesReset(e *Event) bool {
-	switch e.Kind {
-	case Filled, Cancelled, Triggered, CarriedOver, TradeCancelled:
-		return true
-	}
-	return copied(e.Kind) && (e.Flags&DropCopy != 0 || e.Kind == Reduced && e.Reason == SelfTradePrevented)
+	return e.Flags&DropCopy != 0 && copied(e.Kind) || carriedKinds[e.Kind] ||
+		e.Kind == Reduced && e.Reason == SelfTradePrevented
 }
 
-// keep notes a report, and keeps it if it outlives a reset. sessions are those of the market.
-func (d *delivery) keep(e *Event, sessions []session.State) {
+// carriedKinds are the kinds of reports that are always carried over.
+var carriedKinds = [256]bool{Filled: true, Cancelled: true, Triggered: true, CarriedOver: true, TradeCancelled: true}
+
+// keep notes a report, and keeps it if it outlives a reset. connected is true if the report's
+// session has a connection, and sessions is how many periods are in use.
+func (d *delivery) keep(e *Event, connected bool, sessions int) {
 	st := &d.periods[e.Session]
 	if e.OutSeq == 1 && st.len() == 0 {
 		st.oldestDetails = math.MaxUint32
@@ -79,13 +79,11 @@ func (d *delivery) keep(e *Event, sessions []session.State) {
 	made := madeAway
 	if st.waiting {
 		made = madeWaiting
-	} else if sessions[e.Session].Connected {
+	} else if connected {
 		made = madeConnected
 	}
-	if st.len() >= maxUndelivered {
-		d.loseOldest(st)
-	} else if d.reports.len >= maxUndeliveredOfAll {
-		d.loseOldest(fullest(d.periods[:len(sessions)]))
+	if st.len() >= maxUndelivered || d.reports.len >= maxUndeliveredOfAll {
+		d.makeRoom(st, sessions)
 	}
 	r := d.reports.push(&st.pending)
 	r.number, r.made = e.OutSeq, made
@@ -97,6 +95,14 @@ func (st *period) noteDetails(number uint32) {
 	if number != 0 {
 		st.oldestDetails = min(st.oldestDetails, number)
 	}
+}
+
+// makeRoom drops reports of a period that is at its own bound, or else of the fullest period.
+func (d *delivery) makeRoom(st *period, sessions int) {
+	if st.len() < maxUndelivered {
+		st = fullest(d.periods[:sessions])
+	}
+	d.loseOldest(st)
 }
 
 // fullest returns the first period that has most undelivered reports.

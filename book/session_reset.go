@@ -29,10 +29,12 @@ func (m *Market) keepReports() {
 	for m.keptUpTo < len(m.out) {
 		e := &m.out[m.keptUpTo]
 		m.keptUpTo++
-		switch {
-		case e.OutSeq == 0:
-		case !m.sessions.All[e.Session].IsWeb():
-			m.delivery.keep(e, m.sessions.All)
+		if e.OutSeq == 0 {
+			continue
+		}
+		switch s := &m.sessions.All[e.Session]; {
+		case !s.IsWeb():
+			m.delivery.keep(e, s.Connected, len(m.sessions.All))
 		case changesBlotter(e.Kind):
 			m.blotters.note(e, m.cmd, m.ref.units(e.Instrument))
 		}

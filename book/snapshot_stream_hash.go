@@ -23,14 +23,21 @@ import (
 
 // roll takes a command and its events into the rolling hash.
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
-	if hasAES {
-		h = rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
-	} else {
+	fees := int64(0)
+	for i := range events {
+		fees |= events[i].Fee | events[i].SellFee // all added fields
+	}
+	switch {
+	case !hasAES:
 		h = rollSoft(h, time, c, events)
+	case fees == 0 && !c.HasAddedFields(): // the fast path
+		return rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
+	default:
+		h = rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
 	}
 	h = hashAdded(h, 0, c.added())
 	for i := range events {
-		if e := &events[i]; e.Fee|e.SellFee != 0 { // all added fields
+		if e := &events[i]; e.Fee|e.SellFee != 0 {
 			h = hashAdded(h, i+1, e.added())
 		}
 	}
