@@ -1,12 +1,12 @@
-// Package replica runs a deterministic application on a consensus node: a counter, a key-value
-// store, an exchange. All replicas have the same state, and what a client got an answer for is
-// kept as long as a majority of the replicas runs.
+// Package replica runs a deterministic application on a consensus node, for example a counter, a
+// key-value store or an exchange. All replicas have the same state. A command that was acknowledged
+// to a client is kept as long as a majority of the replicas runs.
 //
 // There are two ways to write an application:
 //
-//   - Machine: any goroutine of the leader calls Service.Execute and gets the answer of its
-//     command. Begin with OpenMachine; examples/counter and examples/kv are whole programs.
-//   - Application: it runs on the replica's loop. The loop gives it the decided payloads and asks
+//   - Machine: any goroutine of the leader calls Service.Execute and gets the answer to its
+//     command. Begin with OpenMachine. examples/counter and examples/kv are whole programs.
+//   - Application: it runs on the replica's loop. The loop gives it the committed payloads and asks
 //     it for new ones, without another goroutine between them.
 //
 // # Files
@@ -86,39 +86,41 @@
 //	durability_release.go      answers wait for the disks
 //	durability_backlog.go      how long they have waited
 //
-// Package thread sets up the loop's thread, pages gets large pages, and ending resets the
-// connections of a killed process.
+// Package thread sets up the loop's thread, package pages gets large pages, and package ending
+// resets the connections of a killed process.
 //
 // # What the package does for an application
 //
-//   - It counts every start of a replica. A replica that lost its memory is a learner: it does not
-//     vote until it has the decided state.
-//   - A new leader first proposes an entry of its own, and answers clients only when that has been
-//     applied. Then its state is current.
+//   - It counts every start of a replica. A replica that has lost its memory is a learner: it does
+//     not vote until it has caught up with the committed state.
+//   - A new leader first proposes an entry of its own, and answers clients only when it has applied
+//     that entry. Its state is up to date by then.
 //   - A returning replica gets its state from a follower, if there is one, and then the entries
-//     decided since. With a journal it usually needs only the entries.
+//     that were committed since. With a journal it usually needs only the entries.
 //   - Members are added, removed and moved while the cluster runs (Replica.ChangeMembers).
-//   - Commands longer than a log entry are sent in parts.
-//   - A leader whose state is missing hands over the leadership.
+//   - A command that is longer than a log entry is sent in parts.
+//   - A leader that has no state hands over to another replica.
 //   - Clients of a follower are forwarded to the leader, or refused. With a Streamer they stay
-//     at their member, also when the leader changes.
-//   - The loop has a thread of its own, which runs at once when another replica has died. It never
-//     waits for a socket or a disk.
+//     connected to their member, even when the leader changes.
+//   - The loop has a thread of its own, which runs at once when another replica has died. The loop
+//     never waits for a socket or a disk.
 //
 // # Durability
 //
-// With Config.Journal every decided entry also goes to a journal on disk. Config.Durability says
-// which copies there are before anything that follows from an entry leaves a replica:
+// With Config.Journal, every committed entry also goes to a journal on disk. Config.Durability says
+// which copies of an entry must exist before the entry is released, that is, before its results may
+// leave a replica:
 //
 //	none       the memory of a majority; no journal
 //	memory     the same, while a journal is at most MaxBehindEntries and MaxBehind behind
 //	one-disk   the memory of a majority and one disk
 //	disk       the disks of a majority
 //
-// The state machine runs ahead; only what is sent waits. A Service does that for its answers. An
-// Application that sends anything itself implements Releaser. When the policy cannot be met,
-// nothing is released, and Status.Held says why. The policy in force is lowered only when most
-// voters ask for that. A replica whose journal fails stops, and the others continue.
+// The state machine executes an entry at once, and only its output waits. A Service delays its
+// answers in this way. An Application that sends anything itself implements Releaser. When the
+// policy cannot be met, nothing is released, and Status.Held says why. The policy in effect is
+// lowered only when most voters ask for that. A replica whose journal fails stops, and the others
+// continue.
 //
 // # The identifiers of recovery
 //
@@ -165,14 +167,14 @@
 //	              wins     the higher one, if takeover, history and epoch are equal. If a list
 //	                       names no cluster, its version counts before history and epoch
 //
-//	directory     is       a number that tells a member's journal directory from its earlier ones
+//	directory     is       a number that rises each time a member's journal directory is replaced
 //	number        code     epoch.Record.Directory; Record.Others has those of the other members
 //	              set by   the member, when a new or outdated directory first takes part, or
 //	                       when it has to cancel a promise
 //	              stored   in the epoch file of the member, and in those of the other members
 //	              wins     the higher one: the promises of a replaced directory are ignored
 //
-//	incarnation   is       a number that tells a replica's start from its earlier ones
+//	incarnation   is       a number that rises with each start of a replica
 //	              code     incarnation.number, Replica.Incarnation
 //	              set by   the replica, at each start, and when it enters another epoch
 //	              stored   in Dir/replica-N.incarnation, and in the epoch file
@@ -185,7 +187,7 @@
 //
 // The replica learns of the takeover from another member's list (members_http.go), or from a
 // message about epochs (epoch_members.go). A replica that starts asks for the lists before it
-// takes part in any epoch. Replica.heeds in takeover_rivals.go then decides. The replica ignores
+// takes part in any epoch. The rules in takeover_rivals.go then decide. The replica ignores
 // a takeover that was given up. While its own cluster runs, it also ignores a takeover that does
 // not run, or that has had an outage since the operator's command. Otherwise it follows:
 //

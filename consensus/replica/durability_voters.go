@@ -14,48 +14,55 @@ import (
 	"exchange/internal/planted"
 )
 
-// The voters' configurations choose the policy together, so that no single host can lower it:
+// The voters' configurations choose the durability policy together, so that no single host can
+// lower it:
 //
-//   - A new leader keeps the policy of the log. Its own configuration can only raise it.
-//   - The leader asks the voters for their configurations, and moves the policy to the one that
+//   - A new leader keeps the policy that the log names. Its own configuration can only raise it.
+//   - The leader asks the voters for their configurations, and changes the policy to the one that
 //     more than half of them have.
-//   - A voter that does not answer counts for the policy of the log. So does a voter with
-//     Config.DurabilityFollows, unless the voters with whole configurations raise the policy.
+//   - A voter that does not answer counts as a vote for the log's policy. So does a voter with
+//     Config.DurabilityFollows, but it does not keep the voters with complete configuration files
+//     from raising the policy.
 //   - The policy rises only when more than half of the voters run with a journal.
 //
-// The simulations of Embed have no requests: there each leader has its own policy.
+// Embedded replicas send no requests, so there each leader uses its own policy.
 
 const askVotersEvery = time.Second
 
-// durabilityAnswer is the answer to queryDurability. An earlier program has only the first three
+// durabilityAnswer is the answer to queryDurability. An earlier release sends only the first three
 // fields.
 type durabilityAnswer struct {
 	Cluster string `json:"cluster"`
 	ID      int    `json:"id"`
-	InForce string `json:"policy,omitempty"` // empty: the replica has no state
+	InForce string `json:"policy,omitempty"` // the policy in effect, or empty if the member has no state
 
 	Configured string `json:"configured,omitempty"`
 	Follows    bool   `json:"follows,omitempty"`
-	Joined     bool   `json:"joined,omitempty"` // it has Config.Join
-	// Logged and LoweredFrom are those of policyState.
+	Joined     bool   `json:"joined,omitempty"` // true if the member has Config.Join
+	// Logged and LoweredFrom are the fields logged and loweredFrom of the member's policyState.
 	Logged      string        `json:"logged,omitempty"`
 	LoweredFrom string        `json:"lowered_from,omitempty"`
 	LoweredAgo  time.Duration `json:"lowered_ago,omitempty"`
-	// Epoch is the one that the replica runs in; nil: it does not run, or knows no epoch.
+	// Epoch is the epoch that the member runs in. It is nil if the member's loop does not run, or
+	// knows no epoch.
 	Epoch *epoch.Epoch `json:"epoch,omitempty"`
 }
 
 func (r *Replica) ownDurability() durabilityAnswer {
-	a := durabilityAnswer{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Configured: r.cfg.Durability, Follows: r.cfg.DurabilityFollows}
-	a.Joined = r.cfg.Join != ""
+	a := durabilityAnswer{
+		Cluster: r.cfg.Cluster, ID: r.cfg.ID,
+		Configured: r.cfg.Durability, Follows: r.cfg.DurabilityFollows, Joined: r.cfg.Join != "",
+	}
 	r.Do(func() {
 		if e := r.runsIn(); e.Number > 0 {
 			a.Epoch = &e
 		}
 		if p := &r.gate.policyState; r.haveState {
-			a.InForce, a.Logged = p.policy.String(), p.logged.String()
+			a.InForce = p.policy.String()
+			a.Logged = p.logged.String()
 			if from := p.lowered(r.now); from != 0 {
-				a.LoweredFrom, a.LoweredAgo = from.String(), time.Duration(r.now-p.loweredAt)
+				a.LoweredFrom = from.String()
+				a.LoweredAgo = time.Duration(r.now - p.loweredAt)
 			}
 		}
 	})
@@ -67,7 +74,8 @@ func (r *Replica) answerDurability() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// askVoters asks the voters of a list at once. One that does not answer gives the zero value.
+// askVoters sends queryDurability to the voters of a list in parallel. The result has the zero
+// value for a voter that does not answer.
 func (r *Replica) askVoters(client *http.Client, list Membership) []durabilityAnswer {
 	voters := list.voters()
 	answers := make([]durabilityAnswer, len(voters))
@@ -79,19 +87,22 @@ func (r *Replica) askVoters(client *http.Client, list Membership) []durabilityAn
 	return answers
 }
 
-// askDurability asks a member; the zero value: it does not answer.
+// askDurability returns a member's answer to queryDurability, or the zero value if it does not
+// answer.
 func (r *Replica) askDurability(client *http.Client, m Member) (a durabilityAnswer) {
 	if m.ID == r.cfg.ID {
 		return r.ownDurability()
 	}
-	if getJSON(context.Background(), client, m.State, membersRequest(queryDurability), &a) != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
+	err := getJSON(context.Background(), client, m.State, membersRequest(queryDurability), &a)
+	if err != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
 		return durabilityAnswer{}
 	}
 	return a
 }
 
-// agreedPolicy returns the policy that a leader aims at. A host that has joined gets a journal only
-// at its next start, and until then a stronger policy would make every entry wait.
+// agreedPolicy returns the policy that a leader should put into effect. It does not raise the
+// policy unless most voters have a journal. A host that has joined gets its journal only at its
+// next start, and until then a stronger policy would make every entry wait.
 func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 	journals := 0
 	for _, v := range voters {
@@ -106,9 +117,11 @@ func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return asked
 }
 
-// askedPolicy returns the policy furthest from logged that more than half of the voters ask for.
+// askedPolicy returns the policy that the voters ask for. It starts from logged, and goes up or
+// down only as far as more than half of the voters want to go.
 func askedPolicy(voters []durabilityAnswer, logged policy) policy {
-	// The keys of a host that has joined are its own, and no other voter follows them.
+	// Voters that follow the cluster's policy are left out of a raise only if some voter has a
+	// complete configuration file. A joined host's settings apply only to that host.
 	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
 	var all, raising []policy
 	for _, v := range voters {
@@ -135,9 +148,9 @@ func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return min(logged, all[len(all)/2])
 }
 
-// ClusterDurability returns the Durability for a host that joins: the policy in force, or a
-// stronger one that the voters agree on. false: no voter has a state at present. Any goroutine but
-// the loop's may call it.
+// ClusterDurability returns the Durability for a host that joins: the policy in effect, or a
+// stronger one that the voters agree on. It returns false if no voter has a state at present. Any
+// goroutine except the loop may call it.
 func (r *Replica) ClusterDurability() (string, bool) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -145,14 +158,15 @@ func (r *Replica) ClusterDurability() (string, bool) {
 	var logged policy
 	for _, v := range voters {
 		if v.Configured == "" {
-			v.Logged = v.InForce // an earlier program
+			v.Logged = v.InForce // an earlier release sends only InForce
 		}
 		logged = max(logged, policyNamed(v.Logged))
 	}
 	return max(logged, askedPolicy(voters, logged)).String(), logged != 0
 }
 
-// followVoters gives a leader the voters' policy, until the replica stops.
+// followVoters asks the voters for their policies regularly while this replica leads, and passes
+// the result to the loop. It returns when the replica stops.
 func (r *Replica) followVoters() {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -185,7 +199,8 @@ func (r *Replica) askVotersSoon() {
 	}
 }
 
-// stated is the policy that this replica's own configuration asks for; 0: none.
+// stated returns the policy that this replica's own configuration asks for, or 0 if the replica
+// follows the cluster's policy.
 func (r *Replica) stated() policy {
 	if r.cfg.DurabilityFollows {
 		return 0
@@ -193,8 +208,8 @@ func (r *Replica) stated() policy {
 	return policyNamed(r.cfg.Durability)
 }
 
-// firstPolicy is the policy that a new leader names. It does not raise policyNone by itself: most
-// voters have no journal then, and every entry would wait.
+// firstPolicy returns the policy that a new leader names in its first entry. The leader does not
+// raise policyNone by itself, because most voters have no journal then, and every entry would wait.
 func (r *Replica) firstPolicy() policy {
 	switch logged := r.gate.logged; {
 	case r.embedded || planted.Bug("the leader's own policy is in force"):
@@ -206,7 +221,9 @@ func (r *Replica) firstPolicy() policy {
 	}
 }
 
-// aimAt makes a leader's entries name the voters' policy, or its own if that is stronger.
+// aimAt makes the leader's entries name the policy that the voters agree on, or the leader's own
+// policy if that is stronger. If the voters agree on policyNone, the leader's own policy does not
+// count.
 func (r *Replica) aimAt(agreed policy) {
 	g, l := &r.gate, &r.lead
 	if agreed != policyNone {
@@ -215,26 +232,29 @@ func (r *Replica) aimAt(agreed policy) {
 	switch {
 	case agreed == g.own || planted.Bug("the leader's own policy is in force"):
 	case l.current:
-		g.own, l.change = agreed, policyChange{due: true, lowers: agreed != policyNone && agreed < max(g.own, g.policy)}
-	case agreed == policyNone: // the first entry may wait for journals that are gone
+		l.change = policyChange{due: true, lowers: agreed != policyNone && agreed < max(g.own, g.policy)}
+		g.own = agreed
+	case agreed == policyNone: // the leader's first entry may be waiting for journals that no longer exist
 		g.own = agreed
 	}
 }
 
-// policyChange is how a current leader brings gate.own into force (see durability_policy.go).
+// policyChange tracks the entries with which a leader puts gate.own into effect (see
+// durability_policy.go).
 type policyChange struct {
-	due       bool   // an entry is needed, also if the application has no payload
-	lowers    bool   // and an entryLead before it
-	announced uint64 // index of the first entry that names the weaker policy; 0: none yet
+	due       bool   // an entry is needed, even if the application has no payload
+	lowers    bool   // the policy gets weaker, so an entryLead must announce it first
+	announced uint64 // the index of that entryLead, or 0 if it is not proposed yet
 }
 
-// lowering tells whether the leader names a weaker policy that may not come into force yet.
+// lowering reports whether the leader's entries name a weaker policy that must not take effect yet,
+// because the entry that announces it is not released.
 func (r *Replica) lowering() bool {
 	c := &r.lead.change
 	return c.lowers && (c.announced == 0 || c.announced > r.gate.released)
 }
 
-// entryKind returns the kind of a current leader's next entry, and whether that entry is needed
+// entryKind returns the kind of the leader's next entry, and whether that entry is needed even
 // without a payload.
 func (r *Replica) entryKind() (kind byte, needed bool) {
 	c := &r.lead.change
@@ -244,7 +264,7 @@ func (r *Replica) entryKind() (kind byte, needed bool) {
 	return entryPayload, c.due
 }
 
-// proposed notes an entry of entryKind.
+// proposed records that the leader has proposed an entry of the kind that entryKind returned.
 func (c *policyChange) proposed(kind byte, index uint64) {
 	if kind == entryPayload {
 		*c = policyChange{}

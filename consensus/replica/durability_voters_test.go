@@ -9,8 +9,8 @@ import (
 )
 
 func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
-	// A voter that is silent has "-", and one that follows has its policy after "~". One that has
-	// joined with a policy of its own has it after "+".
+	// In voters, "-" is a voter that does not answer. The prefix "~" marks a voter that follows the
+	// cluster's policy, and "+" a joined voter with a policy of its own.
 	for _, c := range []struct{ logged, voters, want string }{
 		{"disk", "none", "none"},
 		{"disk", "disk none", "disk"},
@@ -47,7 +47,8 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 	}
 }
 
-// The hosts that have joined get their journals at their next start, and then the policy rises.
+// A joined host takes the stronger policy before it is in effect. So it gets a journal at its next
+// start, and the policy can then rise.
 func TestAJoinedHostTakesAPolicyThatWaitsForItsJournal(t *testing.T) {
 	joined := durabilityAnswer{Configured: DurabilityNone, Follows: true, Joined: true}
 	if got := askedPolicy([]durabilityAnswer{{Configured: DurabilityDisk}, joined, joined}, policyNone); got != policyDisk {
@@ -56,7 +57,7 @@ func TestAJoinedHostTakesAPolicyThatWaitsForItsJournal(t *testing.T) {
 }
 
 func TestALoweredPolicyIsShownForADay(t *testing.T) {
-	s := policyState{policy: policyDisk, logged: policyMemory} // an epoch begins
+	s := policyState{policy: policyDisk, logged: policyMemory} // the state at the beginning of an epoch
 	pass := func(p policy, now int64) { s = s.after(p.firstByte(entryPayload), policyDisk, now) }
 	pass(policyMemory, 1)
 	if s.lowered(1) != 0 {
@@ -74,7 +75,7 @@ func TestALoweredPolicyIsShownForADay(t *testing.T) {
 	}
 }
 
-// mixedTrio is a trio whose replicas have their own policies, at first disk.
+// mixedTrio is a trio in which each replica has its own policy. All begin with disk.
 type mixedTrio struct {
 	*trio
 	policies [4]string
@@ -155,7 +156,8 @@ func TestOneVoterDoesNotLowerThePolicy(t *testing.T) {
 	}
 }
 
-// The leader's own policy stays the same, and so does the leader.
+// The leader is configured for a weaker policy. It lowers the policy as soon as a second voter of
+// the three is too, without a restart or a change of leader.
 func TestMostVotersLowerThePolicy(t *testing.T) {
 	c := newMixedTrio(t)
 	c.restart(3, DurabilityMemory)
@@ -172,7 +174,7 @@ func TestThePolicyGoesToNoneAndBack(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		c.stop(id)
 	}
-	c.start(1, 2, 3) // the second epoch
+	c.start(1, 2, 3) // this begins the second epoch
 	c.execute(1)
 	for id := 1; id <= 3; id++ {
 		c.restart(id, DurabilityNone)
@@ -205,7 +207,7 @@ func TestFoundBeginsAnewWithoutJournals(t *testing.T) {
 	c.start(1, 2, 3)
 	c.execute(1)
 	c.stop(3)
-	c.start(3) // the cluster lives
+	c.start(3) // it joins the running cluster
 	c.execute(1)
 	if _, learner := c.services[3].Replica().Incarnation(); !learner {
 		t.Fatal("replica 3 has voted without its memory")

@@ -13,38 +13,42 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// The file "epoch" in the directory of the journal has what a replica must remember about epochs:
-// one line of JSON, and the CRC32C of that line in hexadecimal digits.
+// The file "epoch" in the journal's directory has what a replica must remember about epochs. Its
+// first line is JSON, and its second line is the CRC32C of the first, in hexadecimal digits.
 
-// A file with Members has membersEpochFormat, so that an earlier program refuses the directory. A
-// replica without a journal has such a file in Config.Dir, only for them.
+// These are the formats of the file. A file with Members has membersEpochFormat, so that an earlier
+// release refuses the directory. A replica without a journal keeps a file of that format in
+// Config.Dir, only to store its list of members.
 const (
 	epochFormat        = 1
 	membersEpochFormat = 2
-	// takeOverEpochFormat is for a file with a takeover: an earlier program would count the old
-	// voters.
+	// takeOverEpochFormat marks a file with a takeover. An earlier release must refuse it, because
+	// it would count the old voters.
 	takeOverEpochFormat = 3
 )
 
-// epochFile is the content of the file.
+// epochFile is the content of the file "epoch".
 type epochFile struct {
 	Format  int          `json:"format"`
 	Cluster string       `json:"cluster"`
 	ID      int          `json:"id"`
 	Record  epoch.Record `json:"record"`
-	// Incarnation is the last start of the replica with this journal; 0: not known.
+	// Incarnation is that of the replica's last start with this journal, or 0 if it is not known.
 	Incarnation uint64 `json:"incarnation,omitempty"`
-	// NonVoter: the journal is that of a member without a vote. The voters have not counted on it.
+	// NonVoter is true if the journal belongs to a non-voter, so that the voters have not relied on
+	// it.
 	NonVoter bool `json:"non_voter,omitempty"`
-	// FirstState is the sum of the state that the first entry follows; 0: not known.
+	// FirstState is the checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`
-	// Members is the known list; nil: the members are those of the configuration.
+	// Members is the newest list of members that the replica knows. If it is nil, the members are
+	// those of the configuration.
 	Members *Membership `json:"members,omitempty"`
 }
 
 func epochPath(dir string) string { return filepath.Join(dir, "epoch") }
 
-// readEpochFile returns an empty one if there is no file.
+// readEpochFile reads the epoch file in a journal's directory. It returns an empty epochFile if the
+// file does not exist.
 func readEpochFile(disk journal.Disk, dir string) (epochFile, error) {
 	return readSealed(disk, epochPath(dir))
 }
@@ -89,9 +93,10 @@ func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, crc32.Checksum(line, castagnoli)))
 }
 
-// leaveJournal notes in the journal that this replica had with another Durability, if there is one,
-// that the cluster goes on without it. Otherwise a later start with it would return to an old
-// state. It is called when this replica has the cluster's state.
+// leaveJournal marks an unused journal as out of date. A replica has such a journal
+// (Config.LeftJournal) if it ran with another Durability before. Without the mark, a later start
+// with that journal would go back to an old state. leaveJournal is called once the replica has the
+// cluster's state.
 func (r *Replica) leaveJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		record := &f.Record
@@ -101,8 +106,9 @@ func (r *Replica) leaveJournal() error {
 	})
 }
 
-// skipJournal notes in that journal that starts are counted without it. A start that never gets the
-// cluster's state must not make the journal look like an old copy.
+// skipJournal clears the incarnation in the unused journal (Config.LeftJournal), because this start
+// is counted only in Config.Dir. Otherwise the journal would look like an old copy, even after a
+// start that never got the cluster's state.
 func (r *Replica) skipJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		changed = f.Incarnation != 0 && f.Incarnation >= r.start.before

@@ -14,19 +14,25 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// Members agree on epochs by messages (package epoch). One is sent as a request
+// This file connects an epoch.Member to the clock, the disk and the network. Each call of the
+// epoch.Member takes three steps (stepLocked):
 //
-//	GET /v1/state/members?message=JSON
+//  1. A tick, a received message or the replica itself calls the epoch.Member.
+//  2. If its record has changed, the epoch file is written and synced.
+//  3. Only then are its messages sent.
 //
-// and what the other member has to say about it is the answer, a JSON array of messages.
+// A message is sent as the request queryEpochMessage. The answer is a JSON array with the
+// receiver's messages.
 
 const (
 	tickEvery = 20 * time.Millisecond
-	// queuedMessages bounds the messages that wait for one member. What is lost is repeated.
+	// queuedMessages bounds the messages that wait to be sent to one member. Further messages are
+	// dropped, and package epoch repeats them.
 	queuedMessages = 4
 )
 
-// tick drives this member's part in the agreement until the replica ends.
+// tick passes the time and the replica's status to the epoch.Member at regular intervals, until the
+// replica ends.
 func (s *storage) tick() {
 	for every, marked := time.NewTicker(tickEvery), time.Now(); ; {
 		select {
@@ -52,7 +58,8 @@ func (s *storage) tick() {
 					m.Released(status.Released)
 				}
 			}
-			// Another process may have the id of a replica that is not listed.
+			// A replica that is not in the list of members stays silent, because another process
+			// may have its id.
 			if s.r.unlisted(s.r.Members()) == nil && !s.r.awaitsOlderHistory() {
 				m.Tick()
 			}
@@ -64,7 +71,8 @@ func (s *storage) tick() {
 	}
 }
 
-// with calls a function that uses the member, stores what has changed, and then sends what follows.
+// with calls f with the epoch.Member, stores what has changed, and then queues the resulting
+// messages.
 func (s *storage) with(f func(*epoch.Member)) {
 	for _, m := range s.step(f) {
 		select {
@@ -74,7 +82,7 @@ func (s *storage) with(f func(*epoch.Member)) {
 	}
 }
 
-// step is with, but returns the messages.
+// step is like with, but returns the messages instead of queueing them.
 func (s *storage) step(f func(*epoch.Member)) []epoch.Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +95,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.followNumber(s.member)
 	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
-		s.r.keepIdentity() // first, or a power cut leaves the directories with two ids
+		s.r.keepIdentity() // this comes first, or a power cut could leave two cluster ids in the directories
 		s.file.Record = record
 		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
@@ -118,7 +126,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return messages
 }
 
-// take gives a message to the member, as far as takeover_rivals.go allows.
+// take passes a message to the epoch.Member, unless the rules in takeover_rivals.go forbid that.
 func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	r := s.r
 	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
@@ -136,7 +144,7 @@ func (s *storage) exchange(client *http.Client, to Member, out epoch.Message) []
 	return s.r.cfg.deliver(client, to, out)
 }
 
-// send delivers the messages for one member.
+// send delivers the queued messages for one member and handles the answers, until the replica ends.
 func (s *storage) send(id int) {
 	client := s.r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -165,7 +173,7 @@ func (c *Config) deliver(client *http.Client, to Member, out epoch.Message) (ans
 	}
 	request := membersRequest(url.Values{"cluster": {c.Cluster}, queryEpochMessage: {string(text)}}.Encode())
 	if getJSON(context.Background(), client, to.State, request, &answer) != nil {
-		return nil // it is repeated
+		return nil // package epoch repeats the message
 	}
 	return answer
 }
@@ -181,8 +189,9 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	if cluster != r.cfg.Cluster || in.To != r.cfg.ID {
 		return nil, fmt.Errorf("%w: this is replica %d of cluster %q", ErrRequest, r.cfg.ID, r.cfg.Cluster)
 	}
-	if err := r.CheckCluster(idOf(in.Info.Begun.Founded)); err != nil && in.Kind == epoch.Tell && r.identity.journal.Load() {
-		return nil, err // it would count as an answer from a member's address
+	foreign := r.CheckCluster(idOf(in.Info.Begun.Founded))
+	if foreign != nil && in.Kind == epoch.Tell && r.identity.journal.Load() {
+		return nil, foreign // package epoch would take it for an answer from a member's address
 	}
 	var out []epoch.Message
 	if s := r.storage; s != nil {
@@ -201,13 +210,16 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// withoutJournal is what a member without a journal answers, so that others can join its cluster.
-// It promises nothing, so it has no number of a directory to store. Unless it has adopted an epoch,
-// one that comes with a journal of its own joins in that which it knows, and takes the state from
-// here.
+// withoutJournal returns the answer of a member without a journal, which lets others join its
+// cluster. Such a member promises nothing, so it stores no directory numbers, and only repeats
+// those of the sender. If it has adopted no epoch, it also repeats the sender's epoch. A sender
+// with a journal then joins in the epoch that it knows, and fetches the state from the running
+// members.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
-	i.Seats, i.List, i.Claim = r.Members().Seats(), r.Members().Version, r.claim()
+	i.Seats = r.Members().Seats()
+	i.List = r.Members().Version
+	i.Claim = r.claim()
 	if status := r.Status(); r.running.Load() && status.Decided > 0 {
 		i.Begun, i.Runs = in.Info.Begun, true
 		if e := r.adopted.Load(); e != nil {

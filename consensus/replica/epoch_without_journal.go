@@ -9,20 +9,24 @@ import (
 	"exchange/internal/planted"
 )
 
-// A replica without a journal takes no part in the agreement on epochs, but it connects only to the
-// memory of its own epoch. So it adopts the epoch that the voters run in, and passes that on to
-// others. If the voters begin a later epoch, it joins again, or stops if it has a state already.
+// A replica without a journal takes no part in the agreement on epochs. But the transport connects
+// only replicas of the same epoch. So the replica adopts the epoch that the voters run in, and
+// passes that epoch on to others. If the voters begin a later epoch, the replica joins again, or
+// stops if it has applied entries already.
 
-// offerToFound lets Config.Found count for a directory that has had starts, but holds no state. The
-// replica then acts as with an empty directory, except that it waits for all voters: one that does
-// not answer may have the state.
+// offerToFound applies Config.Found to a replica that has started before, but has no journal and so
+// no state. The replica then acts as if its directory were empty. But it waits for all voters,
+// because a voter that does not answer may have the state.
 func (r *Replica) offerToFound() {
 	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted.Bug("a used directory never founds") {
-		r.foundsAgain, r.start.used, c.Found = true, false, false
+		r.foundsAgain = true
+		r.start.used = false
+		c.Found = false
 	}
 }
 
-// runsIn returns the epoch of the loop; the zero value: it is not known. Only the loop may call it.
+// runsIn returns the epoch that the loop runs in, or the zero value if that is not known. Only the
+// loop may call it.
 func (r *Replica) runsIn() epoch.Epoch {
 	if e := r.adopted.Load(); e != nil {
 		return *e
@@ -30,7 +34,7 @@ func (r *Replica) runsIn() epoch.Epoch {
 	return r.members.epoch
 }
 
-// votersEpoch returns the latest epoch that another voter runs in; nil: none knows one.
+// votersEpoch returns the latest epoch that another voter runs in, or nil if no voter names one.
 func (r *Replica) votersEpoch() (latest *epoch.Epoch) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -46,13 +50,16 @@ func (r *Replica) votersEpoch() (latest *epoch.Epoch) {
 	return latest
 }
 
-// epochOfEarlierProgram returns the epoch that a voter runs in; nil: it knows none. An earlier
-// program names it only in the agreement, so this replica asks like one with an empty directory.
+// epochOfEarlierProgram returns the epoch of a voter that runs an earlier release, or nil if the
+// voter names none. Such a release names its epoch only in messages about epochs. So this replica
+// sends the message that a member with an empty directory would send.
 func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Epoch {
 	list := r.Members()
-	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: epoch.Info{Seats: list.Seats(), List: list.Version}}
+	info := epoch.Info{Seats: list.Seats(), List: list.Version}
+	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: info}
 	for _, answer := range r.cfg.deliver(client, m, ask) {
-		// Without a journal it only repeats the question's epoch. It refuses no other cluster.
+		// A voter without a journal (Log is 0) only repeats the epoch of the question. An earlier
+		// release also answers requests of other clusters, so the cluster id is checked here.
 		if i := answer.Info; answer.From == m.ID && i.Runs && i.Log > 0 && r.CheckCluster(idOf(i.Begun.Founded)) == nil &&
 			!planted.Bug("an earlier program names no epoch") {
 			return &i.Begun
@@ -68,7 +75,8 @@ func laterEpoch(e, than *epoch.Epoch) bool {
 	return e.Number > than.Number
 }
 
-// adoptEpoch chooses the memory that a learner without a journal connects to.
+// adoptEpoch makes a replica without a journal connect in the voters' epoch, if it joins a cluster
+// that exists already.
 func (r *Replica) adoptEpoch() {
 	if !r.start.learner || planted.Bug("a replica without a journal knows no epoch") {
 		return
@@ -79,7 +87,8 @@ func (r *Replica) adoptEpoch() {
 	}
 }
 
-// adoptedMemory is Epoch.Memory of a replica without a journal. Any goroutine may call it.
+// adoptedMemory returns Epoch.Memory of the adopted epoch, or 1 if the replica has adopted none.
+// Any goroutine may call it.
 func (r *Replica) adoptedMemory() uint64 {
 	if e := r.adopted.Load(); e != nil {
 		return e.Memory()
@@ -95,17 +104,17 @@ func (r *Replica) followEpoch() {
 	}
 	r.Do(func() {
 		switch {
-		case r.adopted.Load() != own: // it has joined again meanwhile
+		case r.adopted.Load() != own: // the replica has adopted another epoch meanwhile
 		case r.applied.Index > 0:
-			r.Fail(fmt.Errorf("replica %d stops: the voters have continued from their journals, and it has no journal to compare "+
-				"its state with. Start it again, and it takes their state", r.cfg.ID))
+			r.Fail(fmt.Errorf("replica %d stops: the voters have continued from their journals, "+
+				"and it has no journal to compare its state with. Start it again, and it takes their state", r.cfg.ID))
 		default:
 			r.leaving.Store(true)
 		}
 	})
 }
 
-// leaveUnjournaled is leave for a replica that has neither a journal nor a state.
+// leaveUnjournaled does the work of leave for a replica that has neither a journal nor a state.
 func (r *Replica) leaveUnjournaled() error {
 	r.running.Store(false)
 	r.streams.leave()
@@ -119,7 +128,8 @@ func (r *Replica) leaveUnjournaled() error {
 		}
 	}
 	_ = r.provider.Close()
-	r.provider, r.start.used = nil, true
+	r.provider = nil
+	r.start.used = true
 	r.leaving.Store(false)
 	r.status.Store(nil)
 	return nil

@@ -15,9 +15,9 @@ import (
 	"exchange/internal/names"
 )
 
-// Handler answers what other replicas ask over HTTP, on the address that is their Member.State: for
-// the state (source.go), for the status (/v1/replica), and at /v1/client to pass on a client's
-// connection. A program with an HTTP server of its own calls Answer instead.
+// Handler answers the HTTP requests of other replicas, on this replica's Member.State address. It
+// serves the paths below /v1/state (state_source.go), and the Status at /v1/replica. A program with
+// its own HTTP server calls Answer instead.
 func (r *Replica) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/state/", r.answer)
@@ -32,7 +32,7 @@ func (r *Replica) Handler() http.Handler {
 func (r *Replica) answer(w http.ResponseWriter, q *http.Request) {
 	switch a, err := r.Answer(q.URL.RequestURI()); {
 	case err == nil:
-		_, _ = a.WriteTo(w) // the reader finds an incomplete answer by its checksum
+		_, _ = a.WriteTo(w) // the receiver detects an incomplete answer by its checksum
 	case errors.Is(err, ErrRequest):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	case errors.Is(err, ErrGone):
@@ -43,17 +43,18 @@ func (r *Replica) answer(w http.ResponseWriter, q *http.Request) {
 }
 
 const (
-	// dialTimeout bounds the connection to a leader, leaderPatience the wait for one.
+	// dialTimeout bounds the time to connect to the leader. leaderPatience bounds the wait for a
+	// leader.
 	dialTimeout    = time.Second
 	leaderPatience = 5 * time.Second
 	leaderPause    = time.Millisecond
 )
 
-// errLeadsHere: this replica has become the leader while it looked for one.
+// errLeadsHere means that this replica became the leader while it was looking for the leader.
 var errLeadsHere = errors.New("this replica leads")
 
-// forward connects a client to the leader through its HTTP port. Only a leader accepts it there, so
-// a connection is never forwarded twice.
+// forward connects a client to the leader through the leader's HTTP port. Only a leader accepts
+// such a connection, so a client is never forwarded twice.
 func (r *Replica) forward(client net.Conn) error {
 	var err error
 	for until := time.Now().Add(leaderPatience); time.Now().Before(until) && !r.stopping.Load(); time.Sleep(leaderPause) {
@@ -82,8 +83,9 @@ func (r *Replica) forward(client net.Conn) error {
 	return fmt.Errorf("no leader accepts the client: %w", err)
 }
 
-// upgrade makes a connection to a leader one of a client. Read from rest: it may hold the leader's
-// first bytes. After an error the connection is closed.
+// upgrade turns an HTTP connection to the leader into a client's connection. The caller must read
+// from rest, which may have buffered the leader's first bytes. upgrade closes the connection if it
+// fails.
 func upgrade(c net.Conn, cfg *Config) (rest io.Reader, err error) {
 	_ = c.SetDeadline(time.Now().Add(dialTimeout))
 	in := bufio.NewReader(c)
@@ -105,13 +107,13 @@ func upgrade(c net.Conn, cfg *Config) (rest io.Reader, err error) {
 	return in, nil
 }
 
-// splice copies both ways until one side ends.
+// splice copies data in both directions between a client and the leader, until one side ends.
 func splice(client, leader net.Conn, rest io.Reader) {
 	done := make(chan struct{})
 	go func() {
 		_, _ = io.Copy(leader, client)
 		if half, ok := leader.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite() // answers may still be on their way
+			_ = half.CloseWrite() // the leader may still send answers
 		}
 		close(done)
 	}()

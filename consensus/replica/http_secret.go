@@ -15,10 +15,12 @@ import (
 	"exchange/internal/proxied"
 )
 
-// secretHeader has a token for each of Config.Secrets in requests to Member.State.
+// secretHeader is the HTTP header in which a request to a member carries one token for each of
+// Config.Secrets.
 const secretHeader = "Cluster-Secret"
 
-// tokens stand for the secrets in requests, so that a secret itself is never sent.
+// tokens returns an HMAC for each secret. Requests carry these tokens, so that a secret itself is
+// never sent.
 func (c *Config) tokens() (all []string) {
 	for _, secret := range c.Secrets {
 		mac := hmac.New(sha256.New, []byte(secret))
@@ -28,8 +30,8 @@ func (c *Config) tokens() (all []string) {
 	return all
 }
 
-// Authorize shows Config.Secrets in the header of a request to a member's State, and the id of the
-// cluster that Config.Dir belongs to.
+// Authorize adds two things to the header of a request to a member: the tokens for Config.Secrets,
+// and the id of the cluster that Config.Dir belongs to.
 func (c *Config) Authorize(h http.Header) {
 	c.showSecrets(h)
 	if id := c.shownID()(); id != "" {
@@ -43,7 +45,8 @@ func (c *Config) showSecrets(h http.Header) {
 	}
 }
 
-// authorized tells whether a request shows one of the secrets, or none is needed.
+// authorized reports whether a request has the token of one of the secrets, or no secret is
+// configured.
 func (c *Config) authorized(h http.Header) bool {
 	for _, own := range c.tokens() {
 		for _, shown := range h.Values(secretHeader) {
@@ -55,15 +58,16 @@ func (c *Config) authorized(h http.Header) bool {
 	return len(c.Secrets) == 0
 }
 
-// Guard answers 403 to requests that came through a proxy, and to those without one of
-// Config.Secrets, and 409 to those whose ClusterHeader has another id. Replica.Handler,
-// Service.Handler and Clients.Handler are guarded already; use Guard for a program's own routes on
-// Member.State.
+// Guard protects a handler. It answers 403 to a request that came through a proxy, or that has none
+// of Config.Secrets. It answers 409 to a request whose ClusterHeader has another cluster's id.
+//
+// Replica.Handler, Service.Handler and Clients.Handler are guarded already. Use Guard for a
+// program's own routes on Member.State.
 func (r *Replica) Guard(inner http.Handler) http.Handler {
 	return r.guard(inner, func() bool { return false })
 }
 
-// guard is Guard, with an exception for requests without a secret.
+// guard is like Guard, but accepts a request without a secret if excepted returns true.
 func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		other := r.CheckCluster(q.Header.Get(ClusterHeader))
@@ -81,7 +85,8 @@ func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	})
 }
 
-// withSecrets is a transport whose requests show the secrets, and which cluster they are for.
+// withSecrets is an http.RoundTripper that adds the tokens of the secrets, the cluster id and the
+// cluster's name to each request.
 type withSecrets struct {
 	http.RoundTripper
 	cfg *Config
@@ -96,24 +101,26 @@ func (t withSecrets) RoundTrip(q *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(q)
 }
 
-// CloseIdleConnections is what http.Client looks for in its transport.
+// CloseIdleConnections passes the call of http.Client on to the wrapped RoundTripper.
 func (t withSecrets) CloseIdleConnections() {
 	(&http.Client{Transport: t.RoundTripper}).CloseIdleConnections()
 }
 
-// openMembers knows whether another member still runs without a secret, as it does while one
-// replica after another is upgraded or gets the secret. The clients that such a member forwards are
-// accepted: they still have to log in to the application. It gets no state.
+// openMembers finds out whether another member still runs without a secret. That happens while the
+// replicas are upgraded, or get the secret, one at a time. Clients that such a member forwards are
+// accepted, because they still have to log in to the application. The member's requests for the
+// state are still refused.
 type openMembers struct {
 	mu      sync.Mutex
 	some    bool
 	expires time.Time
 }
 
-// openMembersLifetime is how long an answer is used, so that strangers cause few requests.
+// openMembersLifetime is how long the result is cached, so that clients without the secret cannot
+// cause many requests to the members.
 const openMembersLifetime = 100 * time.Millisecond
 
-// exist tells whether another member answers a request without a secret.
+// exist reports whether any of the members answers a request without a secret.
 func (o *openMembers) exist(cfg Config, members []Member) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

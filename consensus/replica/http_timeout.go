@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// withTimeout is a transport that bounds each request with its answer. A member at another site
-// gets longer, but only once there is a connection: a lost host delays nobody by more than limit.
+// withTimeout is an http.RoundTripper that bounds the time for each request and its whole answer. A
+// member at a far site gets extra time, but only after the connection is made. So a lost host
+// delays a request by limit at most.
 type withTimeout struct {
 	http.RoundTripper
 	limit     time.Duration
@@ -19,7 +20,8 @@ type withTimeout struct {
 
 func (t withTimeout) RoundTrip(q *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(q.Context())
-	began, timer := time.Now(), time.AfterFunc(t.limit, func() { cancel(context.DeadlineExceeded) })
+	began := time.Now()
+	timer := time.AfterFunc(t.limit, func() { cancel(context.DeadlineExceeded) })
 	end := func() {
 		timer.Stop()
 		cancel(nil)
@@ -38,12 +40,12 @@ func (t withTimeout) RoundTrip(q *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// CloseIdleConnections is called by the method of http.Client with this name.
+// CloseIdleConnections passes the call of http.Client on to the wrapped RoundTripper.
 func (t withTimeout) CloseIdleConnections() {
 	(&http.Client{Transport: t.RoundTripper}).CloseIdleConnections()
 }
 
-// timedBody ends the timer of its request when it is closed.
+// timedBody is the body of an answer. Closing it stops the request's timer.
 type timedBody struct {
 	io.ReadCloser
 	end func()

@@ -22,59 +22,65 @@ import (
 	"exchange/internal/planted"
 )
 
-// Names and addresses are reused, so a cluster is known by a random number that it gets when it is
-// founded. Only members know that number, and show it as proof where their address is unknown
-// (identity_calls.go). The cluster's id is a hash of it, and is no secret.
+// Names and addresses are reused, so a cluster is identified by a random secret number, which it
+// gets when it is founded. Only members know the secret number. They send it as proof when the
+// receiver does not know their address (identity_calls.go). The cluster id is a hash of the secret
+// number, and is public.
 //
-//   - With journals, the number is agreed on with the first epoch (epoch.Origin.Founded).
-//   - Without, a leader proposes it as an entry of the log (identity_entry.go).
-//   - A replica that has no number takes that of a cluster which counts it as its member, and
-//     founds nothing meanwhile (identity_founding.go).
+//   - With journals, the members agree on the secret number together with the first epoch
+//     (epoch.Origin.Founded).
+//   - Without journals, a leader proposes the secret number in a log entry (identity_entry.go).
+//   - A replica without a secret number adopts that of a cluster which counts it as a member. While
+//     it hears from such a cluster, it founds no new one (identity_founding.go).
 //
-// Requests between members and connections of their memory carry the id. Another id is refused.
+// Requests between members and the transport's connections carry the cluster id. A replica refuses
+// any other id.
 
 // ErrOtherCluster is wrapped by the errors of requests that are meant for another cluster.
 var ErrOtherCluster = errors.New("another cluster")
 
-// ClusterHeader has the id of the cluster that a request is meant for. Requests between replicas
-// have it as the parameter clusterKey, and the name as nameKey: a tool may know only that.
+// ClusterHeader is the HTTP header with the id of the cluster that a request is meant for. Requests
+// between replicas have that id in the query parameter clusterKey. They also have the cluster's
+// name in nameKey, because a tool may know only the name.
 const (
 	ClusterHeader = "Cluster-Id"
 	clusterKey    = "cluster_id"
 	nameKey       = "cluster_name"
 )
 
-// identity is what a replica knows of its own cluster's number, and of other clusters.
+// identity holds the secret number of the replica's cluster, and what the replica has learned about
+// the clusters at the members' addresses.
 type identity struct {
-	number  atomic.Uint64            // 0: not known
-	id      atomic.Pointer[string]   // of number
-	journal atomic.Bool              // the journal is part of the cluster's history
-	draft   uint64                   // the number of a cluster that this process founds
+	number  atomic.Uint64            // the secret number, or 0 if it is not known
+	id      atomic.Pointer[string]   // the cluster id, which is idOf(number)
+	journal atomic.Bool              // true if the journal is part of the cluster's history
+	draft   uint64                   // the secret number to use if this process founds a cluster
 	foreign atomic.Pointer[[]string] // see Status.Foreign
 
-	storing sync.Mutex // of stored and its file
-	stored  uint64     // the number in Config.Dir
+	storing sync.Mutex // guards stored and its file
+	stored  uint64     // the secret number that is stored in Config.Dir
 
 	mu        sync.Mutex
-	answers   map[int]sighting     // the last one from the address of each member
-	claims    map[string]time.Time // when a cluster last showed that this replica is its member
-	listens   time.Time            // until when an empty directory waits for calls
-	history   time.Time            // when a member with a history was last heard of
+	answers   map[int]sighting     // the last answer from each member's address, by member id
+	claims    map[string]time.Time // by cluster id, when that cluster last treated this replica as a member
+	listens   time.Time            // until when a new replica waits for requests before it founds
+	history   time.Time            // when a member with a history last sent a request or an answer
 	historian string               // that member's address
-	earlier   map[int]bool         // by member: its last answer was that of an earlier program
+	earlier   map[int]bool         // by member id, true if the member runs an earlier release
 
-	makesNoCall map[int]bool // by member: see noteCalling
+	makesNoCall map[int]bool // by member id; see noteCalling
 }
 
-// drawNumber returns the number of a new cluster. Earlier programs used the time in ns, and take a
-// higher number for a later cluster that replaces theirs. 60 bits stay below all their numbers.
+// drawNumber returns a random secret number for a new cluster. Earlier releases used the time in ns
+// instead, and let a cluster with a higher number replace their own. A number of 60 bits is below
+// all of theirs, so it never replaces their cluster.
 func drawNumber() uint64 {
 	var b [8]byte
 	rand.Read(b[:])
 	return max(binary.LittleEndian.Uint64(b[:])>>4, 1)
 }
 
-// idOf returns the id of the cluster with a number; empty for 0.
+// idOf returns the cluster id that belongs to a secret number. It returns "" for 0.
 func idOf(number uint64) string {
 	if number == 0 {
 		return ""
@@ -92,8 +98,8 @@ func (r *Replica) ClusterID() string {
 	return ""
 }
 
-// CheckCluster refuses a request that is meant for the cluster with another id than this replica's.
-// An id that is not known is empty, and differs from none. Any goroutine may call it.
+// CheckCluster returns an error if meant is the id of another cluster than this replica's. An empty
+// id means that the id is not known, and matches every id. Any goroutine may call it.
 func (r *Replica) CheckCluster(meant string) error {
 	if own := r.ClusterID(); own != "" && meant != "" && own != meant {
 		return otherCluster{own, meant}
@@ -101,7 +107,8 @@ func (r *Replica) CheckCluster(meant string) error {
 	return nil
 }
 
-// otherCluster is ErrOtherCluster with both ids. It is sent as its text.
+// otherCluster is ErrOtherCluster with both cluster ids. Only its text reaches the sender of the
+// request, where refusedBy parses it.
 type otherCluster struct{ is, meant string }
 
 func (e otherCluster) Error() string {
@@ -112,7 +119,8 @@ func (e otherCluster) Unwrap() error { return ErrOtherCluster }
 
 var otherClusterText = regexp.MustCompile(`belongs to the cluster with the id ([0-9a-f]{16}), not to`)
 
-// refusedBy returns the id of the other cluster that has refused a request; empty: none has.
+// refusedBy returns the id of the other cluster that has refused a request. It returns "" if err is
+// not such a refusal.
 func refusedBy(err error) string {
 	if found := otherClusterText.FindStringSubmatch(err.Error()); found != nil {
 		return found[1]
@@ -120,18 +128,20 @@ func refusedBy(err error) string {
 	return ""
 }
 
-// StoredClusterID returns the id of the cluster that a replica's directories belong to; empty: they
-// have none, or cannot be read. Of cfg it uses ID, Dir and Journal.
+// StoredClusterID returns the id of the cluster that a replica's directories belong to. It returns
+// "" if they have no id, or cannot be read. It uses cfg.ID, cfg.Dir and cfg.Journal.
 func StoredClusterID(cfg *Config) string { return idOf(cfg.storedNumber()) }
 
-// JournalClusterID returns the id of the cluster that has written a journal; empty: not known.
+// JournalClusterID returns the id of the cluster that has written a journal, or "" if that is not
+// known.
 func JournalClusterID(dir string) string {
 	f, _ := readEpochFile(journal.SystemDisk(), dir)
 	return idOf(f.Record.Begun.Founded)
 }
 
-// storedNumber prefers the journal: Dir may be on another disk, and earlier programs left no number
-// there. A journal without a number is new, or is a backup.
+// storedNumber returns the secret number in the replica's directories, or 0. It prefers the
+// journal, because Dir may be on another disk, and earlier releases stored no number in Dir. A
+// journal without a secret number is new, or is a backup.
 func (c *Config) storedNumber() uint64 {
 	if c.Journal != "" {
 		if f, err := readEpochFile(c.Disk(), c.Journal); err == nil && f.Cluster != "" && f.ID == c.ID {
@@ -150,10 +160,11 @@ func (c *Config) numberInDir() uint64 {
 	if number, _ := strconv.ParseUint(digits, 10, 64); idOf(number) == id {
 		return number
 	}
-	return 0 // the file is damaged, and the replica asks the others
+	return 0 // the file is missing or damaged, so the replica has to ask the others
 }
 
-// shownID is the id that requests carry: that of the replica, or for a tool the stored one.
+// shownID returns a function that gives the cluster id for requests. A replica sends its current
+// id, and a tool sends the id that is stored in the directories.
 func (c *Config) shownID() func() string {
 	switch {
 	case planted.Bug("requests carry no id"):
@@ -164,16 +175,18 @@ func (c *Config) shownID() func() string {
 	return sync.OnceValue(func() string { return StoredClusterID(c) })
 }
 
-// loadIdentity reads the number. It comes before the known list is read.
+// loadIdentity reads the secret number from the directories. It must run before loadMembers.
 func (r *Replica) loadIdentity() {
 	i, cfg := &r.identity, &r.cfg
-	i.draft, i.stored, cfg.clusterID = drawNumber(), cfg.numberInDir(), r.ClusterID
+	i.draft = drawNumber()
+	i.stored = cfg.numberInDir()
+	cfg.clusterID = r.ClusterID
 	switch {
 	case cfg.Journal != "":
-		f, _ := readEpochFile(cfg.Disk(), cfg.Journal) // lockStorage reports an error
+		f, _ := readEpochFile(cfg.Disk(), cfg.Journal) // lockStorage reports any error later
 		i.number.Store(f.Record.Begun.Founded)
 		i.journal.Store(f.Record.Log > 0)
-	case !r.start.used: // its last cluster has ended
+	case !r.start.used: // the last cluster of this directory has ended, so its number does not count
 	case i.stored == 0 && cfg.LeftJournal != "":
 		f, _ := readEpochFile(cfg.Disk(), cfg.LeftJournal)
 		i.number.Store(f.Record.Begun.Founded)
@@ -183,8 +196,9 @@ func (r *Replica) loadIdentity() {
 	i.id.Store(new(idOf(i.number.Load())))
 }
 
-// keepIdentity writes the number into Config.Dir, unless it is there. A replica whose journal is
-// lost leaves the last one there until it has another: commands and a restore still need it.
+// keepIdentity writes the secret number into Config.Dir, unless it is there already. A replica that
+// has lost its journal leaves the old number in the file until it gets a new one, because commands
+// and a restore still need the old number.
 func (r *Replica) keepIdentity() {
 	i := &r.identity
 	i.storing.Lock()
@@ -205,15 +219,15 @@ func (r *Replica) keepIdentity() {
 	}
 }
 
-// takeNumber makes a number this replica's, if it has none.
+// takeNumber adopts a secret number, unless this replica has one already.
 func (r *Replica) takeNumber(number uint64) {
 	if r.identity.number.Load() == 0 {
 		r.changeNumber(0, number)
 	}
 }
 
-// changeNumber replaces the number, if it still is the old one. The known list of the old cluster
-// goes with it.
+// changeNumber replaces the secret number, provided that it still equals old. It also drops the
+// known list of members if that list belongs to a cluster with another number.
 func (r *Replica) changeNumber(old, number uint64) {
 	k := &r.known
 	k.mu.Lock()
@@ -223,7 +237,8 @@ func (r *Replica) changeNumber(old, number uint64) {
 	}
 	r.identity.id.Store(new(idOf(number)))
 	if list := r.Members(); list.Founded != 0 && list.Founded != number {
-		// A founder may have taken that list from a member that started later.
+		// A founder may have taken the old cluster's list from a member that started later. It then
+		// goes back to the list that it has founded the cluster with.
 		k.list.Store(cmp.Or(k.founding, &Membership{Members: r.cfg.Members}))
 	}
 	if number != 0 {
@@ -232,8 +247,8 @@ func (r *Replica) changeNumber(old, number uint64) {
 	r.keepSoon()
 }
 
-// followNumber makes the number that of the member's epoch. An epoch that began without journals
-// has none, and gets this replica's. The caller has the lock.
+// followNumber makes the replica adopt the secret number of m's epoch. An epoch that began without
+// journals has no secret number, and gets the replica's number instead. The caller holds s.mu.
 func (s *storage) followNumber(m *epoch.Member) {
 	i := &s.r.identity
 	m.Identify(i.number.Load())

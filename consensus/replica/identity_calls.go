@@ -19,32 +19,37 @@ import (
 	"exchange/rdmaio"
 )
 
-// What a replica learns about clusters when members compare their lists: which cluster answers at
-// each member's address, and which clusters count this replica as their member.
+// Members ask each other for their lists of members (members_http.go). Such a request is a "call".
+// From calls and their answers a replica learns two things about clusters:
+//
+//   - Which cluster answers at each member's address.
+//   - Which clusters count this replica as their member. Such a cluster "claims" the replica.
+//
+// A replica without a secret number (identity.go) adopts the number of a cluster that claims it.
 
-// maxClaims bounds the clusters that are remembered to have called.
+// maxClaims bounds how many claiming clusters a replica remembers.
 const maxClaims = 8
 
-// sighting is an answer from the address of a member.
+// sighting records which cluster has answered at a member's address.
 type sighting struct {
 	asked time.Time
-	id    string // of the cluster that answered; empty: it has none
-	name  string // of that cluster, if it is another one than this replica's
+	id    string // the id of that cluster, or empty if it has none
+	name  string // the name of that cluster, if it differs from this replica's
 }
 
-// listCall is a request for the list from another member.
+// listCall is another member's request for the list of members.
 type listCall struct {
 	has     Membership // the caller's list, without its members
-	at      string     // the caller's State
-	number  uint64     // of its cluster
-	forThis bool       // it names this replica's cluster name and id. Earlier programs name neither
-	history bool       // the caller has one
+	at      string     // the caller's HTTP address (Member.State)
+	number  uint64     // the secret number of the caller's cluster
+	forThis bool       // the request has this replica's cluster name and member id; earlier releases send neither
+	history bool       // the caller has a history (see hasHistory)
 	votes   bool
 }
 
 func (r *Replica) parseCall(q url.Values) listCall {
 	c := listCall{at: q.Get("at"), history: q.Has("history"), votes: q.Has("votes")}
-	_ = json.Unmarshal([]byte(q.Get("has")), &c.has) // a tool sends none
+	_ = json.Unmarshal([]byte(q.Get("has")), &c.has) // a tool sends no list
 	c.number, _ = strconv.ParseUint(q.Get("proof"), 10, 64)
 	if c.number == 0 {
 		c.number = c.has.Founded
@@ -53,10 +58,13 @@ func (r *Replica) parseCall(q url.Values) listCall {
 	return c
 }
 
-// Admits tells whether a request for Answer may come from a host that is not known as a member's.
-// That is a request for the list of members which proves that its sender is, or was, a member: it
-// may have been added while this replica was away, or removed without being told. A replica that
-// has no cluster yet admits nobody, but takes note of a call. Any goroutine may call it.
+// Admits reports whether a request for Answer may come from a host that is not in the list of
+// members. It allows only a request for the list that has the cluster's secret number, which proves
+// that the sender is or was a member. The sender may have been added while this replica was away,
+// or may not know of its own removal.
+//
+// A replica that has no cluster yet admits nobody, but remembers the request. Any goroutine may
+// call Admits.
 func (r *Replica) Admits(request string) bool {
 	u, err := url.ParseRequestURI(request)
 	if err != nil || u.Path != membersPath || planted.Bug("only listed hosts are answered") {
@@ -73,10 +81,12 @@ func (r *Replica) Admits(request string) bool {
 	return own != 0 && subtle.ConstantTimeCompare(fmt.Append(nil, own), fmt.Append(nil, c.number)) == 1
 }
 
-// checkRequest refuses a request of another cluster. Messages about epochs name their cluster
-// themselves, and package epoch has to see them.
+// checkRequest refuses a request that is meant for another cluster. It lets messages about epochs
+// pass with any cluster id, because they name their cluster themselves, and package epoch has to
+// see them.
 func (r *Replica) checkRequest(q url.Values) error {
-	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) { // its answer has the name
+	// the answer to queryList names the cluster anyway
+	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) {
 		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
 	}
 	err := r.CheckCluster(q.Get(clusterKey))
@@ -89,7 +99,8 @@ func (r *Replica) checkRequest(q url.Values) error {
 	return err
 }
 
-// noteCall has the caller asked for its list, if that may be news.
+// noteCall records what a call shows about the caller's cluster. If the caller may have a newer
+// list of members, noteCall makes compareMembers ask the caller for it.
 func (r *Replica) noteCall(c listCall) {
 	own := r.identity.number.Load()
 	if own != 0 && c.number != 0 && c.number != own {
@@ -120,8 +131,8 @@ func (r *Replica) noteClaim(id string) {
 	}
 }
 
-// claimedBy tells whether the cluster with an id counts this replica as its member, and whether it
-// answers for a majority of the voters.
+// claimedBy reports whether the cluster with this id has recently counted this replica as its
+// member, and whether that cluster answers at the addresses of a majority of the voters.
 func (r *Replica) claimedBy(id string) (claims, majority bool) {
 	i, seats, votes := &r.identity, r.Members().Seats(), 0
 	i.mu.Lock()
@@ -134,9 +145,12 @@ func (r *Replica) claimedBy(id string) (claims, majority bool) {
 	return time.Since(i.claims[id]) < rememberFor, votes >= seats.Majority()
 }
 
-// mayBelongTo tells whether a replica that has no history may take a cluster for its own.
-// Another cluster may have got most addresses of an old file. So a majority of the answers is
-// enough only from a cluster that would not call this replica.
+// mayBelongTo reports whether a replica without a history may join the cluster with this secret
+// number. It may if that cluster claims the replica.
+//
+// Answers from most voters' addresses are not enough in general, because another cluster may have
+// got the addresses in an old configuration file. They are enough only if a member that has
+// answered would never call this replica (see noteCalling).
 func (r *Replica) mayBelongTo(number uint64) bool {
 	claims, majority := r.claimedBy(idOf(number))
 	if claims || !majority {
@@ -152,9 +166,9 @@ func (r *Replica) mayBelongTo(number uint64) bool {
 	return planted.Bug("most addresses prove a cluster")
 }
 
-// noteCalling notes whether a member would call this replica if both were of one cluster. An
-// earlier program may not. Nor does a member that does not list this replica: files may differ in
-// members without a vote, and such a member may be started before it is added.
+// noteCalling records whether a member would call this replica if both were in one cluster. An
+// earlier release may not call. Neither does a member whose list lacks this replica: configuration
+// files may differ in their non-voters, and a non-voter may be started before it is added.
 func (r *Replica) noteCalling(member int, a *listAnswer) {
 	calls := a.Numbers
 	if calls && a.List != nil {
@@ -166,8 +180,8 @@ func (r *Replica) noteCalling(member int, a *listAnswer) {
 	r.identity.makesNoCall[member] = !calls
 }
 
-// takeAnswer takes what a member has answered about its list. from is the member that was expected
-// at the address; 0: any.
+// takeAnswer handles the result of a request for the list of members. from is the id of the member
+// that was expected at the address, or 0 for any member.
 func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAnswer, err error) {
 	seen := sighting{asked: asked, id: idOf(a.Number)}
 	if err != nil && a.Cluster != "" && a.Cluster != r.cfg.Cluster {
@@ -196,19 +210,20 @@ func (r *Replica) noteSighting(from int, seen sighting) {
 	r.identity.answers[from] = seen
 }
 
-// noteProgram notes whether a member runs a program that knows no numbers of clusters.
+// noteProgram records whether a member runs an earlier release, which knows no cluster ids.
 func (r *Replica) noteProgram(of int, earlier bool) {
 	r.identity.mu.Lock()
 	defer r.identity.mu.Unlock()
 	r.identity.earlier[of] = earlier
 }
 
-// isOwnCluster tells whether an answer is of this replica's cluster. A replica that has none takes
-// the answer's, if that cluster counts it as its member.
+// isOwnCluster reports whether an answer comes from this replica's cluster. A replica without a
+// cluster joins the cluster of the answer, if that cluster counts the replica as its member.
 func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	own := r.identity.number.Load()
 	if a.Number == 0 || planted.Bug("a list of another cluster is taken") {
-		// An earlier program without a journal has no number. Nor has a replica that still waits.
+		// Two kinds of senders have no secret number: an earlier release without a journal, and a
+		// replica that has not found its cluster yet.
 		return own == 0 || !a.Numbers || planted.Bug("a list of another cluster is taken")
 	}
 	if own != 0 && a.Number != own {
@@ -223,17 +238,19 @@ func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	if a.History && (ours || from != 0) && (a.Votes || !r.restored.Load()) {
 		r.noteHistory(address)
 	}
-	// A backup waits beside the members that are left of its old cluster, and does not join them.
+	// A replica that was restored from a backup does not join the remaining members of its old
+	// cluster, unless they have a leader. It waits instead.
 	if own == 0 && ours && (a.Lives || a.History && !r.restored.Load()) {
 		r.takeNumber(a.Number)
 	}
 	return r.identity.number.Load() == a.Number
 }
 
-// connectedTo tells whether a member's memory is connected. That member does not call.
+// connectedTo reports whether the transport is connected to a member. A connected member makes no
+// calls.
 func (r *Replica) connectedTo(id int) bool { return id != 0 && r.running.Load() && r.inStep().Has(id) }
 
-// sameAddress tells whether two addresses are equal, as far as they name a host.
+// sameAddress reports whether two addresses are equal. An empty or wildcard host matches any host.
 func sameAddress(a, b string) bool {
 	split := func(address string) (host, port string) {
 		host, port, _ = net.SplitHostPort(strings.TrimPrefix(address, "https://"))
@@ -247,8 +264,9 @@ func sameAddress(a, b string) bool {
 	return a == b || port != "" && port == otherPort && (host == otherHost || host == "" || otherHost == "")
 }
 
-// leaveEndedCluster is for a replica without a journal whose voters have begun a new cluster, and
-// call it as their member. Without a state it has nothing to lose, and joins them.
+// leaveEndedCluster handles a replica without a journal whose voters have begun a new cluster, and
+// count the replica as a member of it. If the replica has no state, it has nothing to lose, and
+// drops its secret number so that it can join them. A non-voter that has a state stops.
 func (r *Replica) leaveEndedCluster(from int, id string) {
 	own := r.identity.number.Load()
 	if r.storage != nil || own == 0 || id == "" || id == idOf(own) {
@@ -263,8 +281,9 @@ func (r *Replica) leaveEndedCluster(from int, id string) {
 	}
 }
 
-// listensTo tells whether the agreement on epochs gets an answer. A member that has no journal yet
-// follows whatever epoch it is told of, so it hears only a cluster that counts it as its member.
+// listensTo reports whether an answer about epochs may be passed to package epoch. A member without
+// a journal would follow any epoch that it learns of. So it accepts answers only from a cluster
+// that counts it as a member.
 func (s *storage) listensTo(from Member, i *epoch.Info) bool {
 	r, theirs := s.r, i.Begun.Founded
 	if theirs == 0 || theirs == r.identity.number.Load() || r.identity.journal.Load() || r.mayBelongTo(theirs) {
@@ -277,7 +296,7 @@ func (s *storage) listensTo(from Member, i *epoch.Info) bool {
 	return false
 }
 
-// foreign is Status.Foreign.
+// foreign returns the value of Status.Foreign.
 func (r *Replica) foreign() []string {
 	if all := r.identity.foreign.Load(); all != nil {
 		return *all
@@ -285,7 +304,7 @@ func (r *Replica) foreign() []string {
 	return nil
 }
 
-// showForeign brings Status.Foreign up to date, and reports what is new in it.
+// showForeign updates Status.Foreign, and reports its new sentences through Config.Connection.
 func (r *Replica) showForeign() {
 	i, own, inStep := &r.identity, r.ClusterID(), r.inStep()
 	var all []string
@@ -310,7 +329,8 @@ func (r *Replica) showForeign() {
 			text = fmt.Sprintf("the cluster with the id %s, which this replica has not joined. "+
 				"If this lasts, correct the addresses, or add this replica there", a.id)
 		default:
-			text = fmt.Sprintf("the cluster with the id %s, and this replica to %s. Correct the address, or stop what runs there. "+
+			text = fmt.Sprintf("the cluster with the id %s, and this replica to %s. "+
+				"Correct the address, or stop what runs there. "+
 				"If a new cluster was started there, stop this replica and move its directory away", a.id, own)
 		}
 		text = fmt.Sprintf("The address %s of replica %d belongs to %s", m.State, m.ID, text)

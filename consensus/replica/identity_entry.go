@@ -6,28 +6,31 @@ import (
 	"time"
 )
 
-// A cluster that began without journals has agreed on no number. Its leader proposes one, and each
-// replica takes it when it applies the entry. A replica that gets a state from behind the entry
-// takes the number from the members' answers.
+// A cluster that began without journals has not agreed on a secret number (identity.go). So its
+// leader proposes the number in a log entry, and each replica adopts it when it applies that entry.
+// A replica that starts from a later state never applies the entry, and gets the number from the
+// other members' answers.
 
-// entryIdentity is followed by the cluster's number, a u64, little endian.
+// entryIdentity is the kind of entry that has the cluster's secret number, as a little-endian u64.
 const entryIdentity = 4
 
-// proposeIdentity runs on the loop.
+// proposeIdentity lets a leader propose the secret number if the cluster has none. It runs on the
+// loop.
 func (r *Replica) proposeIdentity() {
 	i := &r.identity
 	if !r.lead.current || r.embedded || i.number.Load() != 0 || r.numberedIn == r.lead.since || !r.mayNumber() {
 		return
 	}
 	entry := binary.LittleEndian.AppendUint64([]byte{r.gate.own.firstByte(entryIdentity)}, i.draft)
-	if _, err := r.node.Propose(entry); err == nil { // otherwise it is tried again
+	if _, err := r.node.Propose(entry); err == nil { // after an error, a later turn tries again
 		r.numberedIn = r.lead.since
 	}
 }
 
-// mayNumber tells whether the log has no number yet, and all members can read its entry. A founder
-// has applied the whole log, and has asked the members at its start. Any other leader needs a new
-// answer from each member.
+// mayNumber reports whether the log has no secret number yet, and all members can read the entry
+// with the number. A founder knows that, because it has applied the whole log and has asked the
+// members at its start. Any other leader needs an answer from each member that is newer than its
+// own leadership.
 func (r *Replica) mayNumber() bool {
 	i := &r.identity
 	i.mu.Lock()
@@ -42,8 +45,8 @@ func (r *Replica) mayNumber() bool {
 	return true
 }
 
-// applyIdentity takes the number of an entry. A journal that was restored has that of an earlier
-// cluster, but then this replica has a number already.
+// applyIdentity adopts the secret number if the entry has one. A restored journal has the entry of
+// an earlier cluster. That entry has no effect, because the replica has a number already.
 func (r *Replica) applyIdentity(entry []byte) {
 	switch {
 	case entry[0]&kindMask != entryIdentity:

@@ -9,16 +9,16 @@ import (
 	"sync"
 )
 
-// The first entry follows the state that the application has at its start, and that state may
-// depend on its configuration. So no replica replays the entries on a first state of its own unless
-// that is the cluster's:
+// The "first state" is the application's state before the first entry. It may depend on the
+// replica's configuration. So a replica may replay the entries on its own first state only if that
+// equals the cluster's first state. Three things ensure that:
 //
 //   - The founders of a Machine compare their first states.
 //   - A journal begins with a snapshot of the first state, which later members fetch.
-//   - The epoch file keeps a sum of that state, for the time when the snapshot is gone.
+//   - The epoch file keeps a checksum of the first state, which is used when that snapshot is gone.
 
-// stateSum sums up the bytes of a state whatever their order is, because an application may write
-// a map in any order. It is never 0.
+// stateSum is a checksum of a state. It ignores the order of the bytes, because an application may
+// write a map in any order. sumOf sets its lowest bit, so that 0 can mean "not known".
 type stateSum uint64
 
 func (s *stateSum) Write(b []byte) (int, error) {
@@ -35,7 +35,8 @@ func sumOf(state io.WriterTo) (uint64, error) {
 	return uint64(sum) | 1, err
 }
 
-// ownFirstState returns the application's state. No entry may have been applied.
+// ownFirstState returns the application's first state. It must be called before any entry is
+// applied.
 func (r *Replica) ownFirstState() (*bytes.Buffer, error) {
 	own, err := r.app.State("")
 	if err == nil {
@@ -51,7 +52,8 @@ func (r *Replica) ownFirstState() (*bytes.Buffer, error) {
 // errOtherFirstState says that the configuration gives another first state than the cluster had.
 var errOtherFirstState = errors.New("this replica's first state is not the one that the cluster began with")
 
-// firstStateLike returns the application's state if it has a sum, or if that is 0: not known.
+// firstStateLike returns the application's first state, or errOtherFirstState if that state does
+// not have the given checksum. A checksum of 0 is not known, and matches every state.
 func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
 	own, err := r.ownFirstState()
 	if err != nil {
@@ -64,7 +66,8 @@ func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
 	return own, nil
 }
 
-// noteFirstState stores the sum of the journal's first snapshot, if it has one that can be read.
+// noteFirstState stores the checksum of the first state, if the journal has a readable snapshot of
+// that state.
 func (s *storage) noteFirstState() error {
 	for _, snapshot := range s.journal.Snapshots() {
 		if snapshot.At.Index > 0 {
@@ -72,7 +75,7 @@ func (s *storage) noteFirstState() error {
 		}
 		state, err := snapshot.Open()
 		if err != nil {
-			return nil // the start has reported it
+			return nil // the start has reported the damaged snapshot already
 		}
 		sum, err := sumOf(stream{state})
 		state.Close()
@@ -99,8 +102,8 @@ func (s *storage) firstStateSum() uint64 {
 	return s.file.FirstState
 }
 
-// sharesFirstState reports whether this replica may replay a member's entries on its own first
-// state, and notes the member's sum if so.
+// sharesFirstState returns nil if this replica may replay a member's entries on its own first
+// state. In that case it stores the member's checksum.
 func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	var theirs Standing
 	err := s.r.cfg.askJSON(life, m, queryStanding, &theirs)
@@ -114,7 +117,7 @@ func (s *storage) sharesFirstState(life context.Context, m Member) error {
 }
 
 // compareFirstStates keeps a Machine from founding a cluster with a member that has another first
-// state. Of two members, at least the one that starts later finds the other.
+// state. If two members differ, at least the one that starts later notices it.
 func (r *Replica) compareFirstStates() error {
 	if r.firstState == 0 || r.start.used || r.hasHistory() || !r.votes() {
 		return nil
@@ -131,7 +134,7 @@ func (r *Replica) compareFirstStates() error {
 	var err error
 	for i, a := range answers {
 		if a.History {
-			return nil // this replica gets the state of the cluster
+			return nil // the cluster exists, and this replica will fetch its state
 		}
 		if a.Votes && a.FirstState != 0 && a.FirstState != r.firstState {
 			err = fmt.Errorf("replica %d begins with another state than this replica, so they would diverge; "+

@@ -12,22 +12,26 @@ import (
 	"exchange/internal/planted"
 )
 
-// The file of a replica with an empty directory may be older than its cluster, and name too few
-// members. But the members call each one that they miss (members_http.go). So the replica listens
-// before it founds a cluster, and founds none while it hears of a member that has a history.
+// A replica with an empty directory must not found a second cluster while its real cluster exists.
+// Its configuration file may be out of date and name too few members, so it cannot rely on asking
+// them. But members keep sending requests to each member that they are not connected to
+// (members_http.go). So the replica listens for such requests before it founds a cluster. It founds
+// none while it hears from a member that has a history (see hasHistory).
 
 const (
-	// listenTime is how long an empty directory waits for calls. A lone voter has nobody to ask, so
-	// it waits for longer than a call to its silent host and the pause before the next one take.
+	// listenTime is how long a replica with an empty directory listens for requests. A single voter
+	// has nobody to ask, so it listens for loneListenTime. That outlasts a request that was sent
+	// while its host was still down, and the pause before the next request.
 	listenTime     = 2 * compareEvery
 	loneListenTime = askTimeout + 2*compareEvery + 100*time.Millisecond
-	// farListenTime is enough for a call with TLS from a far site.
+	// farListenTime is long enough for a request with TLS from a far site.
 	farListenTime = thereTimeout + 2*compareEvery
-	// rememberFor is how long a call or an answer counts.
+	// rememberFor is how long a replica relies on what another member's request or answer has
+	// shown.
 	rememberFor = 2 * time.Second
 )
 
-// listen begins the wait for calls. The ports are open.
+// listen starts the time in which the replica listens for other members. The ports must be open.
 func (r *Replica) listen() {
 	wait := listenTime
 	switch {
@@ -43,7 +47,8 @@ func (r *Replica) listen() {
 	r.identity.listens = time.Now().Add(wait)
 }
 
-// isOnOneHost reports whether all members have loopback addresses, so that no call comes from far.
+// isOnOneHost reports whether all members have loopback addresses, so that no request comes from a
+// far site.
 func (c *Config) isOnOneHost() bool {
 	return c.simulated != nil || !slices.ContainsFunc(c.Members, func(m Member) bool {
 		host, _, _ := net.SplitHostPort(strings.TrimPrefix(m.State, "https://"))
@@ -51,8 +56,9 @@ func (c *Config) isOnOneHost() bool {
 	})
 }
 
-// strangersRanHere tells whether Dir has counted starts of a replica that is not in Members. With
-// the provider shm all members share Dir, so nobody else can call.
+// strangersRanHere reports whether Dir has the incarnation file of a replica that is not in
+// Members. With the transport shm all members share Dir. So without such a file, there is no
+// unknown member that could send a request.
 func (c *Config) strangersRanHere() bool {
 	all, _ := os.ReadDir(c.Dir)
 	return slices.ContainsFunc(all, func(file os.DirEntry) bool {
@@ -63,7 +69,8 @@ func (c *Config) strangersRanHere() bool {
 	})
 }
 
-// noteHistory notes that the member at an address has a history.
+// noteHistory records that the member at an address has a history, which keeps this replica from
+// founding a cluster.
 func (r *Replica) noteHistory(at string) {
 	i := &r.identity
 	i.mu.Lock()
@@ -71,8 +78,8 @@ func (r *Replica) noteHistory(at string) {
 	i.history, i.historian = time.Now(), at
 }
 
-// mayFound tells whether this replica may take part in founding a cluster. If it may not, why says
-// so, unless it only listens.
+// mayFound reports whether this replica may take part in founding a cluster. If it may not, why has
+// the reason for the operator. why is empty while the replica is only listening.
 func (r *Replica) mayFound() (may bool, why string) {
 	i := &r.identity
 	i.mu.Lock()
@@ -82,8 +89,10 @@ func (r *Replica) mayFound() (may bool, why string) {
 	case planted.Bug("founds without listening") || planted.Bug("founds beside other voters"):
 		return true, ""
 	case time.Since(history) < rememberFor:
-		return false, fmt.Sprintf("this replica starts no new cluster, because the member at %s has the history of an existing one. "+
-			"Start the other members, and this replica joins them. To give that history up, stop the members that have it", historian)
+		return false, fmt.Sprintf("this replica starts no new cluster, "+
+			"because the member at %s has the history of an existing one. "+
+			"Start the other members, and this replica joins them. "+
+			"To give that history up, stop the members that have it", historian)
 	case r.storage == nil || r.cfg.Found || r.restored.Load():
 	case number != 0 && r.Members().Version > 0:
 		return false, fmt.Sprintf("this replica has an empty directory, and is a member of the cluster with the id %s. "+
@@ -92,24 +101,24 @@ func (r *Replica) mayFound() (may bool, why string) {
 	return !listens.IsZero() && !time.Now().Before(listens), ""
 }
 
-// founding returns the number for a cluster that the member of an epoch founds; 0: it may not. The
-// caller has the lock of the storage.
+// founding returns the secret number for a cluster that this replica founds, or 0 if it may not
+// found one. The caller holds s.mu.
 func (s *storage) founding() uint64 {
 	r, i := s.r, &s.r.identity
 	if s.member.Begun().Number > 0 {
 		r.restored.Store(false)
-		return cmp.Or(i.number.Load(), i.draft) // for an epoch that follows one without a number
+		return cmp.Or(i.number.Load(), i.draft) // for the next epoch, in case the present one has no secret number
 	}
 	r.restored.Store(s.member.Info().Last.Index > 0)
 	if may, _ := r.mayFound(); !may {
 		return 0
 	}
-	r.changeNumber(i.number.Load(), 0) // that of a cluster which has gone silent
+	r.changeNumber(i.number.Load(), 0) // drops the number of a cluster that no longer answers
 	return i.draft
 }
 
-// explain adds what this replica knows of other clusters to the reason why it waits. The
-// caller has the lock of the storage, if there is one.
+// explain adds what this replica knows of other clusters to the reason why it waits. If the replica
+// has a journal, the caller holds storage.mu.
 func (r *Replica) explain(why string) string {
 	if s := r.storage; s != nil && s.member.Begun().Number == 0 {
 		if _, held := r.mayFound(); held != "" {

@@ -14,19 +14,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// incarnation is the number of this start of the replica. A replica that lost its memory must not
-// vote under its old identity. So every start is counted, and every start except the first is a
-// learner until a leader has brought it up to the decided state.
+// incarnation describes this start of the replica. A replica that has lost its memory must not vote
+// as if it still had it. So every start gets a higher number. A restarted replica is a learner: it
+// does not vote until a leader has brought it up to the committed state.
 type incarnation struct {
 	number  uint64
 	learner bool
-	used    bool   // the directory had an earlier start
-	before  uint64 // the number of that start, if it is known
+	used    bool   // true if the directory has had an earlier start
+	before  uint64 // the incarnation of that start, or 0 if it is not known
 	lock    *os.File
 }
 
-// lockIncarnation locks the replica's identity for this process: a second process with the same id
-// is refused.
+// lockIncarnation locks the replica's incarnation file, so that a second process with the same
+// member id is refused. It also reads the last incarnation.
 func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return in, fmt.Errorf("dir %s: %w; set dir to another directory", cfg.Dir, err)
@@ -46,14 +46,14 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	if text, err := os.ReadFile(cfg.path("incarnation")); err == nil {
 		in.used = len(text) > 0
 		if cluster, number, _ := strings.Cut(strings.TrimSpace(string(text)), " "); cluster == cfg.Cluster {
-			in.before, _ = strconv.ParseUint(number, 10, 64) // count reports what is no number
+			in.before, _ = strconv.ParseUint(number, 10, 64) // next reports a text that is not a number
 		}
 	}
 	return in, nil
 }
 
-// othersRanHere tells whether Dir has counted starts of other members. If this replica has none
-// there, the disks of the hosts may have been swapped.
+// othersRanHere reports whether other members have started with this Dir. If they have, and this
+// replica has not, the disks of the hosts may have been swapped.
 func (c *Config) othersRanHere() bool {
 	other := *c
 	for _, m := range c.Members {
@@ -65,7 +65,8 @@ func (c *Config) othersRanHere() bool {
 	return false
 }
 
-// lockPatience is how long a lock may outlast a replica that was killed (package ending).
+// lockPatience is how long to wait for the lock. The watchdog of a killed replica may hold the lock
+// a moment longer (package ending).
 const lockPatience = 250 * time.Millisecond
 
 func lockPatiently(f *os.File, how int) error {
@@ -92,9 +93,12 @@ func Stopped(cfg *Config) error {
 	return err
 }
 
-// count counts this start on disk before the replica takes part. joins, if not 0, is the
-// incarnation with which a replica with an empty directory joins a cluster (identity_join.go); seen is the
-// latest one that others know of.
+// count chooses the incarnation of this start and stores it. That must happen before the replica
+// takes part in the cluster.
+//
+// joins is the incarnation with which a replica with an empty directory joins an existing cluster
+// (identity_join.go), or 0. seen is the highest incarnation of this replica that other members
+// know.
 func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	if err := in.next(cfg, joins, seen); err != nil {
 		return err
@@ -102,7 +106,7 @@ func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	return in.store(cfg)
 }
 
-// next is the first half of count: it finds the number.
+// next is the first half of count: it chooses the incarnation.
 func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	path := cfg.path("incarnation")
 	text, err := os.ReadFile(path)
@@ -112,12 +116,14 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	if len(text) > 0 {
 		cluster, number, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
 		if cluster != cfg.Cluster {
-			return fmt.Errorf("dir %s: this directory belongs to replica %d of cluster %q, not of %q; choose another dir, or remove that cluster's files",
+			return fmt.Errorf("dir %s: this directory belongs to replica %d of cluster %q, not of %q; "+
+				"choose another dir, or remove that cluster's files",
 				cfg.Dir, cfg.ID, cluster, cfg.Cluster)
 		}
 		in.number, err = strconv.ParseUint(number, 10, 64)
 		if err != nil {
-			return fmt.Errorf("%s: %q is not an incarnation; remove the cluster's files if all its replicas are stopped", path, text)
+			return fmt.Errorf("%s: %q is not an incarnation; "+
+				"remove the cluster's files if all its replicas are stopped", path, text)
 		}
 		in.learner = true
 	}
@@ -126,16 +132,16 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 		in.number, in.learner = joins, true
 	}
 	if seen >= in.number {
-		in.number, in.learner = seen+1, true // an old copy of the directory
+		in.number, in.learner = seen+1, true // the directory is an old copy
 	}
 	return nil
 }
 
-// store is the second half of count.
+// store is the second half of count: it writes the incarnation and syncs it.
 func (in *incarnation) store(cfg *Config) error {
 	path := cfg.path("incarnation")
-	// A renamed new file would not have the lock. So the text is written in place, padded to one
-	// length.
+	// Replacing the file by a rename would lose the lock. So the text is overwritten in place, and
+	// always has the same length.
 	if _, err := in.lock.WriteAt(fmt.Appendf(nil, "%s %020d\n", cfg.Cluster, in.number), 0); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -153,7 +159,7 @@ func (in *incarnation) store(cfg *Config) error {
 // forget makes the next start look like one with an empty directory.
 func (in *incarnation) forget() error { return in.lock.Truncate(0) }
 
-// release unlocks the replica's identity for the next start.
+// release unlocks the incarnation file for the next start.
 func (in *incarnation) release() {
 	if in.lock != nil {
 		in.lock.Close()

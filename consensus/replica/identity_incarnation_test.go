@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Each start is counted; a second process with the same identity, or of another cluster, is
-// refused.
+// Each start gets a higher incarnation. A second process with the same member id is refused, and so
+// is a process of another cluster.
 func TestIncarnations(t *testing.T) {
 	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
 	take := func() (incarnation, error) {
@@ -51,7 +51,7 @@ func TestIncarnations(t *testing.T) {
 	}
 }
 
-// Two replicas that were given the same directory for their journals do not write into one.
+// Two replicas that were given the same journal directory must not both use it.
 func TestJournalOfAnotherReplica(t *testing.T) {
 	journal := t.TempDir()
 	open := func(id int) (*Service, error) {
@@ -75,7 +75,7 @@ func TestJournalOfAnotherReplica(t *testing.T) {
 	again.Replica().close()
 }
 
-// The lock of a replica that was killed is free a moment later.
+// A start waits for the lock of a killed replica, which is released a moment later.
 func TestALockThatEndsIsAwaited(t *testing.T) {
 	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
 	old, err := lockIncarnation(&c)

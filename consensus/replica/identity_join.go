@@ -19,57 +19,65 @@ import (
 )
 
 // A replica with an empty directory either belongs to a new cluster, or replaces a replica whose
-// disk or host was lost. In the second case it must not vote: it could form a majority with
-// replicas that lack entries which its predecessor had acknowledged. So it asks the other voters:
+// disk or host was lost. In the second case it must not vote. Otherwise it could form a majority
+// with replicas that lack entries which its predecessor had acknowledged. So a replica without a
+// journal asks the other voters, with one of three results:
 //
-//  1. A member holds an entry, or has lost its memory: the cluster exists. The replica joins it as
-//     a learner.
-//  2. All members answer, none holds an entry, and no member with a history calls
-//     (identity_founding.go): a new cluster begins, and the replica votes.
-//  3. Otherwise it waits for the missing members. With Config.Found it waits a moment only: that
-//     may be set at every start, also when a living cluster is there to be joined.
+//  1. A member has an entry, or has lost its memory. The cluster exists, and the replica joins it
+//     as a learner, which does not vote until it has caught up.
+//  2. All voters answer, none has an entry, and no member with a history sends a request
+//     (identity_founding.go). A new cluster begins, and the replica votes.
+//  3. Otherwise the replica waits for the missing voters. With Config.Found it waits only briefly.
+//     It still has to ask, because Found may be set at every start, even when the cluster runs.
 //
-// Replicas may reach case 2 at different moments. One that asks after the first entry gets case 1.
+// Replicas may reach case 2 at different moments. A replica that asks after the first entry gets
+// case 1.
 
-// member is the answer of a replica to one that starts.
+// member is the answer to queryAsks, which a replica sends when it starts.
 type member struct {
 	Cluster string `json:"cluster"`
 	ID      int    `json:"id"`
-	// Begun: it holds an entry, or had a memory that is lost.
+	// Begun is true if the member has an entry, or has lost the memory of an earlier start.
 	Begun bool `json:"begun"`
-	// Seen is the latest incarnation that it has seen of the replica that asks.
+	// Seen is the highest incarnation of the asking replica that the member has seen.
 	Seen uint64 `json:"seen"`
-	// Policy is the Durability in force; empty: it has no state, or is an earlier program.
+	// Policy is the durability policy in effect. It is empty if the member has no state, or runs an
+	// earlier release.
 	Policy string `json:"policy,omitempty"`
-	// Seats are the voters by its known list; 0: it is an earlier program.
+	// Seats are the voters in the member's newest list. An earlier release sends 0.
 	Seats consensus.Seats `json:"seats,omitempty"`
-	// Founded is for how long it has run, if it runs in a cluster that it began without a journal.
+	// Founded is how long the member has run, if it founded its cluster without a journal.
 	Founded time.Duration `json:"founded,omitempty"`
-	// List is its known list without the members, if they have changed.
+	// List is the member's newest list, with Members left out. It is nil if the members have never
+	// changed.
 	List *Membership `json:"list,omitempty"`
-	// ClusterID is empty if it has none yet; nil: it is an earlier program.
+	// ClusterID points to "" if the member has no cluster id yet. An earlier release leaves it nil.
 	ClusterID *string `json:"cluster_id,omitempty"`
 }
 
 const (
 	askEvery   = 20 * time.Millisecond
 	askTimeout = 500 * time.Millisecond
-	// foundPatience is how long Config.Found still waits for members that do not answer.
+	// foundPatience is how long a replica with Config.Found waits for voters that do not answer.
 	foundPatience = 2 * time.Second
-	// sayEvery is how often a replica that waits says so.
+	// sayEvery is how often a waiting replica reports what it waits for.
 	sayEvery = 10 * time.Second
 )
 
-// asMember answers another replica that starts.
-func (r *Replica) asMember(asks int) (io.WriterTo, error) {
+// asMember answers queryAsks. sender is the id of the asking replica.
+func (r *Replica) asMember(sender int) (io.WriterTo, error) {
 	list := r.Members()
-	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: list.Seats(), ClusterID: new(r.ClusterID())}
+	m := member{
+		Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used,
+		Seats: list.Seats(), ClusterID: new(r.ClusterID()),
+	}
 	list.Members = nil
 	if list.Version > 0 {
 		m.List = &list
 	}
 	if r.running.Load() && !r.Do(func() {
-		m.Begun, m.Seen = r.node.Begun(), r.node.Seen(rdmaio.NodeID(asks))
+		m.Begun = r.node.Begun()
+		m.Seen = r.node.Seen(rdmaio.NodeID(sender))
 		if r.haveState {
 			m.Policy = r.gate.policy.String()
 		}
@@ -84,7 +92,7 @@ func (r *Replica) asMember(asks int) (io.WriterTo, error) {
 }
 
 // findCluster returns the incarnation with which a replica with an empty directory joins an
-// existing cluster, or 0 for a new cluster. It waits until that is known.
+// existing cluster, or 0 if a new cluster begins. It waits until it knows which is the case.
 func (r *Replica) findCluster() (joins uint64, err error) {
 	client := r.cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -106,7 +114,8 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 			if err != nil {
 				missing = append(missing, fmt.Sprintf("%d (%v)", m.ID, err))
 			}
-			begun, seen = begun || other.Begun, max(seen, other.Seen)
+			begun = begun || other.Begun
+			seen = max(seen, other.Seen)
 		}
 		if begun {
 			return max(nextStart().await(), seen+1), nil
@@ -123,7 +132,8 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 			}
 		}
 		why := "this replica has an empty directory and waits for replica " + strings.Join(missing, ", ") +
-			". Start them: a new cluster begins when all members answer. If one cannot, and the cluster has never run, start this replica with --found"
+			". Start them: a new cluster begins when all members answer. " +
+			"If one cannot, and the cluster has never run, start this replica with --found"
 		why = cmp.Or(held, why)
 		r.waits.Store(&why)
 		if time.Since(said) >= sayEvery {
@@ -135,9 +145,9 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 	}
 }
 
-// seenBefore is the latest incarnation of this replica that another member has seen. The directory
-// may have been lost, or be an old copy, and the clock may be wrong: the others would never let in
-// one with a lower number.
+// seenBefore returns the highest incarnation of this replica that another member has seen. The
+// others would never admit a lower incarnation. The replica's own sources are not enough: its
+// directory may be new or an old copy, and its clock may be wrong.
 func (r *Replica) seenBefore() (latest uint64) {
 	for _, other := range r.askAll() {
 		latest = max(latest, other.Seen)
@@ -145,8 +155,8 @@ func (r *Replica) seenBefore() (latest uint64) {
 	return latest
 }
 
-// startTime gives a start an incarnation above those of a predecessor whose directory was lost. It
-// counts the quarters of a second since 2026.
+// startTime is an incarnation that is taken from the clock: the quarters of a second since 2026. It
+// is therefore above the incarnations of a predecessor whose directory was lost.
 type startTime struct {
 	number uint64
 	due    time.Time
@@ -159,14 +169,15 @@ func nextStart() startTime {
 	return startTime{startAt(since / unit), now.Add(unit - since%unit)}
 }
 
-// await returns the incarnation once its quarter of a second has begun, so that the next start gets
-// a higher one.
+// await returns the incarnation, but first sleeps until the clock would give a higher one. So the
+// next start cannot get the same incarnation.
 func (t startTime) await() uint64 {
 	time.Sleep(time.Until(t.due))
 	return t.number
 }
 
-// startAt bounds the number by what package consensus has room for, whatever the clock says.
+// startAt turns quarters of a second into an incarnation. It limits the value to the range that
+// package consensus has room for, in case the clock is wrong.
 func startAt(units time.Duration) uint64 { return uint64(min(max(units, 0), 1<<30)) + 1 }
 
 func (r *Replica) askMember(client *http.Client, m Member) (other member, err error) {
@@ -178,7 +189,7 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 			return other, errors.New("no answer")
 		}
 		if refusedBy(err) != "" {
-			r.fetchList(context.Background(), client, m) // which takes note of the other cluster
+			r.fetchList(context.Background(), client, m) // this records the other cluster for Status.Foreign
 		}
 		return other, err
 	}
@@ -190,8 +201,8 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)
 	}
 	id := *cmp.Or(other.ClusterID, new(""))
-	// Only an earlier program is known by its list. With Config.Found a list may be that of a
-	// cluster which has ended.
+	// An earlier release sends no cluster id, so the id comes from its list. For other releases the
+	// list is not used, because with Config.Found it may belong to a cluster that has ended.
 	if other.ClusterID == nil && other.List != nil {
 		id = idOf(other.List.Founded)
 	}
@@ -205,8 +216,9 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	return other, nil
 }
 
-// awaitNumber keeps a replica without a journal waiting while it has no number, and only clusters
-// answer that do not count it as their member. Its connections would displace a member of theirs.
+// awaitNumber keeps a replica without a journal waiting while it has no secret number, and the only
+// answers come from clusters that do not count it as a member. Its connections would displace a
+// member of such a cluster.
 func (r *Replica) awaitNumber() error {
 	for said := time.Now().Add(answerTime - sayEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
 		if r.stopping.Load() {
@@ -227,12 +239,12 @@ func (r *Replica) awaitNumber() error {
 	return nil
 }
 
-// Running tells whether the loop has begun. It has not while the replica joins its cluster, which
-// it does again after it has left an epoch. Any goroutine may call it.
+// Running reports whether the loop runs. The loop does not run while the replica joins its cluster,
+// which happens at the start and after the replica has left an epoch. Any goroutine may call it.
 func (r *Replica) Running() bool { return r.running.Load() }
 
-// Waits says what a replica that has not joined its cluster yet waits for; empty: nothing. Any
-// goroutine may call it.
+// Waits returns what the replica waits for before it can join its cluster, or "" if it waits for
+// nothing. Any goroutine may call it.
 func (r *Replica) Waits() string {
 	if w := r.waits.Load(); w != nil && !r.running.Load() {
 		return *w

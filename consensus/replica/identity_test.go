@@ -22,7 +22,8 @@ func forBothKinds(t *testing.T, test func(*testing.T, func(*Config))) {
 	}
 }
 
-// clusterID waits until all that run have the same id, also in their directories.
+// clusterID waits until all running replicas have the same cluster id, in memory and in their
+// directories, and returns that id.
 func (c *trio) clusterID() (id string) {
 	c.t.Helper()
 	c.wait("one id", func() bool {
@@ -45,8 +46,9 @@ func (c *trio) wipe(id int) {
 	}
 }
 
-// Another cluster of the same name takes the addresses of a stopped member. Both go on, and each
-// keeps its id and its list. A tool that has only the addresses cannot tell which one is meant.
+// Another cluster with the same name takes the addresses of a stopped member. Both clusters
+// continue, and each keeps its id and its list of members. A tool that has only the addresses
+// cannot tell which cluster is meant.
 func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 	forBothKinds(t, func(t *testing.T, change func(*Config)) {
 		c, other := newTrio(t, change), newTrio(t, change)
@@ -90,7 +92,8 @@ func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 	})
 }
 
-// The file of the founder names only itself. With empty directories it joins the two others.
+// The founder's configuration names only the founder. When it starts with empty directories, it
+// must still join the two other members.
 func TestAFounderWithANewDisk(t *testing.T) {
 	forBothKinds(t, func(t *testing.T, change func(*Config)) {
 		var c *trio
@@ -139,21 +142,23 @@ func TestNoListOfAnotherClusterIsTaken(t *testing.T) {
 	}
 }
 
-// A host that is in no list may ask for the list with the cluster's number, and for nothing else.
+// A host that is not in the list of members may ask for that list if it has the cluster's secret
+// number. It may ask for nothing else.
 func TestProofOfAMember(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
 	id, r := c.clusterID(), c.services[1].Replica()
 	number := r.identity.number.Load()
 	for request, want := range map[string]bool{
-		"/v1/state/members?list" + proof(number):                                     true,
-		fmt.Sprintf(`/v1/state/members?list&has={"version":1,"founded":%d}`, number): true, // an earlier program
-		"/v1/state/members?list":                                                     false,
-		"/v1/state/members?list&proof=" + id:                                         false,
-		"/v1/state/members?list" + proof(number+1):                                   false,
-		"/v1/state/members?list&message={}" + proof(number):                          false,
-		"/v1/state/members?continue=1" + proof(number):                               false,
-		"/v1/state?list" + proof(number):                                             false,
+		"/v1/state/members?list" + proof(number): true,
+		// the proof as an earlier release sends it
+		fmt.Sprintf(`/v1/state/members?list&has={"version":1,"founded":%d}`, number): true,
+		"/v1/state/members?list":                            false,
+		"/v1/state/members?list&proof=" + id:                false,
+		"/v1/state/members?list" + proof(number+1):          false,
+		"/v1/state/members?list&message={}" + proof(number): false,
+		"/v1/state/members?continue=1" + proof(number):      false,
+		"/v1/state?list" + proof(number):                    false,
 	} {
 		if r.Admits(request) != want {
 			t.Errorf("%s: admitted %v, want %v", request, !want, want)
@@ -161,8 +166,8 @@ func TestProofOfAMember(t *testing.T) {
 	}
 }
 
-// A service manager starts a replica again whose journal's disk is lost. Commands and a restore
-// must still know its cluster then.
+// A service manager restarts a replica that has lost the disk with its journal. Commands and a
+// restore must still find the cluster id in its Dir afterwards.
 func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -183,8 +188,8 @@ func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 	}
 }
 
-// The cluster of a file is down, and its directories are elsewhere. Another cluster of the same
-// name is the only one that answers.
+// The cluster of a configuration file is down, and its directories are on other hosts. Only another
+// cluster with the same name answers, and a tool must not take it for the file's cluster.
 func TestALoneAnswerOfAnotherCluster(t *testing.T) {
 	c, other := newTrio(t, nil), newTrio(t, nil)
 	other.members = c.members[2:]

@@ -13,15 +13,18 @@ import (
 	"exchange/internal/planted"
 )
 
-// A replica never deletes entries or snapshots to follow the cluster. Every Truncate and Begin of
-// its journal comes after setAside, and does not happen if that fails.
+// A replica never deletes entries or snapshots in order to follow the cluster. Before each Truncate
+// or Begin of its journal, it saves the journal in a folder with setAside. If that fails, the
+// journal is not changed.
 
-// setAside keeps the journal as it is, because the entries behind a position are about to go.
+// setAside saves the journal in a folder, because the entries after a position are about to be
+// dropped.
 func (s *storage) setAside(after consensus.Position, why string) error {
 	return s.setAsideFor(epoch.Fork{}, after, why)
 }
 
-// setAsideFor also notes the takeover that has given the entries up, unless that is the zero value.
+// setAsideFor is setAside for entries that the takeover t has given up, and marks the folder with
+// t. t is the zero value if there is no such takeover.
 func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
 	if s.at.Index == 0 || planted.Bug("cut without setting aside") {
 		return nil
@@ -36,10 +39,11 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 	return err
 }
 
-// cut makes the journal end at one of its positions.
+// cut drops the journal's entries after a position, and sets them aside first.
 func (s *storage) cut(at consensus.Position) error {
 	var t epoch.Fork
-	// Any other cut at the takeover's base drops entries of the new history, which are not lost.
+	// Only these two cuts drop entries that a takeover has given up. Any other cut at the
+	// takeover's base drops entries of the new history, which are not lost.
 	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
 		t = *r.Yields
 	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {
@@ -48,7 +52,8 @@ func (s *storage) cut(at consensus.Position) error {
 	return s.cutFor(t, at)
 }
 
-// cutFor is cut for a takeover, unless that is the zero value.
+// cutFor is cut for entries that the takeover t has given up. t is the zero value if there is no
+// such takeover.
 func (s *storage) cutFor(t epoch.Fork, at consensus.Position) error {
 	if at == s.at {
 		return nil
@@ -72,10 +77,12 @@ func whyCut(at consensus.Position) string {
 	return fmt.Sprintf("the cluster continued after entry %d without these entries", at.Index)
 }
 
-// setAllAside is setAside for a journal that begins anew with the state of another replica. The
-// entries up to until stay part of the history.
+// setAllAside sets the whole journal aside, before it is replaced with the state of another
+// replica. The entries up to until are still part of the cluster's history, so the Keeper gets
+// them.
 func (s *storage) setAllAside(until uint64) error {
-	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, because its journal does not lead to the cluster's state")
+	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, "+
+		"because its journal does not lead to the cluster's state")
 	if err == nil {
 		err = s.handOver(until, s.record())
 	}
@@ -85,7 +92,7 @@ func (s *storage) setAllAside(until uint64) error {
 	return err
 }
 
-// asideList answers SetAsideBy.
+// asideList answers queryAsideFolders.
 func (r *Replica) asideList() (io.WriterTo, error) {
 	var all []journal.Aside
 	var err error
@@ -98,10 +105,11 @@ func (r *Replica) asideList() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// maxAsideList bounds that answer, bytes: some ten thousand folders.
+// maxAsideList bounds the answer to queryAsideFolders, in bytes. It allows some ten thousand
+// folders.
 const maxAsideList = 4 << 20
 
-// SetAsideBy asks a member which folders its journal has set aside.
+// SetAsideBy asks a member for the folders with the entries that it has set aside.
 func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, err error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {

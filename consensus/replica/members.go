@@ -12,46 +12,49 @@ import (
 	"exchange/rdmaio"
 )
 
-// The members change by entries of the log, each of which has the whole list. Until the first such
-// entry they are those of Config.Members. A replica has the list in four places:
+// Each change of members is a log entry with the whole new list. Before the first such entry, the
+// members are those of Config.Members. A replica has four lists, which may differ:
 //
-//   - The node's list is that of the last decided entry. Its voters make the majorities
+//   - The node's list is that of the last committed change. Its voters form the majorities
 //     (members_loop.go).
-//   - The state's list goes into snapshots and state transfers.
+//   - The list of the applied state goes into snapshots and state transfers.
 //   - The list at the end of the journal says whose journals a restart needs (package epoch).
-//   - The known list is the newest that any member has shown. It is stored, and says whom to
-//     connect to. No majority depends on it (members_known.go).
+//   - The "known list" is the newest list that the replica has seen anywhere. It is stored, and
+//     says which members to connect to. No majority depends on it (members_known.go).
 //
-// members_change.go plans and proposes changes. members_http.go has the requests.
+// members_change.go plans and proposes changes, and members_http.go exchanges the lists.
 
-// Membership is a list of members. Its Members must not be changed.
+// Membership is a list of members. Copies share the slice Members, so it must not be modified.
 type Membership struct {
-	// Version counts the changes. 0: there was none, and the members are those of a configuration.
+	// Version counts the changes. It is 0 if there was none, and the members come from a
+	// configuration.
 	Version uint64   `json:"version"`
-	Index   uint64   `json:"index,omitempty"` // of the entry of the last change
+	Index   uint64   `json:"index,omitempty"` // the index of the entry with the last change
 	Members []Member `json:"members"`
-	// Promoted is the member that the last change gave a vote; 0: none.
+	// Promoted is the id of the member that the last change made a voter, or 0.
 	Promoted int `json:"promoted,omitempty"`
 
-	// Founded, History and Epoch name the latest epoch in which this was the list; 0: not known. A
+	// Founded, History and Epoch identify the latest epoch in which this list was in effect. They
+	// are 0 if that is not known. A higher Version alone does not make a list newer, because a
 	// cluster that continues from its journals may have lost the last change.
 	Founded uint64 `json:"founded,omitempty"`
 	History uint64 `json:"history,omitempty"`
 	Epoch   uint64 `json:"epoch,omitempty"`
-	// TookOver is the time of the last takeover before this list, ns since the Unix epoch; 0: none.
+	// TookOver is the time of the last takeover, in ns since the Unix epoch, or 0 if there was
+	// none.
 	TookOver uint64 `json:"took_over,omitempty"`
-	// Succession describes that takeover. It is nil if an earlier program has made the list.
+	// Succession describes that takeover. It is nil if an earlier release has made the list.
 	Succession *Succession `json:"succession,omitempty"`
 
-	// Rivals is set only by FindCluster. These members answer for a takeover that has no say in the
-	// history of this list, so no command may go to them.
+	// Rivals is set only by FindCluster. These members follow a takeover that this list's history
+	// ignores, so no command may be sent to them.
 	Rivals consensus.Seats `json:"-"`
 }
 
 // Member returns the member with the id.
 func (m Membership) Member(id int) (Member, bool) { return (&Config{Members: m.Members}).member(id) }
 
-// idAt returns the member with a State; 0: there is none.
+// idAt returns the id of the member with this HTTP address, or 0 if there is none.
 func (m Membership) idAt(address string) int {
 	for _, member := range m.Members {
 		if member.State == address {
@@ -61,7 +64,7 @@ func (m Membership) idAt(address string) int {
 	return 0
 }
 
-// Seats returns the members that vote.
+// Seats returns the set of voters.
 func (m Membership) Seats() consensus.Seats { return (&Config{Members: m.Members}).Seats() }
 
 func (m Membership) votes(id int) bool { return m.Seats().Has(id) }
@@ -83,14 +86,15 @@ func (m Member) place() string {
 	return m.State + " and " + m.Replication
 }
 
-// toVote tells whether the member votes, or will when it has caught up.
+// toVote reports whether the member is a voter, or will become one when it has caught up.
 func (m Member) toVote() bool { return !m.NonVoter || m.Joining }
 
 func (m Membership) same(as Membership) bool {
 	return m.Version == as.Version && slices.Equal(m.Members, as.Members)
 }
 
-// newer tells whether the list replaces another one. That of another cluster never does.
+// newer reports whether this list replaces another one. It compares the takeover, the history, the
+// epoch and the version, in that order. A list of another cluster is never newer.
 func (m Membership) newer(than Membership) bool {
 	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
 		return m.Founded > than.Founded && planted.Bug("a list of another cluster is taken")
@@ -100,13 +104,15 @@ func (m Membership) newer(than Membership) bool {
 	}
 	byEpoch := cmp.Or(cmp.Compare(m.History, than.History), cmp.Compare(m.Epoch, than.Epoch))
 	byVersion := cmp.Compare(m.Version, than.Version)
-	if m.Founded == 0 || than.Founded == 0 { // a member without a journal knows no epochs
+	// a member without a journal knows no epochs, so the version counts first
+	if m.Founded == 0 || than.Founded == 0 {
 		return cmp.Or(byVersion, cmp.Compare(m.Founded, than.Founded), byEpoch) > 0
 	}
 	return cmp.Or(byEpoch, byVersion) > 0
 }
 
-// in returns the list as that of an epoch.
+// in returns the list as it applies in an epoch: with the voters of the epoch's takeover, and
+// marked with the epoch.
 func (m Membership) in(e epoch.Epoch) Membership {
 	m = m.after(e)
 	if e.Number > 0 {
@@ -119,7 +125,8 @@ func (m Membership) ofEpoch() epoch.List {
 	return epoch.List{Version: m.Version, Seats: m.Seats(), Founded: m.Founded, TookOver: m.TookOver}
 }
 
-// In entries, snapshots and state transfers a list is JSON, with the key "format".
+// membersFormat is the value of the key "format" in an encoded list. Entries, snapshots and state
+// transfers have the list as JSON.
 const membersFormat = 1
 
 type encodedMembers struct {
@@ -127,16 +134,16 @@ type encodedMembers struct {
 	Membership
 }
 
-// encode returns the list as text; empty: the members never changed.
+// encode returns the list as JSON, or "" if the members have never changed.
 func (m Membership) encode() string {
 	if m.Version == 0 {
 		return ""
 	}
-	text, _ := json.Marshal(encodedMembers{membersFormat, m}) // these types have no errors
+	text, _ := json.Marshal(encodedMembers{membersFormat, m}) // Marshal cannot fail for these types
 	return string(text)
 }
 
-// DecodeMembers reads journal.Snapshot.Members.
+// DecodeMembers decodes the list in journal.Snapshot.Members. An empty text gives the zero value.
 func DecodeMembers(text string) (Membership, error) {
 	var e encodedMembers
 	if text == "" {
@@ -146,13 +153,15 @@ func DecodeMembers(text string) (Membership, error) {
 		return Membership{}, fmt.Errorf("the list of members cannot be read: %w", err)
 	}
 	if e.Format != membersFormat {
-		return Membership{}, fmt.Errorf("the list of members has format %d; this build reads format %d", e.Format, membersFormat)
+		return Membership{}, fmt.Errorf("the list of members has format %d; this build reads format %d",
+			e.Format, membersFormat)
 	}
 	return e.Membership, nil
 }
 
-// ApplicationPayload returns the application's part of an entry of a journal. false: the entry is a
-// change of members or the cluster's id, and has none.
+// ApplicationPayload returns the application's payload in an entry of a journal. It returns false
+// for an entry that has no payload for the application: a change of members, or the cluster's
+// secret number.
 func ApplicationPayload(entry []byte) ([]byte, bool) {
 	if len(entry) == 0 || entry[0]&kindMask == entryMembers || entry[0]&kindMask == entryIdentity {
 		return nil, false
@@ -160,7 +169,7 @@ func ApplicationPayload(entry []byte) ([]byte, bool) {
 	return entry[1:], true
 }
 
-// pass makes the list that after an entry.
+// pass updates the list for an entry: if the entry is a change of members, its list replaces m.
 func (m *Membership) pass(index uint64, entry []byte) (err error) {
 	if entry[0]&kindMask == entryMembers {
 		*m, err = DecodeMembers(string(entry[1:]))
@@ -171,11 +180,13 @@ func (m *Membership) pass(index uint64, entry []byte) (err error) {
 
 // Skipper is implemented by an Application, Staged or Rebuilt that counts entries.
 type Skipper interface {
-	// Skip is called instead of Apply for a change of members, and for the cluster's id.
+	// Skip is called instead of Apply for an entry that has a change of members or the cluster's
+	// secret number.
 	Skip()
 }
 
-// applyTo gives an entry to a state outside the loop, and notes a change of members.
+// applyTo applies an entry to a state outside the loop. If the entry is a change of members, it
+// updates m.
 func (m *Membership) applyTo(state interface{ Apply([]byte) error }, index uint64, entry []byte) error {
 	if payload, ok := ApplicationPayload(entry); ok {
 		return state.Apply(payload)

@@ -15,16 +15,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// A Change is a goal. The leader takes one step towards it at a time, each with one entry:
+// A Change describes a goal. The leader reaches it in steps, with one entry for each step:
 //
-//	add       the member is listed without a vote
-//	promote   it gets its vote; the leader does that by itself for a member that is Joining
-//	demote    it loses its vote; a leader hands over first
-//	remove    demote, then it leaves the list
-//	move      demote, then it gets the new addresses
+//	add       the member is added as a non-voter
+//	promote   it becomes a voter. The leader does that by itself for a member that is Joining
+//	demote    it becomes a non-voter. A leader hands over before it is demoted
+//	remove    demote, and then it is taken off the list
+//	move      demote, and then it gets the new addresses
 //
-// A voter leaves in two steps because the others may need it until they know that it has no vote.
-// Each step follows from the list alone, so a new leader continues when the change is repeated.
+// A voter leaves in two steps, because the others may need its vote until they know that it is a
+// non-voter. The next step depends only on the current list. So a new leader continues the change
+// when the caller repeats it.
 
 // ChangeKind says what a Change does.
 type ChangeKind string
@@ -38,46 +39,50 @@ const (
 	MoveMember    ChangeKind = "move"
 )
 
-// Change is a change of one member. AddMember and MoveMember use its addresses, and give it a vote
-// when it has caught up there, unless it is a NonVoter. The others need only its ID. A member that
-// only gets other Details keeps its vote.
+// Change is a change of one member. AddMember and MoveMember use the addresses in Member, and make
+// the member a voter when it has caught up there, unless NonVoter is set. The other kinds need only
+// Member.ID. A MoveMember that changes only Details leaves a voter its vote.
 type Change struct {
 	Kind   ChangeKind `json:"kind"`
 	Member Member     `json:"member"`
 }
 
-// Errors of changes, which are wrapped with the reason.
+// A change returns these errors wrapped, with the reason.
 var (
-	// ErrRefused: the change is not possible, or not at present.
+	// ErrRefused means that the change is not possible, or not at present.
 	ErrRefused = errors.New("the change of members is refused")
-	// ErrUnchanged: the list is as the change would make it.
+	// ErrUnchanged means that the list already is as the change would make it.
 	ErrUnchanged = errors.New("nothing to change")
-	// ErrPending is an error of StepChange only: call it again.
+	// ErrPending means that the step has to wait, and StepChange should be called again.
+	// ChangeMembers does not return it.
 	ErrPending = errors.New("the change of members waits")
 )
 
 const (
-	// MaxDetails bounds Member.Details, bytes.
+	// MaxDetails bounds Member.Details, in bytes.
 	MaxDetails = 2 << 10
 
 	changeEvery = time.Millisecond
-	// A refusal that depends on the followers counts after refusalPatience: a new leader has not
-	// confirmed all of them yet. A step may wait for stepPatience.
+	// refusalPatience is how long ChangeMembers retries after a followersRefusal, because a new
+	// leader may not have confirmed all followers yet. stepPatience is how long one step may be
+	// pending.
 	refusalPatience = time.Second
 	stepPatience    = 20 * time.Second
 )
 
-// followersRefusal is ErrRefused because of what the followers have at present.
+// followersRefusal is an ErrRefused that depends on the present state of the followers.
 type followersRefusal struct{ error }
 
 func (e followersRefusal) Unwrap() error { return e.error }
 
-// Temporary says that the same change may be possible later.
+// Temporary reports that the same change may be possible later.
 func (followersRefusal) Temporary() bool { return true }
 
-// ChangeMembers makes a change, and returns the list when a majority has stored it. After
-// ErrNotLeader, repeat it at the leader: a part of it may be done. A leader that is to lose its
-// vote hands over, and returns ErrNotLeader. Any goroutine but the loop's may call it.
+// ChangeMembers makes a change, and returns the new list when a majority has stored it.
+//
+// After ErrNotLeader, a part of the change may be done, and the caller should repeat it at the new
+// leader. A leader that would lose its vote hands over, and returns ErrNotLeader. Any goroutine
+// except the loop may call ChangeMembers.
 func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, error) {
 	select {
 	case r.known.turn <- struct{}{}:
@@ -105,16 +110,17 @@ func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, erro
 	}
 }
 
-// CheckChange returns the error with which ChangeMembers would end before its first step. Any
-// goroutine but the loop's may call it.
+// CheckChange returns the error that ChangeMembers would return before its first step, and changes
+// nothing. Any goroutine except the loop may call it.
 func (r *Replica) CheckChange(c Change) error {
 	err := ErrNotLeader
 	r.Do(func() { _, _, err = r.planStep(c) })
 	return r.explainRefusal(c, err)
 }
 
-// explainRefusal replaces the refusal of a promotion if the member has no journal. To consensus it
-// looks like a member that has not caught up yet, but waiting would not help.
+// explainRefusal returns a better error if a promotion was refused because the member has no
+// journal. To package consensus such a member only seems to be catching up, but waiting would not
+// help.
 func (r *Replica) explainRefusal(c Change, err error) error {
 	if c.Kind != PromoteMember || !errors.As(err, new(followersRefusal)) {
 		return err
@@ -122,16 +128,17 @@ func (r *Replica) explainRefusal(c Change, err error) error {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	m, _ := r.Members().Member(c.Member.ID)
-	if inForce := r.Status().InForce; inForce != DurabilityNone && r.askDurability(client, m).Configured == DurabilityNone {
+	inEffect := r.Status().InForce
+	if inEffect != DurabilityNone && r.askDurability(client, m).Configured == DurabilityNone {
 		return fmt.Errorf("%w: replica %d has no journal, so it cannot become a voter while durability %s is in effect. "+
-			"Start it again with that durability, and repeat the change", ErrRefused, m.ID, inForce)
+			"Start it again with that durability, and repeat the change", ErrRefused, m.ID, inEffect)
 	}
 	return err
 }
 
-// StepChange proposes the next step of a change; nil: it did. The change is complete with
-// ErrUnchanged. Only functions that Do runs may call it. It is for embedded replicas; others call
-// ChangeMembers.
+// StepChange proposes the next step of a change, and returns nil if it did. It returns ErrUnchanged
+// when the change is complete. Only functions that Do runs may call it. It is meant for embedded
+// replicas; other programs call ChangeMembers.
 func (r *Replica) StepChange(c Change) error {
 	switch {
 	case !r.node.Leading():
@@ -158,7 +165,7 @@ func (r *Replica) StepChange(c Change) error {
 	return err
 }
 
-// planStep returns the list after the next step of a change, and its entry.
+// planStep returns the list after the next step of a change, and the log entry for that step.
 func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) {
 	if !r.node.Leading() {
 		return next, nil, ErrNotLeader
@@ -211,7 +218,9 @@ func (m Membership) step(c Change) (Membership, error) {
 		return fails(ErrUnchanged, "is at these addresses already")
 	}
 	next := m
-	next.Version, next.Index, next.Promoted = m.Version+1, 0, 0
+	next.Version = m.Version + 1
+	next.Index = 0
+	next.Promoted = 0
 	next.Members = slices.DeleteFunc(slices.Clone(m.Members), func(m Member) bool { return m.ID == id })
 	switch {
 	case listed && !is.NonVoter && (moves || c.Kind == RemoveMember):
@@ -220,11 +229,15 @@ func (m Membership) step(c Change) (Membership, error) {
 		return next, nil
 	case moves || c.Kind == AddMember:
 		is = wanted
-		is.NonVoter, is.Joining, is.Since = true, wanted.toVote(), next.Version
+		is.NonVoter = true
+		is.Joining = wanted.toVote()
+		is.Since = next.Version
 	case c.Kind == MoveMember:
 		is.Details = wanted.Details
 	default:
-		is.NonVoter, is.Joining, is.Details = c.Kind == DemoteMember, false, cmp.Or(wanted.Details, is.Details)
+		is.NonVoter = c.Kind == DemoteMember
+		is.Joining = false
+		is.Details = cmp.Or(wanted.Details, is.Details)
 		if !is.NonVoter {
 			next.Promoted = id
 		}
@@ -234,8 +247,8 @@ func (m Membership) step(c Change) (Membership, error) {
 	return next, nil
 }
 
-// OnlyGrown tells whether all changes so far have added members and given them their first votes.
-// Each of those takes one version, so any further version was a step of another kind.
+// OnlyGrown reports whether all changes so far have only added members and promoted them once. Each
+// of those steps raises Version by one, so a higher Version shows a step of another kind.
 func (m Membership) OnlyGrown() bool {
 	var steps uint64
 	for _, member := range m.Members {
@@ -266,9 +279,11 @@ func (r *Replica) checkAddresses(list Membership) error {
 			case err != nil || port == "" || port == "0":
 				return fmt.Errorf("the address %q of replica %d is not HOST:PORT", address, m.ID)
 			case r.cfg.Provider.Name != "shm" && m.Since > 0 && (host == "" || net.ParseIP(host).IsUnspecified()):
-				return fmt.Errorf("the address %s of replica %d names no host: give one at which the others reach it", address, m.ID)
+				return fmt.Errorf("the address %s of replica %d names no host: give one at which the others reach it",
+					address, m.ID)
 			case users[address] != 0:
-				return fmt.Errorf("the address %s is given to replica %d and to replica %d: choose another one", address, users[address], m.ID)
+				return fmt.Errorf("the address %s is given to replica %d and to replica %d: choose another one",
+					address, users[address], m.ID)
 			}
 			users[address] = m.ID
 		}
@@ -276,7 +291,7 @@ func (r *Replica) checkAddresses(list Membership) error {
 	return nil
 }
 
-// promoteJoining gives a vote to the first member that waits for one and has caught up.
+// promoteJoining promotes the first member that is Joining and has caught up.
 func (r *Replica) promoteJoining() {
 	for _, m := range r.members.voting.Members {
 		if m.Joining && r.lead.current {
@@ -287,9 +302,9 @@ func (r *Replica) promoteJoining() {
 	}
 }
 
-// Changes returns the changes from a list to other members, in an order that keeps the most voters:
-// what adds a voter comes first. Let each member that is added or moved get its vote before the
-// next change.
+// Changes returns the changes that turn the list from into the members to. Changes that add a voter
+// come first, so that the cluster keeps as many voters as possible. After adding or moving a
+// member, the caller should wait until it is a voter before it makes the next change.
 func Changes(from Membership, to []Member) (all []Change) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		is, listed := from.Member(id)

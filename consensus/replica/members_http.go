@@ -21,30 +21,36 @@ import (
 	"exchange/rdmaio"
 )
 
-// Requests about members, which Answer answers:
+// Members exchange their lists of members with the request queryList (http_requests.go):
 //
-//	GET  /v1/state/members?list      the known list; with &has=JSON&at=STATE the sender says which
-//	                                 version it has, and where that can be fetched; the other
-//	                                 parameters are about its cluster (identity_calls.go)
-//	GET  /v1/state/members?progress  the MemberProgress of this member
+//  1. compareMembers regularly asks each member that is not connected.
+//  2. fetchList sends the request. Its parameter "has" describes the sender's list, and "at" is the
+//     sender's address. The other parameters are about its cluster (identity_calls.go).
+//  3. answerList returns the receiver's list. If the sender's list is newer, the receiver then asks
+//     the sender for it.
+//
+// A joining host (AwaitMembers) and an operator's commands (FindCluster) send the same request.
 
-// maxList bounds an answer with a list, bytes.
+// maxList bounds an answer with a list, in bytes.
 const maxList = 1 << 20
 
+// listAnswer is the answer to queryList.
 type listAnswer struct {
 	Cluster string      `json:"cluster"`
-	List    *Membership `json:"list"` // nil: an earlier program answers
+	List    *Membership `json:"list"` // nil if the member's release does not know changes of members
 
-	// Numbers: the program knows that clusters have numbers, and sends what follows.
+	// Numbers is true if the member's release knows cluster ids. Only such a release sends the
+	// following fields.
 	Numbers bool   `json:"numbers,omitempty"`
-	Number  uint64 `json:"number,omitempty"`  // of its cluster; 0: it has none yet
+	Number  uint64 `json:"number,omitempty"`  // the cluster's secret number, or 0 if the member has none yet
 	History bool   `json:"history,omitempty"` // see hasHistory
 	Votes   bool   `json:"votes,omitempty"`
-	Lives   bool   `json:"lives,omitempty"` // it has a leader and a majority
-	// Begun is its epoch, if there has been a takeover.
+	Lives   bool   `json:"lives,omitempty"` // true if the member sees a leader and a majority
+	// Begun is the member's epoch. It is sent only after a takeover.
 	Begun *epoch.Epoch `json:"begun,omitempty"`
 	Claim epoch.Claim  `json:"claim,omitempty"`
-	// FirstState is its Replica.firstState, while it has no history.
+	// FirstState is the member's Replica.firstState. It is sent only while the member has no
+	// history.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
 
@@ -68,8 +74,9 @@ func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// hasHistory tells whether a cluster could continue with what this replica has. Nobody takes the
-// state of a member without a vote, but its journal can be restored.
+// hasHistory reports whether this replica has data that a cluster could continue from. The state in
+// a non-voter's memory does not count, because no replica fetches it. A non-voter's journal counts,
+// because it can be restored.
 func (r *Replica) hasHistory() bool {
 	status := r.Status()
 	return r.identity.journal.Load() || status.State && status.Applied > 0 && !status.NonVoter
@@ -81,14 +88,15 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 		return err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, maxList)) // only then is the connection used again
+	text, err := io.ReadAll(io.LimitReader(body, maxList)) // reading to the end lets the client reuse the connection
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(text, into)
 }
 
-// askList asks a member for its known list.
+// askList asks a member for the newest list that it knows. query has further parameters, each
+// beginning with "&".
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
 	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), &a); {
 	case err != nil:
@@ -97,18 +105,20 @@ func (c *Config) askList(ctx context.Context, client *http.Client, address, quer
 		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
 	case a.List == nil:
 		return a, errEarlierProgram
-	case !a.Numbers: // its list has a number only if it has run in that cluster
+	// an earlier release has the secret number only in its list, and only if it has run in that
+	// cluster
+	case !a.Numbers:
 		a.Number, a.History, a.Votes, a.Lives = a.List.Founded, true, true, true
 	}
 	return a, nil
 }
 
-// compareMembers exchanges the known list with the members that are not connected, until the
-// context ends. An address that does not answer delays no other one.
+// compareMembers exchanges lists with the members that are not connected, until the context ends.
+// The requests run in parallel, so that an address that does not answer delays no other.
 func (r *Replica) compareMembers(ctx context.Context) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	var asking sync.Map // by address
+	var asking sync.Map // the addresses with a request in progress
 	var all sync.WaitGroup
 	defer all.Wait()
 	ask := func(m Member) {
@@ -140,7 +150,8 @@ func (r *Replica) compareMembers(ctx context.Context) {
 	}
 }
 
-// missed returns whom to ask for the list. Until the cluster has a number, that is all members.
+// missed returns the members to ask for their lists. While there is a leader and the cluster has a
+// secret number, it leaves out the connected members.
 func (r *Replica) missed() []Member {
 	inStep, led := r.inStep(), r.Status().Leader != 0
 	all := slices.DeleteFunc(r.others(), func(m Member) bool {
@@ -155,8 +166,8 @@ func (r *Replica) missed() []Member {
 	return all
 }
 
-// exchangeLists calls all other members once, and the former ones that are given. After a removal
-// or a move they answer no other request of this host.
+// exchangeLists asks all other members and the given former members for their lists, and waits for
+// the answers. If this host was removed or moved, they answer none of its other requests.
 func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()
@@ -167,7 +178,8 @@ func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	all.Wait()
 }
 
-// fetchList calls a member, whose id may be 0, and takes its answer.
+// fetchList asks a member for its list, and handles the answer. m.ID is 0 if only the address is
+// known.
 func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) {
 	list := r.Members()
 	own, listed := list.Member(r.cfg.ID)
@@ -188,26 +200,29 @@ func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) 
 	r.takeAnswer(m.ID, m.State, asked, a, err)
 }
 
-// proof is the parameter by which a request shows the number of its cluster.
+// proof returns the query parameter with the cluster's secret number, which proves that the sender
+// is a member.
 func proof(number uint64) string { return "&proof=" + strconv.FormatUint(number, 10) }
 
-// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of a
-// member, whichever is newer, as soon as it has this ID. It asks the member at Join, and if that
-// does not answer the others that it knows. Of cfg it also uses Cluster, Dir, Journal, Secrets,
-// StateTLS and Waits.
+// AwaitMembers returns the list of members for a host that has Config.Join. It waits until the list
+// contains cfg.ID. The list is the stored one or a member's, whichever is newer.
+//
+// AwaitMembers asks the member at Join. If that member does not answer, it asks the other members
+// that it knows. It also uses the fields Cluster, Dir, Journal, Secrets, StateTLS and Waits of cfg.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
 	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {
 		return list, err
 	}
-	client, number := cfg.httpClient(thereTimeout, 0), cfg.storedNumber()
+	client := cfg.httpClient(thereTimeout, 0)
+	number := cfg.storedNumber()
 	defer client.CloseIdleConnections()
 	for said := (time.Time{}); ; {
 		why := fmt.Sprintf("replica %d is not a member. Add it to the cluster (member add)", cfg.ID)
 		_, was := list.Member(cfg.ID)
 		known := list.Members
 		if was && stored {
-			known = nil // the replica asks them itself
+			known = nil // the replica asks the stored members itself when it runs
 		}
 		a, err := cfg.askAnyMember(ctx, client, known, number)
 		if err != nil {
@@ -216,7 +231,7 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 				why += ". Correct the address. If a new cluster was started, give this replica empty directories"
 			}
 		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
-			return list, nil // the replica learns of its removal, stores that, and ends
+			return list, nil // when the replica runs, it learns of its removal, stores the new list, and ends
 		} else {
 			number = cmp.Or(number, a.Number)
 			if !stored || a.List.newer(list) {
@@ -238,9 +253,11 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	}
 }
 
-// askAnyMember returns the first answer of the cluster with a number; 0: of any. It begins at Join,
-// and an error is the one from there.
-func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []Member, number uint64) (_ listAnswer, first error) {
+// askAnyMember asks the member at Join and then the known members, and returns the first answer
+// from the cluster with this secret number. If number is 0, any cluster will do. If all requests
+// fail, it returns the error from Join.
+func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []Member,
+	number uint64) (_ listAnswer, first error) {
 	for _, m := range append([]Member{{State: c.Join}}, known...) {
 		if m.ID == c.ID {
 			continue
@@ -257,27 +274,32 @@ func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []
 	return listAnswer{}, first
 }
 
-// CurrentMembers returns the list of FindCluster.
+// CurrentMembers returns the list that FindCluster finds, and ignores any error.
 func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 	list, _, _ := FindCluster(ctx, cfg)
 	return list
 }
 
-// FindCluster returns the newest list and the id of the cluster that a configuration means. That is
-// the cluster of its directories. If they are not on this host, it is the one that answers at the
-// members' addresses. If several do, or one that was founded with other members, the error wraps
-// ErrOtherCluster and names them, and the list is that of cfg. The id is empty if it is not known.
+// FindCluster returns the newest list of members and the id of the cluster that a configuration
+// refers to. The id is empty if it is not known.
 //
-// After a takeover the list is that of the history which holds (takeover_commands.go). If that is
-// not clear, or the directories belong to a takeover that was given up, there is an error too.
+// If the configuration's directories are on this host, they identify the cluster. Otherwise it is
+// the cluster that answers at the members' addresses. If several clusters answer, or one that was
+// founded with other members, the error wraps ErrOtherCluster and names them. The list is then that
+// of cfg.
+//
+// After a takeover, the list is that of the history which cfg's replica would follow
+// (takeover_commands.go). FindCluster also returns an error if that history is not clear, or if the
+// directories belong to a takeover that was given up.
 func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
-	own, _ := StoredMembers(cfg) // after an error those of cfg
-	client, number := cfg.httpClient(askTimeout, 0), cfg.storedNumber()
+	own, _ := StoredMembers(cfg) // after an error, own has the members of cfg
+	client := cfg.httpClient(askTimeout, 0)
+	number := cfg.storedNumber()
 	defer client.CloseIdleConnections()
 	var mu sync.Mutex
 	newest = own
-	found := map[uint64]string{} // an address of each cluster
-	var theirs []Member          // the addresses that have answered, and those in their lists
+	found := map[uint64]string{} // an address of each cluster that has answered, by secret number
+	var theirs []Member          // the members that have answered, and the members in their lists
 	histories := newHistories(own, number != 0)
 	var unclear error
 	for asked, more := map[string]bool{"": true}, true; more; {
@@ -311,17 +333,22 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	guessed := number == 0
 	var clusters []string
 	for n, address := range found {
-		number, clusters = n, append(clusters, fmt.Sprintf("%s at %s", idOf(n), address))
+		number = n
+		clusters = append(clusters, fmt.Sprintf("%s at %s", idOf(n), address))
 	}
 	slices.Sort(clusters)
 	if len(clusters) > 1 {
-		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w answers at a member's address: there are the ids %s. "+
-			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster, strings.Join(clusters, " and "))
+		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w answers at a member's address: "+
+			"there are the ids %s. "+
+			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster,
+			strings.Join(clusters, " and "))
 	}
-	// A file may be older than a change of members. Without any change it has the cluster's voters.
+	// A configuration file may be older than a change of members. But if the cluster has had no
+	// change, the voters in the file must be the cluster's.
 	if guessed && len(clusters) == 1 && newest.Version == 0 && !mostAreAmong(own.voters(), theirs) {
 		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w may answer at a member's address: "+
-			"the id %s has other members than the file. Correct the addresses in the file, or use the file on its replica's host",
+			"the id %s has other members than the file. "+
+			"Correct the addresses in the file, or use the file on its replica's host",
 			ErrOtherCluster, clusters[0])
 	}
 	if unclear != nil {
@@ -331,7 +358,8 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	return newest, idOf(number), nil
 }
 
-// mostAreAmong tells whether more than half of the voters have the State of one of the members.
+// mostAreAmong reports whether more than half of the voters have the HTTP address of one of the
+// members.
 func mostAreAmong(voters, members []Member) bool {
 	missing := slices.DeleteFunc(slices.Clone(voters), func(v Member) bool {
 		return slices.ContainsFunc(members, func(m Member) bool { return sameAddress(m.State, v.State) })
@@ -339,22 +367,25 @@ func mostAreAmong(voters, members []Member) bool {
 	return len(missing) == 0 || 2*len(missing) < len(voters)
 }
 
-// MemberProgress says how far a member is.
+// MemberProgress says how far a member has caught up.
 type MemberProgress struct {
 	Member
 	Leads     bool `json:"leads"`
 	Reachable bool `json:"reachable"`
-	// CaughtUp: it has a state, and gets the entries from the leader.
+	// CaughtUp is true if the member has a state, and gets new entries from the leader.
 	CaughtUp bool   `json:"caught_up"`
 	Applied  uint64 `json:"applied_index"`
-	Behind   uint64 `json:"behind_entries"` // the member that is furthest
-	Fetched  int64  `json:"fetched_bytes"`  // of states and entries, since its start
-	Text     string `json:"text"`           // the same in words
+	Behind   uint64 `json:"behind_entries"` // how many entries it is behind the most advanced member
+	Fetched  int64  `json:"fetched_bytes"`  // bytes of states and entries that it has fetched since its start
+	Text     string `json:"text"`           // the progress in words, for an operator
 }
 
 func (r *Replica) ownProgress() (io.WriterTo, error) {
 	s := r.Status()
-	p := MemberProgress{Member: Member{ID: r.cfg.ID}, Leads: s.Current, Reachable: true, Applied: s.Applied, Fetched: r.fetched.Load()}
+	p := MemberProgress{
+		Member: Member{ID: r.cfg.ID}, Leads: s.Current, Reachable: true,
+		Applied: s.Applied, Fetched: r.fetched.Load(),
+	}
 	switch {
 	case !r.running.Load():
 		p.Text = cmp.Or(r.Waits(), "starts")
@@ -379,11 +410,12 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// connectedTimeout is how long a member that is known to run may take to answer. TCP needs 3 s to
-// repeat the first packet of a connection twice.
+// connectedTimeout is the timeout for a member that is known to run. TCP needs 3 s to repeat the
+// first packet of a connection twice.
 const connectedTimeout = 4 * time.Second
 
-// MemberProgress asks all members how far they are. Any goroutine but the loop's may call it.
+// MemberProgress asks all members how far they have caught up. Any goroutine except the loop may
+// call it.
 func (r *Replica) MemberProgress() []MemberProgress {
 	list, connected := r.Members(), r.inStep()
 	all := make([]MemberProgress, len(list.Members))
@@ -396,7 +428,8 @@ func (r *Replica) MemberProgress() []MemberProgress {
 			}
 			client := r.cfg.httpClient(timeout, 0)
 			defer client.CloseIdleConnections()
-			if err := getJSON(context.Background(), client, m.State, membersRequest(queryProgress), p); err != nil || p.ID != m.ID {
+			err := getJSON(context.Background(), client, m.State, membersRequest(queryProgress), p)
+			if err != nil || p.ID != m.ID {
 				*p = MemberProgress{Text: "does not answer"}
 			} else if !p.Reachable {
 				*p = MemberProgress{Reachable: true, Text: "runs a program that does not know changes of members"}

@@ -5,8 +5,8 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// storeMembers writes the known list into the epoch file, and lets the member talk to its members.
-// The caller has the lock.
+// storeMembers writes the known list into the epoch file, and tells the epoch.Member to exchange
+// messages with the members of that list. The caller holds s.mu.
 func (s *storage) storeMembers(m *epoch.Member, list *Membership) error {
 	if s.file.Members == list {
 		return nil
@@ -23,7 +23,8 @@ func (s *storage) storeMembers(m *epoch.Member, list *Membership) error {
 	return nil
 }
 
-// noteMembers is called for each entry that is appended.
+// noteMembers keeps s.members up to date. It is called for each entry that is appended to the
+// journal.
 func (s *storage) noteMembers(r *journal.Record) {
 	if r.Payload[0]&kindMask != entryMembers {
 		return
@@ -35,8 +36,9 @@ func (s *storage) noteMembers(r *journal.Record) {
 	s.members.Store(list)
 }
 
-// findMembers reads which list the journal ends with, unless that is known. The loop does not run.
-// A journal that cannot be read fails when its state is loaded, before it is used.
+// findMembers reads the list of members at the end of the journal into s.members, unless it is
+// there already. The loop must not be running. findMembers reports no error: an unreadable journal
+// fails when its state is loaded, which is before the list is used.
 func (s *storage) findMembers() {
 	if known := s.members.Load(); s.lost || known != nil && known.Index <= s.at.Index {
 		return
@@ -58,7 +60,8 @@ func (s *storage) findMembers() {
 	}
 }
 
-// tellMembers lets the member know who votes at the end of the journal.
+// tellMembers passes the voters at the end of the journal to the epoch.Member. Their list also
+// becomes the known list if it is newer.
 func (s *storage) tellMembers(m *epoch.Member) {
 	var list Membership
 	if known := s.members.Load(); known != nil {
@@ -71,7 +74,7 @@ func (s *storage) tellMembers(m *epoch.Member) {
 }
 
 // JournalMembers returns the members at the end of the journal in a directory, such as a folder
-// that was set aside. Version 0: they were never changed, and the list may be empty.
+// that was set aside. If Version is 0, the members were never changed, and the list may be empty.
 func JournalMembers(dir string) (list Membership, err error) {
 	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
 	if err != nil {

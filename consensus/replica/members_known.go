@@ -13,35 +13,37 @@ import (
 	"exchange/internal/planted"
 )
 
-// A member that was away may not know the present leader, and would refuse its connections. So
-// members compare their lists over HTTP whenever they are not connected, and take the newer one.
+// The "known list" is the newest list of members that a replica has seen. A member that was away
+// may not have the present leader in its list, and would refuse the leader's connections. So
+// members that are not connected compare their lists over HTTP, and adopt the newer list.
 
 // ErrRemoved is wrapped by the error of Run when the cluster has removed this replica, or has moved
 // it to other addresses.
 var ErrRemoved = errors.New("this replica has left the cluster")
 
-// compareEvery is how often a member asks those that it is not connected to.
+// compareEvery is how often a member asks for the lists of the members that it is not connected to.
 const compareEvery = 200 * time.Millisecond
 
-// knownMembers is the newest list that a replica knows.
+// knownMembers holds the known list, and what is needed to store it and to compare it.
 type knownMembers struct {
-	mu      sync.Mutex // of who replaces list
+	mu      sync.Mutex // held to replace list
 	list    atomic.Pointer[Membership]
-	changed atomic.Bool            // it is, or was, not that of the configuration: it is stored
-	hint    atomic.Pointer[string] // the State of a member that has a newer one
-	inStep  atomic.Uint32          // Seats of the members that are connected, and have the node's list
-	keep    chan struct{}          // it is to be stored
-	compare chan struct{}          // the hint is new
-	turn    chan struct{}          // taken by the ChangeMembers that runs
+	changed atomic.Bool            // true if list is, or was, not that of the configuration; it is stored then
+	hint    atomic.Pointer[string] // the HTTP address of a member that may have a newer list
+	inStep  atomic.Uint32          // Seats of the connected members that have the same version as the node
+	keep    chan struct{}          // wakes the goroutine that stores list and the secret number
+	compare chan struct{}          // wakes compareMembers for a new hint
+	turn    chan struct{}          // a lock that lets only one ChangeMembers run at a time
 
-	// founding is the list that this replica has founded a cluster with, until that has its number.
+	// founding is the list that this replica has founded a cluster with. It is set until that
+	// cluster has its secret number.
 	founding *Membership
 
 	end     context.CancelFunc
 	running sync.WaitGroup
 }
 
-// foundWith makes the known list that of a new cluster, which has no number yet.
+// foundWith sets the known list for a new cluster, which has no secret number yet.
 func (k *knownMembers) foundWith(list Membership) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -52,8 +54,9 @@ func (k *knownMembers) foundWith(list Membership) {
 // Members returns the newest list that this replica knows. Any goroutine may call it.
 func (r *Replica) Members() Membership { return *r.known.list.Load() }
 
-// Hear takes the list of another member, if that is newer. It is for embedded replicas, whose owner
-// transports it; others compare their lists by themselves.
+// Hear adopts another member's list if it is newer than this replica's. It is meant for embedded
+// replicas, whose owner carries the lists between them. Other replicas compare their lists by
+// themselves.
 func (r *Replica) Hear(list Membership) { r.hear(list) }
 
 func (r *Replica) hear(list Membership) {
@@ -61,21 +64,23 @@ func (r *Replica) hear(list Membership) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	was := r.Members()
-	if r.CheckCluster(idOf(list.Founded)) != nil && !planted.Bug("a list of another cluster is taken") || !list.newer(was) {
+	foreign := r.CheckCluster(idOf(list.Founded)) != nil && !planted.Bug("a list of another cluster is taken")
+	if foreign || !list.newer(was) {
 		return
 	}
 	list = r.cfg.withOwnAddresses(list)
 	if list.Version > 0 {
 		k.changed.Store(true)
 	} else if r.cfg.Join == "" {
-		list.Members = r.cfg.Members // configurations may differ in members without a vote
+		list.Members = r.cfg.Members // configurations may differ in their non-voters
 	}
 	k.list.Store(&list)
 	r.keepSoon()
 	r.park.Wake()
-	yields := r.storage != nil && list.TookOver > was.TookOver // it ends when it has done that
-	if err := r.unlisted(list); err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() && !yields {
-		r.Fail(err) // it was removed while it was away. A replica that runs ends in its loop
+	yields := r.storage != nil && list.TookOver > was.TookOver // the replica must set entries aside before it ends
+	err := r.unlisted(list)
+	if err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() && !yields {
+		r.Fail(err) // it was removed while it was away; a running replica ends in connectMembers
 	}
 }
 
@@ -88,25 +93,28 @@ func (r *Replica) keepSoon() {
 	}
 }
 
-// unlisted says why this process is not the member of a list; nil: it is. A founder may listen on
-// another name of its address.
+// unlisted returns nil if the list has this process as a member, and otherwise an error that says
+// why not. The addresses of a founder are not compared, because it may listen under another name of
+// its address.
 func (r *Replica) unlisted(list Membership) error {
 	own, _ := r.cfg.member(r.cfg.ID)
 	switch listed, is := list.Member(r.cfg.ID); {
 	case !is:
-		return fmt.Errorf("%w: replica %d is not a member. To use it, add it to the cluster (member add)", ErrRemoved, r.cfg.ID)
+		return fmt.Errorf("%w: replica %d is not a member. To use it, add it to the cluster (member add)",
+			ErrRemoved, r.cfg.ID)
 	case listed.Since > 0 && !listed.samePlace(own) && r.cfg.Join != "":
 		return fmt.Errorf("%w: replica %d was moved to %s, and this process is at %s. If that is this host, start it again",
 			ErrRemoved, r.cfg.ID, listed.place(), own.place())
 	case listed.Since > 0 && !listed.samePlace(own):
-		return fmt.Errorf("%w: replica %d is at %s, and this process is at %s. Correct its addresses, or move it here (member move)",
+		return fmt.Errorf("%w: replica %d is at %s, and this process is at %s. "+
+			"Correct its addresses, or move it here (member move)",
 			ErrRemoved, r.cfg.ID, listed.place(), own.place())
 	}
 	return nil
 }
 
-// awaitListed keeps a replica waiting that is no member by the known list. Its connections would
-// replace those of the process that has its id.
+// awaitListed waits until the known list has this replica as a member. Before that, the replica's
+// connections would replace those of the process that really has its id.
 func (r *Replica) awaitListed() error {
 	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(fetchPause) {
 		why := r.unlisted(r.Members())
@@ -122,8 +130,8 @@ func (r *Replica) awaitListed() error {
 	return ErrStopping
 }
 
-// StoredMembers returns the list that a replica has stored, or else Config.Members as version 0. Of
-// cfg it uses Cluster, ID, Dir, Journal and Members.
+// StoredMembers returns the list that a replica has stored. If there is none, it returns
+// Config.Members as version 0. It uses the fields Cluster, ID, Dir, Journal and Members of cfg.
 func StoredMembers(cfg *Config) (Membership, error) {
 	list, _, err := cfg.storedMembers()
 	return list, err
@@ -136,7 +144,7 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 		list = *f.Members
 	}
 	if own := f.Record.Begun.Founded; own != 0 && list.Founded != 0 && list.Founded != own {
-		list = Membership{} // an earlier program took another cluster's list. The journal has the right one
+		list = Membership{} // an earlier release stored another cluster's list; the journal has the right one
 	}
 	if !stored || list.Version == 0 && (c.Join == "" || list.Members == nil) {
 		list.Members = c.Members
@@ -144,14 +152,15 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 	return list, stored, err
 }
 
-// loadMembers reads the known list. A host that has only Config.Join asks for it.
+// loadMembers reads the known list from the directories. A host that has only Config.Join asks the
+// cluster for the list.
 func (r *Replica) loadMembers() error {
 	if err := r.cfg.checkDirectories(); err != nil {
 		return err
 	}
 	list, stored, err := r.cfg.storedMembers()
 	if r.cfg.Journal != "" && r.cfg.Join == "" {
-		err = nil // lockStorage reports it
+		err = nil // lockStorage reports the error later
 	}
 	if err == nil && r.cfg.Join != "" && (!stored || len(r.cfg.Members) == 0) {
 		list, err = AwaitMembers(context.Background(), &r.cfg)
@@ -170,7 +179,8 @@ func (r *Replica) loadMembers() error {
 	return nil
 }
 
-// watchMembers starts to store and to compare the known list, until close.
+// watchMembers starts two goroutines, which run until the replica closes. One stores the known list
+// when it changes, and the other compares it with the lists of other members.
 func (r *Replica) watchMembers() {
 	k := &r.known
 	ctx, end := context.WithCancel(context.Background())
@@ -198,14 +208,14 @@ func (r *Replica) watchMembers() {
 	k.running.Go(func() { r.compareMembers(ctx) })
 }
 
-// keepMembers stores the list. Only then the agreement on epochs may note other members than those
-// of the configuration.
+// keepMembers stores the list. That must happen before package epoch records anything about members
+// that are not in the configuration.
 func (r *Replica) keepMembers(list *Membership) {
 	var err error
 	if s := r.storage; s == nil {
 		f := epochFile{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Members: list}
 		err = f.writeTo(r.cfg.Disk(), r.cfg.path("members"))
-	} else if s.opened.Load() { // otherwise it is stored by serve
+	} else if s.opened.Load() { // if the journal is not open yet, serve stores the list later
 		s.with(func(m *epoch.Member) { err = s.storeMembers(m, list) })
 	}
 	if err != nil {

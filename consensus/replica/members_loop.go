@@ -13,13 +13,14 @@ import (
 
 // loopMembers are the lists that only the loop uses.
 type loopMembers struct {
-	state     Membership  // at the applied position; the zero value: the members never changed
-	voting    Membership  // the node's
-	connected *Membership // the known list that provider, node and streams have
-	epoch     epoch.Epoch // that the replica runs in; the zero value without a journal
+	state     Membership  // the list at the applied position; the zero value if the members never changed
+	voting    Membership  // the list whose voters the node counts
+	connected *Membership // the known list that the transport, the node and the streams were last given
+	epoch     epoch.Epoch // the epoch that the replica runs in; the zero value without a journal
 }
 
-// applyEntry gives the entry before the applied position to the application.
+// applyEntry executes the entry with the index r.applied.Index. A payload goes to the application,
+// and other entries update the secret number or the list of members.
 func (r *Replica) applyEntry(entry []byte) {
 	if payload, ok := ApplicationPayload(entry); ok {
 		if s := r.storage; s != nil {
@@ -45,26 +46,30 @@ func (r *Replica) applyEntry(entry []byte) {
 	}
 }
 
-// takeMembers makes a list that of the application's state, and returns it with its members.
+// takeMembers records the list of members that belongs to the application's state. It returns the
+// list for the node, which has the configured members if there was no change, and the voters of any
+// later takeover.
 func (r *Replica) takeMembers(list Membership) Membership {
 	if r.storage != nil && !list.ofEpoch().Holds(r.members.epoch) {
-		list = Membership{} // that of a backup's cluster
+		list = Membership{} // the list came with a backup, and belongs to the old cluster
 	}
 	r.members.state = list
 	if list.Version == 0 {
 		list.Members = r.cfg.Members
 		if r.cfg.Join != "" {
-			return list.after(r.runsIn()) // those are not the founders
+			// a joined host's Members are not the founders, so they must not become the known list
+			return list.after(r.runsIn())
 		}
 	}
 	r.hear(list.in(r.members.epoch))
 	return list.after(r.runsIn())
 }
 
-// followMembers connects to the members of a new known list, and puts a decided change in force.
+// followMembers connects to the members of a new known list, and puts a committed change of members
+// into effect.
 func (r *Replica) followMembers() {
-	e, decided := r.node.DecidedChange()
-	if !decided {
+	e, committed := r.node.DecidedChange()
+	if !committed {
 		r.connectMembers(false)
 		return
 	}
@@ -81,24 +86,27 @@ func (r *Replica) followMembers() {
 
 func (r *Replica) setVoters(list Membership) {
 	r.members.voting = list
-	r.node.SetVoters(consensus.Voters{Seats: list.Seats(), Version: list.Version, Index: list.Index, Promoted: rdmaio.NodeID(list.Promoted)})
+	r.node.SetVoters(consensus.Voters{
+		Seats: list.Seats(), Version: list.Version, Index: list.Index, Promoted: rdmaio.NodeID(list.Promoted),
+	})
 	if g := &r.gate; g.journal != nil {
 		r.node.SetDiskCopies(g.policy.diskCopies(list.Seats()), r.applied.Index)
 	}
 	r.chooseReliance()
 }
 
-// connectMembers brings provider, node and streams in line with the known list. false: that has to
-// be tried again, or this replica is no member any more and stops.
-func (r *Replica) connectMembers(decided bool) bool {
+// connectMembers gives the known list to the transport, the node and the streams. It returns false
+// if that has to be tried again, or if this replica is not in the list. committed is true if a
+// committed change of members is waiting to take effect.
+func (r *Replica) connectMembers(committed bool) bool {
 	known, was := r.known.list.Load(), r.members.connected
 	if known == was {
 		return true
 	}
 	if err := r.unlisted(*known); err != nil && !planted.Bug("a member that has left keeps running") {
-		// A host that was started before it is added has not joined yet, and waits. One that has
-		// run before ends, as it does if it hears the list a moment before its loop begins.
-		if decided || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner {
+		// A host that was started before it is added keeps waiting. A replica that has been a
+		// member stops, just as it does if it gets the list shortly before its loop begins.
+		if committed || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner {
 			r.Fail(err)
 		}
 		return false

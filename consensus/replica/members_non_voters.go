@@ -11,20 +11,26 @@ import (
 	"exchange/rdmaio"
 )
 
-// A member without a vote (Member.NonVoter) differs from a voter in this package as follows:
+// In this package, a non-voter (Member.NonVoter) differs from a voter as follows:
 //
 //   - It always starts as a learner, and no voter waits for it at a start or a restart.
-//   - It takes no part in the agreement on epochs, and joins each epoch when that lives.
-//   - It releases what the leader has released (durability_release.go). Its own journal promises nothing,
-//     because the voters continue without it.
-//   - Nobody takes a state from it: it may have outlived its cluster.
+//   - It takes no part in the agreement on epochs, and joins each epoch when that has a leader.
+//   - It releases the entries that the leader has released (durability_release.go). Its own journal
+//     guarantees nothing, because the voters continue without that journal.
+//   - No replica fetches a state from it, because its state may be that of a cluster which has
+//     ended.
 //
-// Configurations that disagree about the voters could make two clusters of one. So members with
-// other voters do not work together (packages consensus and epoch), a journal is not opened with
-// other voters than it had (hasAll), and no cluster begins beside a voter of others (awaitSeats).
+// Configurations that disagree about the voters could split a cluster in two. Three checks prevent
+// that:
+//
+//   - Members with different voters do not work together (packages consensus and epoch).
+//   - A journal is not opened with other voters than it was written with (hasAll).
+//   - No cluster begins while a member answers that votes in a different set of voters
+//     (awaitSeats).
+//
 // After a change of members, the log says who votes (members.go).
 
-// Seats returns the members that vote.
+// Seats returns the set of voters in Members.
 func (c *Config) Seats() (s consensus.Seats) {
 	for _, m := range c.Members {
 		if !m.NonVoter {
@@ -34,10 +40,10 @@ func (c *Config) Seats() (s consensus.Seats) {
 	return s
 }
 
-// votes tells whether this replica has a seat by the known list.
+// votes reports whether this replica is a voter in the newest list that it knows.
 func (r *Replica) votes() bool { return r.Members().votes(r.cfg.ID) }
 
-// others lists the other members of the known list.
+// others returns the other members in the newest list that this replica knows.
 func (r *Replica) others() []Member {
 	return slices.DeleteFunc(slices.Clone(r.Members().Members), func(m Member) bool { return m.ID == r.cfg.ID })
 }
@@ -51,7 +57,8 @@ func (c *Config) nonVoters() (ids []rdmaio.NodeID) {
 	return ids
 }
 
-// askAll asks the other members at once. One that does not answer gives the zero value.
+// askAll sends queryAsks to all other members in parallel. The result has the zero value for a
+// member that does not answer.
 func (r *Replica) askAll() []member {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -65,9 +72,9 @@ func (r *Replica) askAll() []member {
 	return answers
 }
 
-// awaitSeats keeps a voter that might begin a cluster waiting while a member answers that is a
-// voter too, of other voters. Each of the two may take the other for a member without a vote, and
-// would not wait for it otherwise.
+// awaitSeats keeps a voter from founding a cluster while another member answers that votes in a
+// different set of voters. Each of the two may take the other for a non-voter, and would otherwise
+// not wait for it.
 func (r *Replica) awaitSeats() error {
 	seats := r.cfg.Seats()
 	if !r.votes() || seats.Count() == len(r.cfg.Members) || r.start.used && !r.cfg.Found {
@@ -90,12 +97,16 @@ func (r *Replica) awaitSeats() error {
 	return ErrStopping
 }
 
-// outlivedEvery is for how long nothing is applied before stopIfOutlived asks the others.
+// outlivedEvery is how often stopIfOutlived checks whether entries are still applied.
 const outlivedEvery = time.Second
 
-// stopIfOutlived ends a member without a vote whose voters have begun a new cluster: its state is
-// that of the old one. A cluster's founders start before its first entry, so a founder that is
-// younger than an entry here has founded another. With journals, package epoch finds that out.
+// stopIfOutlived runs in a replica without a journal. It stops a non-voter whose voters have begun
+// a new cluster, because the non-voter still has the old cluster's state. It also calls followEpoch
+// while there is no leader or no majority.
+//
+// A cluster's founders start before its first entry. So a founder that started after this replica
+// got its first entry has founded another cluster. With journals, package epoch detects a new
+// cluster.
 func (r *Replica) stopIfOutlived() {
 	every := time.NewTicker(outlivedEvery)
 	defer every.Stop()

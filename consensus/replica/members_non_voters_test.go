@@ -17,8 +17,8 @@ import (
 	"exchange/testnet"
 )
 
-// Under every policy a member without a vote releases an entry only when the voters would not lose
-// it. Its own journal and disk count for nothing.
+// Under every policy, a non-voter releases an entry only when the voters would not lose it. Its own
+// journal and disk do not count.
 func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
 		w := newGated(t, Config{Durability: policy, Members: []Member{{ID: 1}, {ID: 2, NonVoter: true}, {ID: 3, NonVoter: true}}})
@@ -48,7 +48,7 @@ func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 	}
 }
 
-// withNonVoter is a trio and member 4, which has no vote.
+// withNonVoter returns a cluster of three voters and the non-voter 4.
 func withNonVoter(t *testing.T, policy string) *trio {
 	c := newTrio(t, func(cfg *Config) {
 		cfg.Durability = policy
@@ -61,8 +61,9 @@ func withNonVoter(t *testing.T, policy string) *trio {
 	return c
 }
 
-// The voters begin and restart without a member that has no vote, also under the policy that needs
-// all their journals. That member joins late, comes back, and outlasts their restart.
+// The voters start and restart without a non-voter, even under the policy that needs all voters'
+// journals. The non-voter joins late, returns after a stop, and keeps running while the voters
+// restart.
 func TestVotersRunWithoutANonVoter(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
 	restartVoters := func() {
@@ -91,12 +92,13 @@ func TestVotersRunWithoutANonVoter(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	c.stop(4)
-	c.members = c.members[:3] // it is removed from the files
+	c.members = c.members[:3] // the non-voter is removed from the configurations
 	restartVoters()
 }
 
-// A member without a vote that starts with the voters may see their leader before any disk has an
-// entry. A voter may also fail to answer once, or lack the beginning because it joined late itself.
+// A non-voter that starts together with the voters must get all entries from the first one on. It
+// may see the leader before any disk has an entry. A voter may also fail to answer once, or lack
+// the first entries because it joined late itself.
 func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
 	for _, tc := range []struct {
 		name, request string // the first request with this text is refused
@@ -136,8 +138,8 @@ func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
 	}
 }
 
-// The voters go on while a member without a vote fetches their first entries. It keeps these, also
-// if no voter confirms them afterwards.
+// The voters commit more entries while a non-voter fetches their first ones. The non-voter keeps
+// the fetched entries, even if it cannot compare them with a voter's journal afterwards.
 func TestANonVoterKeepsTheFirstEntries(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
 	goOn := make(chan struct{})
@@ -161,14 +163,15 @@ func TestANonVoterKeepsTheFirstEntries(t *testing.T) {
 	c.start(4)
 	c.wait("it asks for the first entries", held.Load)
 	_, _ = leader.Execute(nil, []byte("command"))
-	time.Sleep(20 * tickEvery) // for the news of the longer journals
+	time.Sleep(20 * tickEvery) // lets the non-voter learn that the voters' journals have grown
 	close(goOn)
 	c.equal()
 	c.haveAllEntries(4)
 }
 
-// The voters may have all entries, but no longer the state that the first one follows. A new member
-// does not apply them to its own first state, which a changed configuration may have made.
+// The voters may have all entries, but no longer the snapshot of the first state. A new member must
+// not apply the entries to its own first state, which may differ because the configuration has
+// changed.
 func TestANonVoterNeedsTheVotersFirstState(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
 	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
@@ -188,11 +191,11 @@ func TestANonVoterNeedsTheVotersFirstState(t *testing.T) {
 	}
 }
 
-// A majority begins a new cluster as soon as it has accepted the base. The third voter may learn of
-// that only when the cluster has entries.
+// A majority begins a new cluster as soon as it has accepted the first epoch. The third voter may
+// learn of that only when the cluster has entries, and must still get all of them.
 func TestALateFounderHasAllEntries(t *testing.T) {
 	c := newTrio(t, nil)
-	var late atomic.Int64 // the first one that is asked to accept
+	var late atomic.Int64 // the id of the first member that is asked to accept
 	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
 		var m epoch.Message
 		if json.Unmarshal([]byte(q.URL.Query().Get("message")), &m) != nil || m.Kind != epoch.Accept {
@@ -216,7 +219,7 @@ func TestALateFounderHasAllEntries(t *testing.T) {
 
 func (c *trio) haveAllEntries(ids ...int) {
 	c.t.Helper()
-	c.leader() // a journal that begins anew has done so when it counts
+	c.leader() // afterwards no journal is still about to be replaced
 	for _, id := range ids {
 		if first := c.services[id].Replica().storage.journal.First(); first.Index != 0 {
 			c.t.Errorf("the journal of replica %d begins after entry %d", id, first.Index)
@@ -224,7 +227,7 @@ func (c *trio) haveAllEntries(ids ...int) {
 	}
 }
 
-// A member without a vote may be the first to start. When the voters begin anew, it stops.
+// A non-voter may be the first replica to start. It stops when the voters begin a new cluster.
 func TestANonVoterWithoutAJournal(t *testing.T) {
 	c := withNonVoter(t, DurabilityNone)
 	c.start(4, 1, 2, 3)
@@ -250,7 +253,8 @@ func TestANonVoterWithoutAJournal(t *testing.T) {
 	c.equal()
 }
 
-// onlyVoter is the file of an operator who has taken the vote from all members but one.
+// onlyVoter returns the members with all but one of them changed to non-voters, as an operator
+// might edit them.
 func onlyVoter(members []Member, id int) []Member {
 	members = slices.Clone(members)
 	for i := range members {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The list that removes a replica may come between the last look at it and the start of the node.
+// The list that removes a replica may arrive after the start has last checked the list, and before
+// it creates the node. The error must still be ErrRemoved.
 func TestARemovalJustBeforeTheNodeStartsIsNamed(t *testing.T) {
 	r := newReplica(Config{ID: 2, Members: []Member{{ID: 1}, {ID: 2}}}, nil)
 	r.start.learner = true

@@ -25,7 +25,7 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 					t.Errorf("%+v", p)
 				}
 			}
-			g.stop(3) // it misses all that follows, and knows only members that have left
+			g.stop(3) // it misses all following changes, and then knows only members that have left
 			for id := 1; id <= 2; id++ {
 				g.must(RemoveMember, Member{ID: id})
 				g.leaves(id)
@@ -54,7 +54,7 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 	}
 }
 
-// The old process of a moved voter still runs, and starts again later.
+// A voter is moved while its old process still runs. The old process later starts again.
 func TestAVoterMoves(t *testing.T) {
 	g := newGrowing(t, "tcp", DurabilityMemory)
 	g.start(1, 2, 3)
@@ -129,8 +129,8 @@ func TestChangesAreRefusedWithTheReason(t *testing.T) {
 	g.execute(3)
 }
 
-// Without journals, the members of a cluster that is over found the next one, whatever their files
-// say.
+// Without journals, the last members of a cluster that has ended found the next one, whatever their
+// configuration files say.
 func TestTheNextClusterHasTheSameMembers(t *testing.T) {
 	g := newGrowing(t, "tcp", DurabilityNone)
 	usual := g.change

@@ -15,8 +15,9 @@ import (
 	"exchange/testnet"
 )
 
-// Sequences that random steps find once in some thousand seeds. Each depends on a moment, such as
-// the operation on a disk at which the power fails, and the long tests run it for all moments.
+// This file has sequences that the random steps find only once in some thousand seeds. Each one
+// depends on a "moment", such as the disk operation at which the power fails. The long tests run
+// each sequence for all its moments.
 
 type rareCase struct {
 	members, moments int
@@ -24,7 +25,7 @@ type rareCase struct {
 	script           func(o *operator, moment int)
 }
 
-// rareCases are named for the bug that each one finds when it is planted.
+// rareCases has each sequence under the name of the planted bug that it finds.
 var rareCases = map[string]rareCase{
 	"an epoch that may have run is completed":   {3, 24, DurabilityDisk, (*operator).continueFromOneThatOnlyAccepted},
 	"starts in an epoch that was left":          {3, 24, DurabilityDisk, (*operator).restartWithOneThatOnlyAccepted},
@@ -37,10 +38,10 @@ var rareCases = map[string]rareCase{
 	"a lost journal refuses an order":           {3, 3, DurabilityDisk, (*operator).loseRestoredJournals},
 }
 
-// run returns the first operator with a finding; nil: there is none.
+// run plays the sequence for each moment. It returns the first operator whose checks fail, or nil.
 func (c rareCase) run(t *testing.T) *operator {
 	for i := range testnet.Share(c.moments) {
-		moment := i * c.moments / testnet.Share(c.moments) // a quick run spreads its few moments
+		moment := i * c.moments / testnet.Share(c.moments) // a quick run spreads its few moments over the whole range
 		o := operateBy(t, uint64(moment), c.members, c.policy, func(o *operator) {
 			o.settle()
 			c.script(o, moment)
@@ -66,7 +67,8 @@ func TestRareSequencesOfOperators(t *testing.T) {
 	}
 }
 
-// failsSoon lets the host lose its power at an operation on its disk, or else within a second.
+// failsSoon cuts the host's power after the given number of disk operations, or after a second at
+// the latest.
 func (o *operator) failsSoon(h *host, operations int) {
 	if p := h.process.Load(); p != nil {
 		p.fuse.Store(int64(operations) + 1)
@@ -75,14 +77,15 @@ func (o *operator) failsSoon(h *host, operations int) {
 	o.end(power, h)
 }
 
-// tradeMuch enters more orders than any settle has.
+// tradeMuch enters more orders than a call of settle ever does.
 func (o *operator) tradeMuch() {
 	o.run(2*time.Second, func() bool { return o.leader() != nil })
 	o.enter(60)
 	o.run(500*time.Millisecond, nil)
 }
 
-// restartInterrupted restarts all, and the last host fails during the agreement.
+// restartInterrupted restarts all replicas, and cuts the last host's power while they agree on the
+// next epoch.
 func (o *operator) restartInterrupted(moment int) (last *host) {
 	last = o.hosts[len(o.hosts)-1]
 	o.end(stopped, o.hosts...)
@@ -107,7 +110,8 @@ func (o *operator) continueFromOneThatOnlyAccepted(moment int) {
 func (o *operator) restartWithOneThatOnlyAccepted(moment int) {
 	last := o.restartInterrupted(5 + moment%4)
 	o.end(stopped, o.hosts...)
-	// The others are about to agree when it starts, and it waits longest for its incarnation.
+	// The last host starts when the others are about to agree on an epoch. Its start is timed so
+	// that it waits as long as possible for its incarnation (see startTime).
 	ahead := time.Duration(560+moment/4*40) * time.Millisecond
 	o.run(time.Until(nextStart().due)+time.Second-ahead, nil)
 	o.start(o.hosts[:2]...)
@@ -130,7 +134,7 @@ func (o *operator) returnWithEntriesThatWereNotStored(int) {
 	}
 }
 
-// fallBehind stops the last host, and all others after more orders.
+// fallBehind stops the last host, enters more orders, and then stops all other hosts.
 func (o *operator) fallBehind() (last *host) {
 	last = o.hosts[len(o.hosts)-1]
 	o.end(stopped, last)
@@ -195,7 +199,8 @@ func (o *operator) mountLateBesideALearner(moment int) {
 	o.settle()
 }
 
-// setBackWithinARun lets a journal, but not Config.Dir, go back to a copy from the same run.
+// setBackWithinARun rolls a journal back to a copy that was made while the same process ran.
+// Config.Dir is not rolled back.
 func (o *operator) setBackWithinARun(moment int) {
 	h := o.hosts[1]
 	o.end(stopped, o.hosts[2])
@@ -209,7 +214,8 @@ func (o *operator) setBackWithinARun(moment int) {
 	o.settle()
 }
 
-// continueFromADamagedJournal damages a record that the newest snapshot does not need.
+// continueFromADamagedJournal damages a record that is older than the newest snapshot, and then
+// destroys the other two disks.
 func (o *operator) continueFromADamagedJournal(int) {
 	h, name := o.hosts[2], "0000000001.segment"
 	o.tradeMuch()
@@ -244,8 +250,9 @@ func (o *operator) loseRestoredJournals(int) {
 	}
 }
 
-// The others cannot tell that a whole host was set back while the one that knows is away. When that
-// one returns with a later epoch, the orders that they have acknowledged since must stay.
+// A whole host is rolled back while the only other host that could notice that is away. When that
+// other host returns with a later epoch, the cluster must keep the orders that it has acknowledged
+// in the meantime.
 func TestALaterEpochOfAnAbandonedBranchDoesNotWin(t *testing.T) {
 	o := operateBy(t, 1, 3, DurabilityDisk, func(o *operator) {
 		h, dir := o.hosts[1], o.newDir()

@@ -9,7 +9,7 @@ import (
 	"exchange/testnet"
 )
 
-// Sequences with two clusters that random steps seldom reach.
+// These sequences with two clusters are ones that the random steps seldom reach.
 func TestRareSequencesOfClusters(t *testing.T) {
 	for name, script := range map[string]func(*cluster){
 		"a joined host changes its policy after the member at Join has left": (*cluster).changePolicyAfterJoinHasLeft,
@@ -32,7 +32,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 	}
 }
 
-// addThrough adds a member without a vote that joins through a member.
+// addThrough adds a non-voter whose Config.Join is the address of the given member.
 func (c *cluster) addThrough(member *host) *host {
 	h := c.newHost(c.freeID(), c.unusedAddress(), "")
 	c.joinThrough(h, member)
@@ -48,7 +48,8 @@ func (c *cluster) changePolicyAfterJoinHasLeft() {
 	c.restartWith(h, DurabilityMemory)
 }
 
-// The other cluster gets all other addresses in the founder's file.
+// loseJournalAmongStrangers gives the other cluster all addresses in the founder's configuration
+// file, except the founder's own.
 func (c *cluster) loseJournalAmongStrangers() {
 	c.haveVoters(3)
 	h := c.first()
@@ -61,8 +62,9 @@ func (c *cluster) loseJournalAmongStrangers() {
 	c.restartWith(h, DurabilityNone)
 }
 
-// While a founder is away, the other cluster gets all other addresses that it knows. Those refuse
-// its id while it still assumes that its own members are alive.
+// returnAmongStrangers takes a founder away, and gives the other cluster the addresses of all
+// members that the founder knows. When the founder returns, those addresses refuse its cluster id,
+// while it still assumes that its own members are alive.
 func (c *cluster) returnAmongStrangers() {
 	c.trusting = true
 	c.haveVoters(3)
@@ -79,7 +81,8 @@ func (c *cluster) returnAmongStrangers() {
 	}
 }
 
-// The founder runs as a learner with the first list, like a host that waits to be added.
+// removeWhileStarting removes a founder that has just restarted. At that moment the founder is a
+// learner with the original list of members, so it looks like a host that waits to be added.
 func (c *cluster) removeWhileStarting() {
 	c.haveVoters(3)
 	h := c.first()
@@ -122,7 +125,8 @@ func (c *cluster) startWhileCalled() {
 	c.changeMembers(RemoveMember, m)
 }
 
-// The voters run in their second epoch.
+// startUnjournaledAmongEarlier starts a member without a journal, while the voters run an earlier
+// release and are past their first epoch.
 func (c *cluster) startUnjournaledAmongEarlier() {
 	c.haveVoters(3)
 	c.setPolicy(DurabilityDisk)
@@ -136,8 +140,9 @@ func (c *cluster) startUnjournaledAmongEarlier() {
 	c.restartWith(gateway, DurabilityNone)
 }
 
-// The other voters have only a copy of the policy. The founder's file does not lower it, and does
-// not raise it while they have no journals.
+// changeFoundersPolicy changes the durability only in the founder's configuration file, while the
+// other voters follow the cluster's policy. That file alone must not lower the policy, and must not
+// raise it while the other voters have no journals.
 func (c *cluster) changeFoundersPolicy() {
 	c.haveVoters(3)
 	for _, change := range [][2]string{{DurabilityDisk, DurabilityMemory}, {DurabilityNone, DurabilityDisk}} {

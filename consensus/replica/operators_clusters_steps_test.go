@@ -12,8 +12,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// clusterSteps are what the operator of one of two clusters does. Each begins while all members
-// serve, and makes the cluster that it needs.
+// clusterSteps are the actions of an operator in the simulation with two clusters. Each step begins
+// while all members serve clients, and first adds or removes the members that it needs.
 var clusterSteps = map[string]func(*cluster){
 	"add a member":            func(c *cluster) { c.add(c.random.IntN(2) == 0) },
 	"remove a member":         (*cluster).removeOne,
@@ -37,12 +37,12 @@ var clusterSteps = map[string]func(*cluster){
 
 const mostMembers = 5
 
-// voters returns the hosts of the voters, in any order.
+// voters returns the hosts of the voters, in random order.
 func (c *cluster) voters() []*host {
 	return slices.DeleteFunc(c.shuffled(), func(h *host) bool { return !c.list.votes(h.id) })
 }
 
-// running returns the members whose replicas run, in any order.
+// running returns the members whose replicas run and are not cut off, in random order.
 func (c *cluster) running() []*host {
 	return slices.DeleteFunc(c.shuffled(), func(h *host) bool {
 		_, listed := c.list.Member(h.id)
@@ -50,12 +50,12 @@ func (c *cluster) running() []*host {
 	})
 }
 
-// gateways returns the members without a vote that run, in any order.
+// gateways returns the non-voters that run, in random order.
 func (c *cluster) gateways() []*host {
 	return slices.DeleteFunc(c.running(), func(h *host) bool { return c.list.votes(h.id) })
 }
 
-// haveVoters lets the cluster grow to so many voters.
+// haveVoters adds or promotes members until the cluster has at least n voters.
 func (c *cluster) haveVoters(n int) {
 	for c.finding == nil && len(c.voters()) < n {
 		gateways := c.gateways()
@@ -67,13 +67,14 @@ func (c *cluster) haveVoters(n int) {
 	}
 }
 
-// dispensable returns a member without which the cluster goes on.
+// dispensable returns a random member, after making sure that the cluster can continue without it.
 func (c *cluster) dispensable() *host {
 	c.haveVoters(3)
 	return pick(c.random, c.listed()...)
 }
 
-// haveRoom removes members until so many can be added, first those without a vote.
+// haveRoom removes members until the given number of members can be added. It removes non-voters
+// first.
 func (c *cluster) haveRoom(members int) {
 	for len(c.list.Members)+members > mostMembers && c.finding == nil {
 		c.remove(append(c.gateways(), c.running()...)[0])
@@ -89,7 +90,8 @@ func (c *cluster) freeID() (id int) {
 
 func (c *cluster) unusedAddress() string { return fmt.Sprint(c.mark, len(c.hosts)+len(c.former)+1) }
 
-// newAddress returns an address, mostly one that either cluster has given up.
+// newAddress returns an address for a new member. It prefers an address that one of the two
+// clusters has given up.
 func (c *cluster) newAddress() string {
 	if len(*c.free) == 0 || c.random.IntN(4) == 0 {
 		return c.unusedAddress()
@@ -108,7 +110,8 @@ func (c *cluster) reuse(address string) string {
 	return address
 }
 
-// succeed puts a member at the address of a host that has left the other cluster, with its id.
+// succeed gives this cluster a member with the address and the id of a host that has left the other
+// cluster.
 func (c *cluster) succeed(gone *host) {
 	if !slices.Contains(*c.free, gone.address) || c.finding != nil {
 		return
@@ -122,7 +125,7 @@ func (c *cluster) succeed(gone *host) {
 	}
 }
 
-// changeMembers makes a change of members. Its leader may die after the first step.
+// changeMembers makes a change of members. Sometimes it kills the leader after the first step.
 func (c *cluster) changeMembers(kind ChangeKind, m Member) {
 	c.note("member %s %d at %s", kind, m.ID, m.State)
 	all := c.running()
@@ -143,7 +146,7 @@ func (c *cluster) changeMembers(kind ChangeKind, m Member) {
 	c.awaitServing(slices.DeleteFunc(all, func(h *host) bool { return h.id == m.ID })...)
 }
 
-// ask runs a function that waits for the loops of replicas.
+// ask runs f while the simulated clock advances, because f waits for the loops of replicas.
 func (c *cluster) ask(f func()) {
 	var done atomic.Bool
 	go func() {
@@ -156,7 +159,7 @@ func (c *cluster) ask(f func()) {
 	}
 }
 
-// joinThrough gives a host the file that serve --join writes.
+// joinThrough gives a host the configuration that serve --join writes.
 func (c *cluster) joinThrough(h, member *host) {
 	h.join, h.members, h.follows, h.policy = member.address, nil, true, ""
 	c.await("the voters name no durability", nil, func(*process) bool {
@@ -167,8 +170,8 @@ func (c *cluster) joinThrough(h, member *host) {
 	c.note("host %d at %s joins through %d, with durability %s", h.id, h.address, member.id, h.policy)
 }
 
-// newMember makes a host for a member. It joins through any member, or gets a copy of the
-// founders' file with a line for itself.
+// newMember makes a host for a member. The host either joins through a running member, or gets a
+// copy of the founders' configuration with itself added.
 func (c *cluster) newMember(id int, address string) *host {
 	through := slices.DeleteFunc(c.running(), func(h *host) bool { return h.id == id })
 	h := c.newHost(id, address, c.inForce.String())
@@ -226,7 +229,7 @@ func (c *cluster) takeAway(h *host) {
 	}
 }
 
-// removeOne removes a member that may be away. Its host then returns.
+// removeOne removes a member, which may be stopped or cut off at that time. Its host then returns.
 func (c *cluster) removeOne() {
 	h := c.dispensable()
 	if c.random.IntN(2) == 0 {
@@ -239,7 +242,7 @@ func (c *cluster) removeOne() {
 	c.run(time.Second, nil)
 }
 
-// move gives the id of a host that has failed to a new host. The old one may return.
+// move kills a host, and gives its member id to a new host. The old host may return.
 func (c *cluster) move(old *host, address string) {
 	c.end(killed, old)
 	c.leaving[old] = true
@@ -255,7 +258,7 @@ func (c *cluster) move(old *host, address string) {
 	}
 }
 
-// empty gives a host a new disk, which Config.Dir may be on too.
+// empty gives a host a new disk, and usually a new Config.Dir too.
 func (c *cluster) empty(h *host) {
 	c.end(killed, h)
 	h.disk = c.newDisk()
@@ -274,8 +277,8 @@ func (c *cluster) replaceDisk(h *host) {
 	c.awaitServing(h)
 }
 
-// first returns the member with the lowest id, in a cluster of at least three voters. Mostly it has
-// founded the cluster alone, and its file names no other host.
+// first returns the member with the lowest id, in a cluster of at least three voters. Usually that
+// member has founded the cluster alone, so its configuration names no other host.
 func (c *cluster) first() *host {
 	c.haveVoters(3)
 	return c.listed()[0]
@@ -283,9 +286,9 @@ func (c *cluster) first() *host {
 
 func (c *cluster) replaceFirstDisk() { c.replaceDisk(c.first()) }
 
-// replaceFirstDiskAlone starts the founder with a new disk while no other member can reach it. It
-// may begin a cluster of its own, which must not disturb the others when they are back. Then the
-// operator empties its disk again.
+// replaceFirstDiskAlone starts the founder with a new disk while no other member can reach it. The
+// founder may begin a cluster of its own, which must not disturb the others when the network is
+// back. Then the operator empties the founder's disk again.
 func (c *cluster) replaceFirstDiskAlone() {
 	h := c.first()
 	others := slices.DeleteFunc(c.listed(), func(other *host) bool { return other == h })
@@ -316,12 +319,13 @@ func (c *cluster) replaceFirstDiskAlone() {
 	h.stray = false
 }
 
-// lacksJournals tells whether a voter runs without a journal.
+// lacksJournals reports whether any voter runs without a journal.
 func (c *cluster) lacksJournals() bool {
 	return slices.ContainsFunc(c.voters(), func(h *host) bool { return h.policy == DurabilityNone })
 }
 
-// missChanges replaces members while one is away. It may know none of those that are left.
+// missChanges replaces members while one voter is away. When that voter returns, it may know none
+// of the present members.
 func (c *cluster) missChanges() {
 	c.haveVoters(3)
 	away := c.voters()[0]
@@ -347,8 +351,8 @@ func (c *cluster) missChanges() {
 	}
 }
 
-// addWrongAddress adds a member at the address of a member of the other cluster, if possible with
-// its id, and removes it again.
+// addWrongAddress adds a member at an address that belongs to the other cluster, and removes it
+// again. If possible, it chooses the other cluster's member with the same id.
 func (c *cluster) addWrongAddress() {
 	c.haveRoom(1)
 	id := c.freeID()
@@ -371,7 +375,8 @@ func (c *cluster) addWrongAddress() {
 	c.changeMembers(RemoveMember, m)
 }
 
-// reuseAddress moves a member, and the other cluster gets its address. Old files still name it.
+// reuseAddress moves a member, and adds a member to the other cluster, which is likely to get the
+// old address. Old configuration files still name that address.
 func (c *cluster) reuseAddress() {
 	c.move(c.dispensable(), c.newAddress())
 	c.neighbour.add(c.random.IntN(2) == 0)
@@ -381,8 +386,8 @@ func (c *cluster) reuseAddress() {
 	}
 }
 
-// replaceDiskAmongStrangers starts a founder with a new disk and a file that is so old that the
-// other cluster has all other addresses in it.
+// replaceDiskAmongStrangers starts a founder with a new disk and an outdated configuration file.
+// All other addresses in that file belong to the other cluster by then.
 func (c *cluster) replaceDiskAmongStrangers() {
 	h := c.first()
 	for _, m := range h.members {
@@ -391,7 +396,7 @@ func (c *cluster) replaceDiskAmongStrangers() {
 			c.neighbour.succeed(gone)
 		}
 	}
-	if len(h.members) > 1 && h.join == "" && c.random.IntN(2) == 0 { // its own cluster calls late
+	if len(h.members) > 1 && h.join == "" && c.random.IntN(2) == 0 { // the requests of its own cluster arrive late
 		c.empty(h)
 		c.rewired(func() {
 			for _, other := range c.listed() {
@@ -405,8 +410,8 @@ func (c *cluster) replaceDiskAmongStrangers() {
 	c.replaceDisk(h)
 }
 
-// unmountVoters starts all voters without their disks, beside a member that has no vote and the
-// history. Then the disks are mounted.
+// unmountVoters starts all voters without their disks, while a non-voter with the cluster's history
+// runs. Then the disks are mounted again.
 func (c *cluster) unmountVoters() {
 	gateway := c.add(false)
 	if c.lacksJournals() || gateway.policy == DurabilityNone {
@@ -453,7 +458,8 @@ func (c *cluster) checkCommands() {
 	}
 }
 
-// mountForeignDisk starts a member with the journal of the other cluster's member with its id.
+// mountForeignDisk starts a member with a journal from the other cluster, which has the same member
+// id.
 func (c *cluster) mountForeignDisk() {
 	c.haveVoters(3)
 	for _, h := range c.running() {
@@ -469,13 +475,14 @@ func (c *cluster) mountForeignDisk() {
 	}
 }
 
-// weaker returns a policy below that in force, if there is one.
+// weaker returns a random policy below the one in effect, or DurabilityNone if there is no weaker
+// one.
 func (c *cluster) weaker() string {
 	return max(policy(c.random.IntN(int(max(c.inForce, 1)))), policyNone).String()
 }
 
-// joinThroughGateway adds a member without a vote that has a weaker policy in its own file. A voter
-// joins through it, and leads.
+// joinThroughGateway adds a non-voter with a weaker policy in its configuration. A new voter then
+// joins through that non-voter, and becomes the leader.
 func (c *cluster) joinThroughGateway() {
 	c.haveRoom(2)
 	gateway := c.newMember(c.freeID(), c.newAddress())
@@ -487,7 +494,7 @@ func (c *cluster) joinThroughGateway() {
 	c.handOver(h)
 }
 
-// handOver lets a voter lead for longer than a leader takes to look at the files of the voters.
+// handOver makes a voter the leader, for long enough that it asks the voters for their policies.
 func (c *cluster) handOver(h *host) {
 	c.await(fmt.Sprintf("replica %d does not get the lead", h.id), nil, func(leader *process) bool {
 		_ = leader.replica.node.HandOver(rdmaio.NodeID(h.id))
@@ -497,7 +504,7 @@ func (c *cluster) handOver(h *host) {
 	c.checkDisksAreAwaited()
 }
 
-// restartWith starts a member again with another policy in its file.
+// restartWith restarts a member with another policy in its configuration.
 func (c *cluster) restartWith(h *host, policy string) {
 	c.end(stopped, h)
 	c.note("durability %s for %d", policy, h.id)
@@ -516,8 +523,9 @@ func (c *cluster) restartWith(h *host, policy string) {
 	}
 }
 
-// halfLackJournals reports whether orders must pause: the policy disk needs more journals than are
-// left, and too few voters have none to lower it. The manual says to restart the next replica then.
+// halfLackJournals reports whether orders must pause because exactly half of the voters have no
+// journal. The policy disk then cannot be met, and there is no majority to lower it. The manual
+// says to restart the next replica in that case.
 func (c *cluster) halfLackJournals() bool {
 	voters, lacking := c.list.voters(), 0
 	for _, m := range voters {
@@ -541,7 +549,8 @@ func (c *cluster) weakenOneFile() {
 	}
 }
 
-// changeAllFiles changes the policy on purpose, one replica after another. It must come into force.
+// changeAllFiles changes the policy in all configurations, one replica after another. The new
+// policy must take effect.
 func (c *cluster) changeAllFiles() {
 	c.haveVoters(3)
 	policies := []string{pick(c.random, DurabilityDisk, DurabilityOneDisk, DurabilityMemory)}
@@ -553,7 +562,8 @@ func (c *cluster) changeAllFiles() {
 	}
 }
 
-// setPolicy restarts the members in turn with a policy in their files.
+// setPolicy restarts the members one after another with a policy in their configurations, and waits
+// until it is in effect.
 func (c *cluster) setPolicy(policy string) {
 	for _, h := range c.running() {
 		c.restartWith(h, policy)
@@ -561,8 +571,8 @@ func (c *cluster) setPolicy(policy string) {
 	c.await("durability "+policy+" does not come into force", nil, func(*process) bool { return c.inForce.String() == policy })
 }
 
-// upgrade goes back to the earlier program, and upgrades one replica after another. Meanwhile a
-// host joins, or one gets a new disk.
+// upgrade moves all replicas to the earlier release, and then upgrades one after another. During
+// the upgrade a host joins, or a host gets a new disk.
 func (c *cluster) upgrade() {
 	c.haveVoters(3)
 	for _, earlier := range []bool{true, false} {
@@ -584,7 +594,8 @@ func (c *cluster) upgrade() {
 	}
 }
 
-// restartAll ends all replicas at once, in a way that the policy in force survives.
+// restartAll restarts all replicas at once. It cuts the power only if the policy in effect survives
+// that.
 func (c *cluster) restartAll() {
 	if c.lacksJournals() {
 		return
@@ -600,7 +611,8 @@ func (c *cluster) restartAll() {
 	c.start(c.listed()...)
 }
 
-// cutOneWay cuts one direction between two members, mostly with the leader, while orders come.
+// cutOneWay cuts one direction between two members while orders arrive. Usually one of the two is
+// the leader.
 func (c *cluster) cutOneWay() {
 	h := c.dispensable()
 	other := c.running()[0]

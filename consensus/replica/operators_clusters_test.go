@@ -12,35 +12,39 @@ import (
 	"time"
 )
 
-// The simulation of operators, with two clusters of the same name on one network. Each has its own
-// operator (operators_clusters_steps_test.go), and takes orders at every member. An address that
-// one gives up may go to the other. No step loses a majority of the disks, so both must always
-// continue by themselves. Besides the checks of operators_test.go:
+// This file has the simulation of operators for two clusters with the same name on one network.
+// Each cluster has its own operator (operators_clusters_steps_test.go), and takes orders at every
+// member. An address that one cluster gives up may go to the other. No step loses a majority of the
+// disks, so both clusters must always continue by themselves. These checks are added to the three
+// in operators_test.go:
 //
-//  4. No replica serves another history than that of its cluster.
+//  4. No replica serves any history but that of its own cluster.
 //  5. No order and no list of members passes from one cluster to the other.
-//  6. A replica ends only for a removal that its own cluster decided. A removed one takes no part.
-//  7. After each step all members run, have all orders, and show the list that is in force.
-//  8. The policy in force falls only to one that most voters have in their own files.
-//  9. A member gets a client's order decided, or closes its stream. The leader ends that stream.
+//  6. A replica leaves its cluster only if that cluster has removed it. A removed replica takes no
+//     part in it.
+//  7. After each step all members run, have all orders, and show the list that is in effect.
+//  8. The policy in effect is lowered only to one that most voters have in their own
+//     configurations.
+//  9. A member gets a client's order committed, or closes its stream. The leader then ends that
+//     stream.
 
 const (
 	// leaderless is Config.Leaderless. It is shorter than the default, which makes a seed cheaper.
 	leaderless = time.Second
-	// slack is how much later than its time a replica may act.
+	// slack is how long after a timeout a replica may still act on it.
 	slack = time.Second
 )
 
-// cluster is a site with its operator, beside another one.
+// cluster is one of the two clusters, with its operator.
 type cluster struct {
 	*operator
 	neighbour *cluster
 	free      *[]string // addresses that either cluster has given up
 
 	silence   time.Duration // Config.StreamSilence
-	list      Membership    // in force after the last change
-	id        string        // empty: it has not begun
-	inherited int           // orders of the other cluster's backup
+	list      Membership    // the list that is in effect after the last change
+	id        string        // the cluster id, or empty if the cluster has not begun
+	inherited int           // the number of orders that came from the other cluster's backup
 	leaving   map[*host]bool
 
 	inForce   policy
@@ -77,7 +81,7 @@ func operateClustersBy(t *testing.T, seed uint64, script func(*cluster)) (o *ope
 		b.mend()
 		a.finish()
 		b.finish()
-		time.Sleep(time.Minute) // for goroutines that wait to see that their replica has ended
+		time.Sleep(time.Minute) // lets goroutines notice that their replica has ended
 		o = a.operator
 	})
 	return o
@@ -86,7 +90,8 @@ func operateClustersBy(t *testing.T, seed uint64, script func(*cluster)) (o *ope
 func newCluster(o *operator) *cluster {
 	c := &cluster{operator: o, free: new([]string), list: Membership{Members: o.members}, leaving: map[*host]bool{}}
 	for id := len(c.hosts) + 1; id <= mostMembers; id++ {
-		c.newHost(id, c.unusedAddress(), DurabilityDisk) // it is replaced when the id is given out
+		// a placeholder, which is replaced when a member gets this id
+		c.newHost(id, c.unusedAddress(), DurabilityDisk)
 	}
 	c.silence = pick(c.random, leaderless/2, leaderless/2, 3*leaderless)
 	usual := c.site.change
@@ -152,7 +157,8 @@ func (c *cluster) checkEnd(p *process, why error) {
 	}
 }
 
-// checkPolicy checks that the policy in force falls only by the files of the voters.
+// checkPolicy checks that the policy in effect is lowered only when the voters' configurations ask
+// for that.
 func (c *cluster) checkPolicy(leader *process) {
 	var files [policyDisk + 1]int
 	voters, weaker := leader.replica.members.voting.voters(), 0
@@ -177,8 +183,8 @@ func (c *cluster) checkPolicy(leader *process) {
 	c.inForce = now
 }
 
-// checkDisksAreAwaited stops all disks of a cluster at rest. No order may be acknowledged then,
-// unless the policy in force allows it.
+// checkDisksAreAwaited stalls all disks of an idle cluster, and sends orders. None may be
+// acknowledged, unless the policy in effect does not wait for disks.
 func (c *cluster) checkDisksAreAwaited() {
 	before := len(c.numbered[c.session])
 	c.slowDisks(c.hosts)
@@ -200,7 +206,8 @@ func (c *cluster) listed() (all []*host) {
 	return all
 }
 
-// serves tells whether a member has what the leader has, and takes orders.
+// serves reports whether a member has the same orders and members as the leader, and takes new
+// orders.
 func (c *cluster) serves(h *host, leader *process) bool {
 	p, list := h.process.Load(), leader.replica.members.voting
 	m, _ := list.Member(h.id)
@@ -216,8 +223,8 @@ func (c *cluster) serves(h *host, leader *process) bool {
 	return s == nil || s.counts.Load() && !s.record().Broken && s.journal.Stored() == leader.replica.applied.Index
 }
 
-// await lets time pass until something is so with a leader. A replica that asks for it is started
-// again, and a host that waits to be added asks again.
+// await advances the clock until there is a leader and the condition is true. Meanwhile it restarts
+// any of the hosts whose replica has ended, or still waits to be added.
 func (c *cluster) await(what string, hosts []*host, so func(leader *process) bool) {
 	done := func() bool {
 		leader := c.leader()
@@ -256,7 +263,7 @@ func (c *cluster) send() {
 	}
 }
 
-// mend ends all cuts, and waits until all members serve.
+// mend repairs all cuts in the network, and waits until all members serve.
 func (c *cluster) mend() {
 	c.rewired(func() {
 		clear(c.cuts)
@@ -272,8 +279,8 @@ func (c *cluster) mend() {
 	}
 }
 
-// checkStreamsEnded checks that the leader has ended the streams that members closed some time ago.
-// The exchange cancels the orders of their clients then.
+// checkStreamsEnded checks that the leader has ended each stream that its member closed some time
+// ago. The exchange relies on that to cancel the orders of the stream's clients.
 func (c *cluster) checkStreamsEnded() {
 	leader := c.leader()
 	for id := 1; leader != nil && id <= mostMembers; id++ {

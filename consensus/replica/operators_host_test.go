@@ -17,26 +17,26 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// A site is hosts that run replicas: Open and Run with all their goroutines, in a bubble of package
-// synctest. Only the disks, the networks and the clock are simulated. One goroutine moves the clock
-// and calls Turn for all replicas.
+// A site is a group of simulated hosts. Their replicas run the real Open and Run with all
+// goroutines, in a bubble of package synctest. Only the disks, the networks and the clock are
+// simulated. One goroutine advances the clock, and calls Turn for all replicas.
 
-// site is the hosts of one cluster.
+// site holds the hosts of one cluster.
 type site struct {
 	*network
-	dir     string // of the operating system, with a Config.Dir for each host
+	dir     string // a real directory, which has a Config.Dir for each host
 	seed    uint64
-	label   string // in the log
-	mark    string // begins its orders, and is in its lists of members
+	label   string // the prefix of its lines in the log
+	mark    string // the prefix of its orders, which also appears in its lists of members
 	hosts   []*host
-	former  []*host  // whose ids other hosts have got, or may get
+	former  []*host  // hosts whose ids were given to other hosts, or may be
 	members []Member // the founders
 	change  func(*Config)
-	streams bool // members pass orders to the leader
+	streams bool // true if members pass orders to the leader through streams
 	fabrics map[fabricName]*fabric
 
-	mu      sync.Mutex      // what follows
-	folders map[string]bool // that any replica has begun to set aside
+	mu      sync.Mutex      // guards the following fields
+	folders map[string]bool // the set-aside folders that any replica has begun to write
 
 	// released is called for each sequence number that a replica releases, ended when a replica has
 	// ended by itself, and observe after each step of the clock.
@@ -45,59 +45,61 @@ type site struct {
 	observe  func()
 }
 
-// fabricName says who is connected.
+// fabricName identifies a fabric. Only replicas with the same fabricName are connected.
 type fabricName struct {
 	epoch uint64
 	stray *process
 }
 
-// host is a machine with a journal's disk.
+// host is a simulated machine, with a disk for its journal.
 type host struct {
 	site    *site
 	id      int
 	address string
-	disk    *simdisk.Disk // that journal.dir is on at present
+	disk    *simdisk.Disk // the disk that the journal's directory is on at present
 	dir     string        // Config.Dir
 
-	// Its file.
+	// These fields are the host's configuration file.
 	members []Member
 	join    string
 	policy  string
-	follows bool // the file has no policy: it is the cluster's
-	limit   int  // orders that its state may hold; 0: any number
+	follows bool // true if the file has no policy of its own, and follows the cluster's
+	limit   int  // the most orders that its state may hold, or 0 for no limit
 	found   bool
 
-	// earlier: its requests and answers are those of the last release.
+	// earlier is true if the host's requests and answers are those of an earlier release.
 	earlier bool
-	// stray: the operator has done something after which it may run in a cluster of its own.
+	// stray is true if the operator has done something that may put the host into a cluster of its
+	// own.
 	stray bool
-	// fenced: no client reaches it, because another site has taken over.
+	// fenced is true if no client reaches the host, because another site has taken over.
 	fenced bool
 
-	process atomic.Pointer[process] // nil: none runs
-	ended   error                   // why the last one ended by itself
-	cutOff  atomic.Bool             // from the network
+	process atomic.Pointer[process] // nil if no replica runs
+	ended   error                   // why the last process ended by itself
+	cutOff  atomic.Bool             // true if the host is cut off from the network
 }
 
 // process is one start of a replica.
 type process struct {
 	host    *host
 	disk    *simdisk.Disk
-	earlier bool // see host
+	earlier bool // see host.earlier
 	replica *Replica
 	ledger  *ledger
 	done    chan error
 	dead    atomic.Bool
-	session atomic.Uint64 // the history that it serves
-	// fuse is after how many operations on the disk the power fails; below 1: never.
+	session atomic.Uint64 // the history that it serves, which clients see as their session
+	// fuse counts down the disk operations until the power fails. If it is below 1, the power does
+	// not fail.
 	fuse atomic.Int64
 
-	turns  chan struct{} // under site.mu; closed to end the loop; nil: the loop does not run
+	turns  chan struct{} // closed to end the loop; nil if the loop does not run; guarded by site.mu
 	fabric *fabric
 	worked time.Time // when its journal last had work
 
-	// asked has the last question about epochs that each member answered over HTTP. Each element
-	// belongs to the goroutine that sends to that member.
+	// asked has, for each member, the last epoch.Ask that the member answered over HTTP. Only the
+	// goroutine that sends to that member uses its element.
 	asked [rdmaio.MaxNodes + 1]question
 }
 
@@ -141,8 +143,8 @@ func (h *host) member() Member {
 	return Member{ID: h.id, State: h.address, Replication: h.address, Details: h.site.mark}
 }
 
-// config is that of a process, or of the operator's commands if p is nil. All clusters have the
-// same name.
+// config returns the configuration of a process, or that of the operator's commands if p is nil.
+// All clusters have the same name.
 func (s *site) config(p *process) Config {
 	cfg := Config{Cluster: "site", Members: s.members, simulated: &simulated{transport: link{s.network, p}}}
 	if p == nil {
@@ -197,7 +199,7 @@ func (s *site) start(h *host) {
 	p := &process{host: h, disk: h.disk, earlier: h.earlier, done: make(chan error, 1)}
 	p.ledger = &ledger{site: s, process: p, limit: h.limit}
 	cfg := s.config(p)
-	if h.join != "" { // Open would wait for the list, and the clock with it
+	if h.join != "" { // Open would wait for the list of members, and so stop the clock
 		once, cancel := context.WithCancel(context.Background())
 		cancel()
 		if _, err := AwaitMembers(once, &cfg); errors.Is(err, context.Canceled) {
@@ -211,7 +213,8 @@ func (s *site) start(h *host) {
 		s.note("replica %d does not start: %v", h.id, h.ended)
 		return
 	}
-	if own, _ := p.replica.cfg.member(h.id); own.State != h.address { // it has moved, and the list says so
+	// the list has moved the member to another address
+	if own, _ := p.replica.cfg.member(h.id); own.State != h.address {
 		p.replica.close()
 		h.ended = StartError{fmt.Errorf("host %s cannot listen on %s", h.address, own.State)}
 		return
@@ -220,7 +223,7 @@ func (s *site) start(h *host) {
 	go func() { p.done <- p.replica.Run() }()
 }
 
-// connect gives a replica the memory of its epoch.
+// connect connects a replica to the fabric of its epoch.
 func (s *site) connect(p *process, r *Replica) error {
 	if p.dead.Load() {
 		return ErrStopping
@@ -249,7 +252,7 @@ func (s *site) connect(p *process, r *Replica) error {
 	return r.join()
 }
 
-// How a process ends.
+// These are the ways in which a process ends.
 const (
 	stopped = "stop"
 	killed  = "kill -9"
@@ -281,7 +284,8 @@ func (s *site) end(how string, hosts ...*host) {
 	}
 }
 
-// run lets time pass until something is so; false: it was not so within the time.
+// run advances the clock until the condition is true. It returns false if that does not happen
+// within atMost. With a nil condition it runs for the whole time.
 func (s *site) run(atMost time.Duration, until func() bool) bool {
 	for end := time.Now().Add(atMost); until == nil || !until(); s.advance() {
 		if !time.Now().Before(end) {
@@ -291,7 +295,8 @@ func (s *site) run(atMost time.Duration, until func() bool) bool {
 	return true
 }
 
-// advance is one step of the clock. Loops turn until they have no work; then the disks sync.
+// advance moves the clock by one step. The loops run until they have no work, and then the disks
+// sync.
 func (n *network) advance() {
 	n.steps.Add(1)
 	time.Sleep(n.step)
@@ -316,7 +321,7 @@ func (n *network) advance() {
 			n.wire()
 		}
 		if busy {
-			synctest.Wait() // for those whose requests the loops have run
+			synctest.Wait() // lets goroutines continue whose calls of Do have just run
 		}
 	}
 	for _, p := range all {
@@ -338,7 +343,7 @@ func (n *network) advance() {
 
 func (s *site) everyHost() []*host { return append(slices.Clip(s.hosts), s.former...) }
 
-// reap takes note of a process that has ended.
+// reap records the result of the host's process, if that has ended.
 func (s *site) reap(h *host) {
 	p := h.process.Load()
 	if p == nil {
@@ -359,12 +364,13 @@ func (s *site) reap(h *host) {
 	}
 }
 
-// turn is one turn of a replica's loop, or its end.
+// turn runs one turn of a replica's loop, or ends the loop if the replica stops or leaves its
+// epoch.
 func (s *site) turn(p *process, now int64) (worked bool) {
 	s.mu.Lock()
 	turns, r := p.turns, p.replica
 	if turns != nil && (r.stopping.Load() || r.leaving.Load() || p.dead.Load()) {
-		r.provider.Close() // by this goroutine, which has the fabric
+		r.provider.Close() // only this goroutine may use the fabric
 		p.turns = nil
 		if p.dead.Load() {
 			r.Stop()
@@ -380,7 +386,7 @@ func (s *site) turn(p *process, now int64) (worked bool) {
 	return r.Turn(now)
 }
 
-// processDisk is a disk as one process sees it. The goroutines of a dead process run on for a
+// processDisk is a disk as one process sees it. The goroutines of a killed process continue for a
 // moment, and must not reach the disk.
 type processDisk struct {
 	*simdisk.Disk

@@ -12,33 +12,36 @@ import (
 	"exchange/rdmaio"
 )
 
-// ledger is the application of the simulated site: a list of orders. An order's place in the list
-// is its sequence number, which leaves the replica when the entry is released.
+// ledger is the simulation's application: a list of orders. An order's place in the list is its
+// sequence number. The ledger reports that sequence number to the site when the order's entry is
+// released.
 type ledger struct {
 	site    *site
 	process *process
 	limit   int
 
 	orders  []string
-	entries []uint64 // of each order that was applied here and is not released
-	upTo    uint64   // released
+	entries []uint64 // the entry of each order that is applied but not released
+	upTo    uint64   // the last released entry
 
 	leads   bool
-	waiting []string // to be proposed
+	waiting []string // orders that are still to be proposed
 
-	streams  [rdmaio.MaxNodes + 1]Stream // follows from orders
+	streams  [rdmaio.MaxNodes + 1]Stream // each member's stream, as the applied orders describe it
 	sent     string                      // the order that a client of this member waits for
 	sentAt   time.Time
 	closedAt time.Time // when its stream closed last
-	closed   uint64    // that stream
+	closed   uint64    // the number of the stream that closed last
 	opened   uint64
 }
 
-// A record of a stream is in the list like an order, with Record.After behind it.
+// recordFormat encodes a stream record's member and Record.After. They follow the record's order in
+// the list, after an "@".
 const recordFormat = "%d:%d:%d:%t"
 
-// afterChecks shows the race detector that a goroutine which a timer has woken runs after the
-// checks of the step before. Each method that a replica calls outside its loop begins with it.
+// afterChecks is for the race detector. Its atomic load shows that a goroutine which a timer has
+// woken runs after the checks of the previous step. Each method that a replica calls outside its
+// loop must call it first.
 func (l *ledger) afterChecks() { l.site.steps.Load() }
 
 func (l *ledger) noteRecord(order string) {
@@ -66,7 +69,8 @@ func (l *ledger) StreamClosed(reason string) {
 	l.site.note("replica %d closes its stream: %s", l.process.host.id, reason)
 }
 
-// send passes an order to the leader, unless one is under way or the member takes no clients.
+// send passes an order to the leader, unless an earlier order is still in progress or the member
+// takes no clients.
 func (l *ledger) send(order string) {
 	if r := l.process.replica; l.sent == "" && r.running.Load() && r.Streams().Send([]byte(order)) {
 		l.sent, l.sentAt = order, time.Now()

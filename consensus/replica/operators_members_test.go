@@ -13,9 +13,9 @@ import (
 	"exchange/testnet"
 )
 
-// The simulation of operators, with changes of members: hosts are killed, lose their power and
-// their network at any step of a change. No disk is lost, so the cluster must always continue by
-// itself, and with every acknowledged order.
+// This file adds changes of members to the simulation of operators. At any step of a change, hosts
+// are killed, or lose their power or their network. No disk is lost, so the cluster must always
+// continue by itself, and keep every acknowledged order.
 
 var memberSeeds = flag.String("members", fmt.Sprint("1-", testnet.Share(4)), "seeds of TestOperatorsChangeMembers, FIRST-LAST")
 
@@ -47,8 +47,8 @@ func TestOperatorsChangeMembers(t *testing.T) {
 	}
 }
 
-// changing runs a script on three founders and two further hosts, whose files have the founders and
-// themselves. Then all members must come back.
+// changing runs a script on three founders and two spare hosts. A spare host's configuration lists
+// the founders and itself. After the script, all members must come back.
 func changing(t *testing.T, seed uint64, policy string, script func(*operator)) *operator {
 	return operateBy(t, seed, 3, policy, func(o *operator) {
 		for id := 4; id <= 5; id++ {
@@ -93,7 +93,8 @@ func (o *operator) bringBack() {
 	}
 }
 
-// pursue takes the steps of a change while orders come; false: it is not complete after the time.
+// pursue takes the steps of a change while orders arrive. It returns false if the change is not
+// complete within atMost.
 func (o *operator) pursue(kind ChangeKind, m Member, atMost time.Duration) bool {
 	if own := o.hosts[m.ID-1].member(); m.State == "" {
 		m.State, m.Replication, m.Details = own.State, own.Replication, own.Details
@@ -160,7 +161,7 @@ func (o *operator) changeWithFaults(policy string) {
 	}
 	o.trade(time.Duration(o.random.IntN(100)) * time.Millisecond)
 	how := pick(o.random, stopped, killed, power)
-	for _, h := range o.hosts { // under the other policies a journal may then lack what was released
+	for _, h := range o.hosts { // under memory, a further fault could lose orders while a journal's end is missing
 		if p := h.process.Load(); policy == DurabilityMemory && p != nil && p.replica.storage.record().Broken {
 			return
 		}
@@ -186,7 +187,7 @@ func (o *operator) changeWithFaults(policy string) {
 	}
 }
 
-// memberCases are named for the bug that each one finds when it is planted.
+// memberCases has each sequence under the name of the planted bug that it finds.
 var memberCases = map[string]struct {
 	policy string
 	script func(*operator)
@@ -204,7 +205,7 @@ func TestSequencesWithChangesOfMembers(t *testing.T) {
 	}
 }
 
-// outage cuts the power of all hosts, and starts some for a while.
+// outage cuts the power of all hosts, starts the given ones, and lets them run for a while.
 func (o *operator) outage(ids ...int) {
 	o.end(power, o.hosts...)
 	for _, id := range ids {
@@ -226,7 +227,7 @@ func (o *operator) restartWithAMajorityOfOldVoters() {
 	}
 }
 
-// stopDisks lets the disks of running replicas sync nothing any more.
+// stopDisks makes the disks of the given running replicas stop syncing.
 func (o *operator) stopDisks(ids ...int) {
 	o.run(300*time.Millisecond, nil)
 	for _, id := range ids {
@@ -259,7 +260,8 @@ func TestAMemberReturnsAfterSeveralChanges(t *testing.T) {
 	}
 }
 
-// Replica 3 misses all changes, and knows only members that have left. These start again too.
+// returnAfterSeveralChanges lets replica 3 miss all changes, so that it knows only members that
+// have left. Those former members start again too.
 func (o *operator) returnAfterSeveralChanges() {
 	o.end(stopped, o.hosts[2])
 	o.grow(4)
@@ -273,7 +275,8 @@ func (o *operator) returnAfterSeveralChanges() {
 	}
 }
 
-// A backup founds a cluster with the members of the files. A recovery keeps those of the journal.
+// A cluster that is restored from a backup has the members of the configuration files. A cluster
+// that continues from a journal keeps the members of that journal.
 func TestMembersAfterRecoverAndRestore(t *testing.T) {
 	o := changing(t, 1, DurabilityMemory, func(o *operator) {
 		seats := func(want string) {

@@ -22,24 +22,25 @@ import (
 // network is what the sites of a simulation share: the clock, the addresses and the results.
 type network struct {
 	sites []*site
-	step  time.Duration // of the clock
+	step  time.Duration // how far the clock advances at a time
 	began time.Time
-	// steps counts those of the clock. A goroutine that a timer wakes reads it, so that the race
-	// detector knows that the checks of the last step came before.
+	// steps counts the steps of the clock. A goroutine that a timer wakes reads it, so that the
+	// race detector knows that the checks of the last step came first.
 	steps atomic.Int64
-	// trusting: members answer any host, as they do on one machine.
+	// trusting is true if members answer any host, as they do when all run on one machine.
 	trusting bool
-	// connects are run by the goroutine that moves the clock: only that one may use a fabric.
+	// connects passes functions to the goroutine that advances the clock, because only that
+	// goroutine may use a fabric.
 	connects chan func()
-	rewire   bool // cuts, addresses or peers have changed; of that goroutine too
+	rewire   bool // true if cuts, addresses or peers have changed; only that goroutine uses it
 
-	wires sync.Mutex       // what follows
+	wires sync.Mutex       // guards at and cuts
 	at    map[string]*host // by address
-	cuts  map[[2]*host]cut // from one host to another
+	cuts  map[[2]*host]cut // the fault from the first host to the second
 
 	found   sync.Once
-	finding error          // the first one
-	done    map[string]int // how often each thing happened
+	finding error          // the first check that has failed
+	done    map[string]int // how often each kind of event has happened
 
 	logging sync.Mutex
 	log     []string
@@ -49,9 +50,11 @@ type network struct {
 type cut string
 
 const (
-	// dialsCut is a firewall: connections that the first host opens fail, and the others work.
+	// dialsCut is like a firewall: the first host cannot open connections to the second, but the
+	// second can open them to the first.
 	dialsCut cut = "connections"
-	// packetsCut loses all packets of the first host, so no request is answered either way.
+	// packetsCut loses all packets from the first host to the second, so requests fail in both
+	// directions.
 	packetsCut cut = "packets"
 )
 
@@ -76,7 +79,7 @@ func (s *site) find(format string, a ...any) {
 	})
 }
 
-// rewired changes addresses or cuts.
+// rewired calls a function that changes addresses or cuts, and then updates the fabrics.
 func (n *network) rewired(change func()) {
 	n.wires.Lock()
 	change()
@@ -88,11 +91,11 @@ func (n *network) rewired(change func()) {
 // plug gives a host its address, which another host may have had.
 func (n *network) plug(h *host) { n.rewired(func() { n.at[h.address] = h }) }
 
-// cutOff takes a host off the network, or back.
+// cutOff takes a host off the network, or puts it back.
 func (n *network) cutOff(h *host, off bool) { n.rewired(func() { h.cutOff.Store(off) }) }
 
-// reach returns the process that a host reaches at an address; nil: none. A nil host is the
-// operator's.
+// reach returns the process that a host reaches at an address, or nil if it reaches none. If from
+// is nil, the request comes from the operator's host.
 func (n *network) reach(from *host, address string) *process {
 	n.wires.Lock()
 	defer n.wires.Unlock()
@@ -107,19 +110,19 @@ func (n *network) reach(from *host, address string) *process {
 	return nil
 }
 
-// fabric is the memory of one epoch.
+// fabric is the simulated transport that connects the replicas of one epoch.
 type fabric struct {
 	*sim.Network
-	cards [rdmaio.MaxNodes + 1]*card // the last one of each member
+	cards [rdmaio.MaxNodes + 1]*card // each member's latest card
 }
 
-// card is a provider that finds its peers by their addresses, and refuses those that it does not
-// list, as the providers tcp and verbs do.
+// card is a simulated rdmaio.Provider. Like the transports tcp and verbs, it finds its peers by
+// their addresses, and refuses peers that it does not list.
 type card struct {
 	*sim.Provider
 	process *process
 	peers   [rdmaio.MaxNodes + 1]string
-	blocked [rdmaio.MaxNodes + 1]bool // no connection to the peer can be opened
+	blocked [rdmaio.MaxNodes + 1]bool // true if no connection to the peer can be opened
 }
 
 func (c *card) SetPeer(id rdmaio.NodeID, address string) error {
@@ -154,7 +157,7 @@ func (q blockablePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return q.QueuePair.PostSend(wr)
 }
 
-// wire brings the fabrics in line with cuts, addresses and peers.
+// wire updates the fabrics after cuts, addresses or peers have changed.
 func (n *network) wire() {
 	if !n.rewire {
 		return
@@ -197,7 +200,7 @@ func (n *network) wireCards(f *fabric, a, b *card) {
 	}
 }
 
-// link carries the requests of a process, or of the operator, to the State of members.
+// link carries the HTTP requests of a process, or of the operator, to the members.
 type link struct {
 	*network
 	from *process
@@ -236,7 +239,8 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 		}
 	}
 	if answer.Code == http.StatusOK && !earlier && ids[0] != ids[1] && ids[0] != "" && ids[1] != "" &&
-		l.from.host.site != p.host.site && !q.URL.Query().Has("message") { // package epoch refuses those
+		// package epoch refuses such messages itself
+		l.from.host.site != p.host.site && !q.URL.Query().Has("message") {
 		p.host.site.find("replica %d answers a request of the other cluster: %s", p.host.id, q.URL)
 	}
 	body := answer.Body.Bytes()
@@ -246,13 +250,13 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(body))}, nil
 }
 
-// known tells whether a process takes the sender's host for that of a member. The server of the
-// exchange asks Admits about any other host.
+// known reports whether the receiving process has the sender's host in its list of members. For any
+// other host, the exchange's server asks Admits.
 func (l link) known(by *process) bool {
 	return l.from == nil || l.trusting || slices.ContainsFunc(by.replica.Members().Members, func(m Member) bool { return m.State == l.from.host.address })
 }
 
-// earlierQuery leaves out what the last release neither sends nor reads.
+// earlierQuery removes the parameters from a query that an earlier release neither sends nor reads.
 func earlierQuery(q url.Values, toEarlier bool) string {
 	for _, key := range []string{clusterKey, "proof", "to", "history", "votes"} {
 		q.Del(key)
@@ -266,7 +270,7 @@ func earlierQuery(q url.Values, toEarlier bool) string {
 	return q.Encode()
 }
 
-// earlierAnswer does the same to an answer about members.
+// earlierAnswer removes the keys from an answer that an earlier release neither sends nor reads.
 func earlierAnswer(body []byte) []byte {
 	var keys map[string]json.RawMessage
 	if json.Unmarshal(body, &keys) != nil {
@@ -286,8 +290,9 @@ type question struct {
 	shortcuts int
 }
 
-// deliver saves most of the time of a seed: members that wait ask each other 25 times a second. A
-// question that only repeats one which was answered over HTTP skips JSON and HTTP, 31 times of 32.
+// deliver is a shortcut for messages about epochs, which would take most of a seed's time: waiting
+// members ask each other 25 times a second. If an epoch.Ask only repeats one that was answered over
+// HTTP, it skips JSON and HTTP in 31 cases of 32.
 func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
 	p := l.to(to.State)
 	if p == nil || !l.known(p) {

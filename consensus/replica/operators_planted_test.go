@@ -9,7 +9,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// Each of these faults is put in, and a step of the simulation of two clusters has to find it.
+// The test plants each of these bugs, and a step of the simulation with two clusters has to find
+// it.
 func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, fault := range []struct{ bug, step, says string }{
@@ -40,7 +41,7 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	}
 }
 
-// These faults need a sequence that random steps seldom reach.
+// These planted bugs need a sequence that the random steps seldom reach.
 func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, fault := range []struct {

@@ -10,7 +10,7 @@ import (
 	"exchange/consensus/journal"
 )
 
-// siteCases are the rare ways in which the loss of a site goes. The seed chooses their details.
+// siteCases are rare sequences around the loss of a site. The seed chooses their details.
 var siteCases = map[string]func(o *operator, voters, standby []*host){
 	"takeover given up":            (*operator).giveUpTakeOver,
 	"takeover comes to nothing":    (*operator).bootBesideOldSite,
@@ -32,17 +32,18 @@ func operateSiteCase(t *testing.T, seed uint64, name string) *operator {
 	})
 }
 
-// failedTakeOver ends the voters, and then the standby that has taken over. The voters return, and
-// trade without knowing of it.
+// failedTakeOver stops the voters, lets the standby take over, and then stops the standby too. The
+// old voters return, and trade without knowing of the takeover.
 func (o *operator) failedTakeOver(voters, standby []*host) {
 	o.failedTakeOverBy(standby, voters, standby, func() {})
 }
 
-// failedTakeOverBy names the members that take over. Their site runs during meanwhile.
+// failedTakeOverBy is failedTakeOver with only the hosts in takers as the new voters. It calls
+// meanwhile while the new site runs.
 func (o *operator) failedTakeOverBy(takers, voters, standby []*host, meanwhile func()) {
 	o.end(pick(o.random, stopped, killed), voters...)
 	for _, h := range standby {
-		h.fenced = true // the checks are about the history of the voters
+		h.fenced = true // the checks must look at the old voters' history
 	}
 	o.run(time.Second, nil)
 	if err := o.takeOver(standby[0], seatsOf(takers), func() {}); err != nil {
@@ -61,7 +62,8 @@ func (o *operator) awaitLeader(otherwise string) {
 	}
 }
 
-// keepsItsHistory lets time pass, in which none of the hosts may follow a takeover.
+// keepsItsHistory advances the clock, and checks that none of the voters follows a takeover
+// meanwhile.
 func (o *operator) keepsItsHistory(voters []*host) {
 	o.run(7*time.Second, nil)
 	for _, h := range voters {
@@ -74,7 +76,8 @@ func (o *operator) keepsItsHistory(voters []*host) {
 	o.tradeMuch()
 }
 
-// The removed hosts have no say, whichever side starts first, and even if they run.
+// giveUpTakeOver removes the members that took over. The old voters must then ignore the takeover,
+// whichever site starts first, and even if the removed members run.
 func (o *operator) giveUpTakeOver(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	for _, h := range standby[:2+o.random.IntN(2)] {
@@ -91,7 +94,8 @@ func (o *operator) giveUpTakeOver(voters, standby []*host) {
 	o.keepsItsHistory(voters)
 }
 
-// Without a removal, neither side ends the other. A voter may even restart meanwhile.
+// bootBesideOldSite starts the failed takeover's hosts while the old voters run. The old voters
+// must keep their history, even if one of them restarts, and the takeover must not start.
 func (o *operator) bootBesideOldSite(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	o.start(standby[o.random.IntN(2):]...)
@@ -131,7 +135,7 @@ func (o *operator) changeAt(site []*host, kind ChangeKind, id int) {
 	}
 }
 
-// findsNoMarketAt checks that the hosts have not started beside the voters.
+// findsNoMarketAt checks that none of the hosts runs a second market.
 func (o *operator) findsNoMarketAt(hosts []*host) {
 	for _, h := range hosts {
 		if lives(h.process.Load()) {
@@ -140,8 +144,9 @@ func (o *operator) findsNoMarketAt(hosts []*host) {
 	}
 }
 
-// One member takes over, and its site changes the members before it fails. Either it removes the
-// old voters, or it gets more voters, so that giving it up has to go by the member that took over.
+// bootAfterChanges lets one member take over, and its site changes the members before it fails.
+// Either the new site removes the old voters, or it promotes more voters. In the second case,
+// removing only the member that took over must be enough to give the takeover up.
 func (o *operator) bootAfterChanges(voters, standby []*host) {
 	grows := o.random.IntN(2) == 0
 	kind, changed := RemoveMember, voters
@@ -168,8 +173,8 @@ func (o *operator) bootAfterChanges(voters, standby []*host) {
 	}
 }
 
-// The new site boots while the link is down, so both sites run. Neither ends the other, and a
-// command goes to the history of its file.
+// bootBehindCutLink starts the new site while the link is down, so that both sites run. Neither
+// site may end the other, and a command must go to the history of its configuration file.
 func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	o.separate(voters)
@@ -193,7 +198,8 @@ func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	}
 }
 
-// survey is exchange recover with the file of a host that runs; nil: on another host.
+// survey acts like exchange recover with the configuration of a running host. If at is nil, the
+// command runs on a host without a replica.
 func (o *operator) survey(at *host) (s Survivors, err error) {
 	cfg := o.config(nil)
 	if at != nil {
@@ -209,8 +215,9 @@ func (o *operator) survey(at *host) (s Survivors, err error) {
 	return s, err
 }
 
-// The takeover is given up, and members that have followed it stay in the list. Then two voters
-// lose their disks. The choice is the third voter, and not the history that was given up.
+// recoverAfterGivingUp gives a takeover up, but members that have followed it stay in the list.
+// Then two voters lose their disks. The recommended choice must be the third voter, and not the
+// history that was given up.
 func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	o.failedTakeOverBy(standby[:1], voters, standby, func() { o.run(time.Second, nil) })
 	o.start(standby...)
@@ -237,8 +244,8 @@ func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	}
 }
 
-// The voters have more than the standby, and restart. While they load their journals, no takeover
-// is recommended or allowed.
+// lookWhileVotersLoad restarts voters that have more entries than the standby. While they load
+// their journals, no takeover may be recommended or allowed.
 func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
 	o.separate(voters)
 	o.tradeMuch()
@@ -249,7 +256,8 @@ func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
 	if o.finding != nil {
 		return
 	}
-	// A simulated journal loads in no time, so the voters are made to answer as they do until then.
+	// A simulated journal loads at once, so the test makes the voters answer as if they were still
+	// loading.
 	answerAsLoaded := func(loaded bool) {
 		for _, h := range voters {
 			h.process.Load().replica.storage.agrees.Store(loaded)
@@ -265,8 +273,9 @@ func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
 	o.bringBack()
 }
 
-// Two voters lose their disks while the third is behind. The stated loss of each choice is the real
-// one, and the recommended choice loses nothing.
+// loseDisksBesideStandby destroys the disks of two voters while the third voter is behind. The
+// stated loss of continuing from that voter must include the standby's entries, and the recommended
+// choice must lose nothing.
 func (o *operator) loseDisksBesideStandby(voters, standby []*host) {
 	behind := pick(o.random, voters...)
 	o.end(stopped, behind)
@@ -306,7 +315,8 @@ func (o *operator) loseDisksBesideStandby(voters, standby []*host) {
 	}
 }
 
-// loseWithOrders takes over without the voters, and returns their leader with its orders.
+// loseWithOrders enters orders, stops the voters, and lets the standby take over. It returns the
+// old leader and the orders that it had.
 func (o *operator) loseWithOrders(voters, standby []*host) (*host, []string) {
 	o.awaitLeader("the voters do not go on")
 	o.tradeMuch()
@@ -323,7 +333,8 @@ func (o *operator) loseWithOrders(voters, standby []*host) (*host, []string) {
 	return leader.host, had
 }
 
-// The new site removes the old members before they return. They still list what they have lost.
+// removeOldSite lets the new site remove the old members before they return. They must still set
+// their lost orders aside.
 func (o *operator) removeOldSite(voters, standby []*host) {
 	o.separate(voters)
 	leader, had := o.loseWithOrders(voters, standby)
@@ -335,8 +346,9 @@ func (o *operator) removeOldSite(voters, standby []*host) {
 	o.checkListOfLosses(leader, had)
 }
 
-// The standby has entries that no voter's disk gets before the power fails. The voters give their
-// numbers to other orders, so the two histories part before the base of the takeover.
+// forkBeforeTheBase gives the standby entries that no voter's disk gets before the power fails. The
+// voters then use the same indexes for other orders, so the two histories differ before the base of
+// the takeover.
 func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.stopDisks(ids(voters)...)
 	o.enter(10 + o.random.IntN(30))
@@ -349,8 +361,8 @@ func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.checkListOfLosses(leader, had)
 }
 
-// checkListOfLosses compares what a host has set aside for the takeover with the orders that it
-// had, and that the new history lacks.
+// checkListOfLosses checks that a host has set aside exactly those of its orders that the new
+// history lacks.
 func (o *operator) checkListOfLosses(h *host, had []string) {
 	o.awaitLeader("the new site does not run")
 	if o.finding != nil {
@@ -373,7 +385,8 @@ func (o *operator) checkListOfLosses(h *host, had []string) {
 		})
 	}
 	o.mu.Unlock()
-	// A snapshot may stand for the first ones, which the daily records have.
+	// The first lost orders may be only in a snapshot. In the exchange, the daily records have
+	// those orders.
 	pruned := len(listed) > 0 && len(listed) < len(lost) && !o.hasEntryOf(h, lost[0])
 	if pruned {
 		lost = lost[len(lost)-len(listed):]

@@ -17,15 +17,16 @@ import (
 	"exchange/testnet"
 )
 
-// The simulation of operators with two sites of three hosts. The site with the votes is cut off or
-// dies, and the other one takes over while its own hosts fail. Beside the checks of every seed:
+// This file has the simulation of operators for two sites of three hosts each. The voters' site is
+// cut off or dies, and the other site takes over while its own hosts fail. These checks are added
+// to those in operators_test.go:
 //
-//  1. The new history has every order that a survivor had.
-//  2. Once the sites reach each other, the old one acknowledges nothing more. It sets aside what
-//     only it had, and joins.
-//  3. A planned move loses nothing, and begins no history.
+//  1. The new history has every order that a surviving member had.
+//  2. Once the sites reach each other, the old site acknowledges no more orders. It sets aside the
+//     entries that only it had, and joins the new site.
+//  3. A planned move loses nothing, and begins no new history.
 //
-// Every second seed has one of the siteCases instead (operators_sites_cases_test.go).
+// Every second seed runs one of the siteCases instead (operators_sites_cases_test.go).
 
 var siteSeeds = flag.String("sites", fmt.Sprint("1-", testnet.Share(20)), "seeds of TestOperatorsTakeOver, FIRST-LAST")
 
@@ -108,7 +109,7 @@ func (o *operator) moveSite(from, to []*host) {
 	o.done["move"]++
 }
 
-// takeOver is exchange recover --take-over --yes on a host.
+// takeOver acts like exchange recover --take-over --yes on a host.
 func (o *operator) takeOver(at *host, voters consensus.Seats, meanwhile func()) (err error) {
 	cfg := o.config(nil)
 	cfg.simulated.transport = link{o.site.network, at.process.Load()}
@@ -134,7 +135,7 @@ func (o *operator) loseSite(old, standby []*host) {
 	if o.takeOver(standby[0], seatsOf(standby), func() {}) == nil {
 		o.find("a takeover is carried out while the cluster runs")
 	}
-	if o.random.IntN(2) == 0 { // so that it has less than the others
+	if o.random.IntN(2) == 0 { // one member of the standby gets fewer entries than the others
 		behind := pick(o.random, standby...)
 		o.cutOff(behind, true)
 		o.tradeMuch()
@@ -180,8 +181,8 @@ func (o *operator) loseSite(old, standby []*host) {
 	}
 }
 
-// takeOverWithFaults repeats the command until the site has a leader. A host may end during the
-// first one.
+// takeOverWithFaults repeats the takeover until the standby has a leader. During the first attempt,
+// one of its hosts may be stopped or killed.
 func (o *operator) takeOverWithFaults(standby []*host) {
 	fault := func() {
 		o.run(time.Duration(o.random.IntN(1200))*time.Millisecond, nil)
@@ -206,7 +207,8 @@ func (o *operator) takeOverWithFaults(standby []*host) {
 	o.done["takeover"]++
 }
 
-// returnSite ends the separation. Replicas that start afterwards may never lead.
+// returnSite repairs the link to the old site, and checks that no old replica leads after it can
+// reach the new site.
 func (o *operator) returnSite(old []*host, runsOn bool) {
 	stored := func(h *host) epoch.Epoch {
 		f, _ := readEpochFile(h.disk, journalDir)
@@ -224,7 +226,7 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 		o.run(time.Second, nil)
 	} else {
 		o.done["old site started"]++
-		o.rewired(func() { // the new site's calls must not be what stops them
+		o.rewired(func() { // the old voters must learn of the takeover by their own requests
 			for _, a := range o.hosts {
 				for _, b := range old {
 					if !slices.Contains(old, a) {
@@ -255,7 +257,7 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 	o.bringBack()
 }
 
-// listsLost tells whether a folder that the host has set aside for a takeover has the order.
+// listsLost reports whether the order is in a folder that the host has set aside for a takeover.
 func (o *operator) listsLost(h *host, order string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -268,7 +270,8 @@ func (o *operator) listsLost(h *host, order string) bool {
 	return has[order]
 }
 
-// separate puts hosts behind a link that is cut; nil: there is none.
+// separate cuts the link between the given hosts and all others, and ends all earlier cuts. With
+// nil, it only ends the cuts.
 func (o *operator) separate(hosts []*host) {
 	o.rewired(func() {
 		clear(o.cuts)

@@ -17,7 +17,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// steps are what an operator does, and what happens to the hosts meanwhile.
+// steps are the operator's actions and the faults of hosts, from which each seed chooses.
 var steps = map[string]func(*operator){
 	"stop some":          func(o *operator) { o.endSome(o.some()) },
 	"stop all":           func(o *operator) { o.endSome(o.hosts) },
@@ -45,13 +45,14 @@ var steps = map[string]func(*operator){
 	"restore":              (*operator).restoreSome,
 }
 
-// shelf is what the operator keeps of a host.
+// shelf holds a host's directories while the operator has replaced them.
 type shelf struct {
-	// unmounted is the host's real disk while another one is in its place. With unmountedDir the
-	// disk also has Config.Dir, as with the default journal.dir.
+	// unmounted is the host's real disk while an empty one is in its place. If unmountedDir is set,
+	// Config.Dir is on the real disk too, as with the default journal.dir.
 	unmounted    *simdisk.Disk
 	unmountedDir string
-	// blind: the host cannot tell that its directories are not the latest. The others can.
+	// blind is true if the host cannot tell that its directories are out of date. The other hosts
+	// can tell.
 	blind bool
 }
 
@@ -66,10 +67,10 @@ func (o *operator) takeStep() {
 	o.pause()
 }
 
-// pause lets any time pass, from none to enough for a restart.
+// pause trades for a random time, which is at most about as long as a restart takes.
 func (o *operator) pause() { o.trade(time.Duration(o.random.IntN(1500)) * time.Millisecond) }
 
-// settle lets the replicas that run find each other and take orders, if they can.
+// settle gives the running replicas time to find each other and take orders.
 func (o *operator) settle() { o.trade(2 * time.Second) }
 
 func (o *operator) one() *host { return pick(o.random, o.hosts...) }
@@ -115,7 +116,7 @@ func (o *operator) losesPower() {
 	}
 }
 
-// endSome ends replicas in any way, with orders under way.
+// endSome stops or kills the replicas, or cuts their power. Orders may still be in flight.
 func (o *operator) endSome(hosts []*host) { o.end(pick(o.random, stopped, killed, power), hosts...) }
 
 // restart ends all replicas and starts a majority.
@@ -134,7 +135,7 @@ func (o *operator) startAlone() {
 	o.end(stopped, h)
 }
 
-// powerFailsLater starts all, and one loses its power in the middle of what it does to its disk.
+// powerFailsLater starts all hosts, and makes one lose its power at a random disk operation.
 func (o *operator) powerFailsLater() {
 	h := o.one()
 	o.start(o.hosts...)
@@ -151,8 +152,8 @@ func (o *operator) network() {
 	o.cutOff(h, !h.cutOff.Load())
 }
 
-// mayBlind tells whether the host may lose its knowledge of itself. Nobody can tell an old copy if
-// all who knew better have gone back in time too.
+// mayBlind reports whether a host may become blind (see shelf). At most one host may be, because
+// nobody can detect an old copy if the hosts that knew better were rolled back too.
 func (o *operator) mayBlind() bool {
 	return o.risk == "" && !slices.ContainsFunc(o.shelves, func(s shelf) bool { return s.blind || s.unmounted != nil })
 }
@@ -191,7 +192,8 @@ func (o *operator) mount(h *host) {
 	s.unmounted, s.unmountedDir = nil, ""
 }
 
-// othersKnow tells whether all other hosts have something on disk about a host.
+// othersKnow reports whether knows is true for the epoch file of every other host, and those files
+// are of the same history as h's.
 func (o *operator) othersKnow(h *host, knows func(own, other *epochFile) bool) bool {
 	own, _ := readEpochFile(h.disk, journalDir)
 	for _, other := range o.hosts {
@@ -227,7 +229,8 @@ func (o *operator) lose(h *host) {
 	o.risk = "a disk was lost"
 	o.end(killed, h)
 	h.disk, o.shelves[h.id] = o.newDisk(), shelf{}
-	// If no host has anything left, a new cluster begins in the first session again.
+	// Host 1 keeps its Config.Dir. If no host had anything left, a new cluster would begin and
+	// reuse the first session.
 	if h.id > 1 && o.random.IntN(2) == 0 {
 		h.dir = o.newDir()
 	}
@@ -235,8 +238,8 @@ func (o *operator) lose(h *host) {
 	o.start(h)
 }
 
-// oldCopy copies a directory, lets the cluster go on, and sets the directory back. Then the host
-// starts with one that has missed the last orders.
+// oldCopy copies a host's directory, lets the cluster continue, and then rolls the directory back.
+// The host then starts together with a host that has missed the last orders.
 func (o *operator) oldCopy() {
 	all := o.shuffled()
 	h, behind := all[0], all[1]
@@ -274,7 +277,7 @@ func (o *operator) oldCopy() {
 	o.settle()
 }
 
-// filesOf is the content of a journal's directory.
+// filesOf returns the content of each file in a journal's directory.
 func filesOf(disk journal.Disk) map[string][]byte {
 	all := map[string][]byte{}
 	names, _ := disk.List(journalDir)
@@ -284,7 +287,7 @@ func filesOf(disk journal.Disk) map[string][]byte {
 	return all
 }
 
-// expectRefusal starts replicas that must end at once, and leave their disks as they are.
+// expectRefusal starts replicas, and checks that they end at once and leave their disks unchanged.
 func (o *operator) expectRefusal(hosts []*host, says string) {
 	for _, h := range hosts {
 		before := filesOf(h.disk)
@@ -303,7 +306,7 @@ func (o *operator) swap() {
 	two := o.shuffled()[:2]
 	o.endSome(two)
 	if len(filesOf(two[0].disk)["epoch"]) == 0 || len(filesOf(two[1].disk)["epoch"]) == 0 {
-		return // it is nobody's yet
+		return // the directory does not belong to any replica yet
 	}
 	two[0].disk, two[1].disk = two[1].disk, two[0].disk
 	o.expectRefusal(two, "it belongs to replica")
@@ -318,7 +321,8 @@ func (o *operator) wrongLimit() {
 		has := map[string]bool{}
 		ordersIn(h.disk, journalDir, has)
 		f, _ := readEpochFile(h.disk, journalDir)
-		// The journal of a cluster that a restore has replaced is refused before it is loaded.
+		// A journal of a cluster that a restore has replaced is refused before it is loaded, so the
+		// limit would not show.
 		inDir := (&Config{ID: h.id, Dir: h.dir}).numberInDir()
 		if len(has) > 1 && f.Record.Log > 0 && !o.damaged[h.disk] && (inDir == 0 || inDir == f.Record.Begun.Founded) {
 			h.limit = 1
@@ -360,7 +364,7 @@ func (o *operator) changePolicy() {
 	}
 }
 
-// slowDisks lets the disks of running replicas sync nothing for a second.
+// slowDisks keeps the disks of the running replicas from syncing for a second.
 func (o *operator) slowDisks(hosts []*host) {
 	for _, h := range hosts {
 		if p := h.process.Load(); p != nil {
@@ -369,7 +373,7 @@ func (o *operator) slowDisks(hosts []*host) {
 	}
 }
 
-// damage changes a bit in the files of some replicas that were stopped.
+// damage stops some replicas, and flips a bit in one file of each.
 func (o *operator) damage() {
 	hosts := slices.DeleteFunc(o.some(), func(h *host) bool { return !lives(h.process.Load()) || h.process.Load().fuse.Load() > 0 })
 	o.end(stopped, hosts...)
@@ -386,14 +390,14 @@ func (o *operator) damage() {
 	o.start(hosts...)
 }
 
-// recoverFromAny is a recover from a replica that may be far behind.
+// recoverFromAny runs recover --continue-from for a random replica, which may be far behind.
 func (o *operator) recoverFromAny() {
 	h := o.one()
 	if o.random.IntN(2) == 0 {
 		o.end(stopped, h)
 		for range 4 {
 			o.trade(time.Second)
-			o.run(100*time.Millisecond, nil) // for a snapshot
+			o.run(100*time.Millisecond, nil) // gives the replicas time to save a snapshot
 		}
 	}
 	o.endSome(o.hosts)
@@ -413,8 +417,8 @@ func (o *operator) recoverFromAny() {
 	o.settle()
 }
 
-// recoverInVain gives the order to a replica whose peers only seem to be gone. Later that replica
-// misses orders before an outage.
+// recoverInVain requests a recovery from a replica whose peers are only cut off. Later that replica
+// misses orders before an outage, and the old request must not count then.
 func (o *operator) recoverInVain() {
 	all := o.shuffled()
 	h, others := all[0], all[1:]
@@ -437,13 +441,13 @@ func (o *operator) recoverInVain() {
 	o.start(others...)
 }
 
-// recoverWithoutHost continues from a replica that is behind, while the host that has most is away
-// and another disk is lost. That host returns late.
+// recoverWithoutHost continues from a replica that is behind. The host with the most entries is
+// away, and another disk is lost. The absent host returns later.
 func (o *operator) recoverWithoutHost() {
 	majority, late := o.split()
 	behind := majority[0]
 	o.end(stopped, behind)
-	for range o.random.IntN(3) { // epochs that the replica misses
+	for range o.random.IntN(3) { // each round begins an epoch that the replica misses
 		others := slices.DeleteFunc(o.shuffled(), func(h *host) bool { return h == behind })
 		o.end(stopped, others...)
 		o.start(others...)
@@ -483,7 +487,7 @@ func (o *operator) takeBackup() {
 	}
 }
 
-// copyJournal does to a journal what the commands backup and restore do.
+// copyJournal copies a journal as the commands backup and restore do.
 func copyJournal(from, to journal.Disk) error {
 	v, err := journal.Inspect(journalDir, journal.Options{Disk: from})
 	if err != nil {
@@ -549,7 +553,7 @@ func (o *operator) restore(hosts []*host) {
 	o.start(hosts...)
 }
 
-// startFounding is serve --found.
+// startFounding starts the hosts as serve --found does.
 func (o *operator) startFounding(hosts []*host) {
 	for _, h := range hosts {
 		h.found = true

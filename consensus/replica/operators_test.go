@@ -20,20 +20,22 @@ import (
 	"exchange/testnet"
 )
 
-// The simulation of operators. A seed chooses a cluster, and what its operator does to it
-// (operators_steps_test.go), on the real code of starts and restarts (operators_host_test.go). Then
-// the operator follows docs/recovery.md. The simulation checks:
+// This is the simulation of operators. A seed chooses a cluster, and what its operator does to it
+// (operators_steps_test.go). The replicas run the real code for starts and restarts
+// (operators_host_test.go). Afterwards the operator follows docs/recovery.md. The simulation
+// checks:
 //
-//  1. An acknowledged order is lost only by a command of the operator that listed the loss. No
+//  1. An acknowledged order is lost only through an operator's command that has listed the loss. No
 //     replica removes an order from its disk.
-//  2. No sequence number has two contents in one session, and no session that was given up returns.
-//  3. The documented steps bring the cluster back, and are needed only where a disk or the policy
-//     may have lost something.
+//  2. Within one session, no sequence number is used for two orders. A session that was given up
+//     never returns. A session stands for one history of the cluster.
+//  3. The documented steps bring the cluster back. They are needed only if a fault of a disk, or a
+//     weak policy, may have lost something.
 //
 // Even seeds have two clusters, and further checks (operators_clusters_test.go).
 //
-// A seed gives the same cluster and the same choices. Goroutines that wake at one moment may run in
-// another order, so a finding may need some runs to show again.
+// A seed always gives the same cluster and the same choices. But goroutines that wake at the same
+// moment may run in another order, so it may take several runs to reproduce a failure.
 
 var (
 	operatorSeeds = flag.String("operators", fmt.Sprint("1-", testnet.Share(80)), "seeds of TestOperators, FIRST-LAST")
@@ -49,7 +51,7 @@ func TestOperators(t *testing.T) {
 	if *operatorStep != "" && clusterSteps[*operatorStep] == nil {
 		t.Fatalf("-operators-step %s: choose one of %q", *operatorStep, slices.Sorted(maps.Keys(clusterSteps)))
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // the heap is small, and most of it garbage
+	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // the heap is small and mostly garbage, so collect less often
 	done, findings, began := map[string]int{}, 0, time.Now()
 	for seed := first; seed <= last; seed++ {
 		var o *operator
@@ -83,28 +85,30 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-// operator is the one who works at a site, and the checks.
+// operator acts on a site, and holds the state of the checks.
 type operator struct {
 	*site
 	random *rand.Rand
 
-	orders   int                       // entered so far
-	numbered map[uint64]map[int]string // what was released, by session and sequence number
-	session  uint64                    // that a leader has served last
-	livedAt  time.Time                 // when there was a leader last
-	// accepted has the losses that were listed for orders which may still be carried out, by the
-	// replica to continue from; 0: a restore, or a new cluster.
+	orders   int                       // the number of orders that were entered so far
+	numbered map[uint64]map[int]string // the released orders, by session and sequence number
+	session  uint64                    // the session that a leader has served last
+	livedAt  time.Time                 // when the cluster last had a leader
+	// accepted has the loss that was listed for each recovery request which may still be carried
+	// out. The key is the replica to continue from, or 0 for a restore, a takeover or a new
+	// cluster.
 	accepted map[int]listedLoss
-	// risk says why the cluster may need an operator's decision; empty: it must continue by itself.
+	// risk says why the cluster may need an operator's decision. If it is empty, the cluster must
+	// continue by itself.
 	risk string
-	weak bool // a policy below disk may be in force
-	// unplugged: a host has lost its power since the cluster was whole.
+	weak bool // true if a policy below disk may be in effect
+	// unplugged is true if a host has lost its power since all replicas last had all orders.
 	unplugged bool
 
 	holds   map[journal.Disk][]string // the orders that a disk had when its replica last started
-	shelves []shelf                   // by host
+	shelves []shelf                   // indexed by the host's id
 	damaged map[journal.Disk]bool
-	backup  journal.Disk // nil: there is none
+	backup  journal.Disk // nil if no backup was taken
 }
 
 type listedLoss struct {
@@ -124,7 +128,8 @@ func operate(t *testing.T, seed uint64) *operator {
 	})
 }
 
-// operateBy runs a script on a new cluster. Without members, the seed chooses them and the policy.
+// operateBy runs a script on a new cluster. If members is 0, the seed chooses the number of members
+// and the policy.
 func operateBy(t *testing.T, seed uint64, members int, policy string, script func(*operator)) (o *operator) {
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 44))
@@ -136,7 +141,7 @@ func operateBy(t *testing.T, seed uint64, members int, policy string, script fun
 		o.followTheManual()
 		script(o)
 		o.finish()
-		time.Sleep(time.Minute) // for goroutines that wait to see that their replica has ended
+		time.Sleep(time.Minute) // lets goroutines notice that their replica has ended
 	})
 	return o
 }
@@ -180,7 +185,7 @@ func (o *operator) checkNumber(p *process, number int, order string) {
 	o.numbered[session][number] = order
 }
 
-// leader is the replica that takes orders; nil: there is none.
+// leader returns the replica that takes orders, or nil if there is none.
 func (o *operator) leader() (leader *process) {
 	for _, h := range o.hosts {
 		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && !h.fenced && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
@@ -190,7 +195,7 @@ func (o *operator) leader() (leader *process) {
 	return leader
 }
 
-// lives tells whether the process runs in a cluster with a leader.
+// lives reports whether the process runs, and sees a leader and a majority.
 func lives(p *process) bool {
 	if p == nil || p.dead.Load() || p.host.cutOff.Load() || !p.replica.running.Load() {
 		return false
@@ -199,7 +204,7 @@ func lives(p *process) bool {
 	return status.Majority && status.Leader != 0
 }
 
-// checkLeader checks what the leader has against all that was released.
+// checkLeader compares the leader's orders with all orders that were released.
 func (o *operator) checkLeader() {
 	leader := o.leader()
 	if leader != nil {
@@ -238,12 +243,13 @@ func (o *operator) checkLeader() {
 	}
 	for _, h := range o.hosts {
 		if p := h.process.Load(); lives(p) && p.session.Load() == session && p.replica.Status().Leader == leader.host.id {
-			delete(o.accepted, h.id) // its order ends with the outage
+			delete(o.accepted, h.id) // a request to continue from this replica ends with the outage
 		}
 	}
 }
 
-// checkLoss checks that a command has listed what a new session lacks.
+// checkLoss checks that an operator's command has listed the loss of the orders that a new session
+// lacks.
 func (o *operator) checkLoss(lost uint64) {
 	o.done["new session"]++
 	if lost > 0 {
@@ -277,7 +283,7 @@ func (o *operator) checkDisk(h *host) {
 	o.holds[h.disk] = append(o.holds[h.disk], slices.Sorted(maps.Keys(has))...)
 }
 
-// ordersIn adds the orders that can be read from the snapshots and segments of a journal.
+// ordersIn adds to has the orders that can be read from a journal's snapshots and segments.
 func ordersIn(disk journal.Disk, dir string, has map[string]bool) {
 	v, err := journal.Inspect(dir, journal.Options{Disk: disk})
 	if err != nil {
@@ -325,7 +331,8 @@ func (o *operator) nextOrder() string {
 	return fmt.Sprint(o.mark, o.orders)
 }
 
-// trade lets time pass while orders come. It ends early when some have come.
+// trade advances the clock while it enters a few bursts of orders. It ends after the last burst, or
+// after atMost.
 func (o *operator) trade(atMost time.Duration) {
 	bursts := 1 + o.random.IntN(12)
 	o.run(atMost, func() bool {
@@ -337,7 +344,8 @@ func (o *operator) trade(atMost time.Duration) {
 	})
 }
 
-// whole tells whether all replicas vote, and have all orders in journals that count.
+// whole reports whether all replicas vote, and each has all orders in a journal that a restart can
+// rely on.
 func (o *operator) whole() bool {
 	leader := o.leader()
 	for _, h := range o.hosts {
@@ -356,7 +364,7 @@ func (o *operator) whole() bool {
 	return true
 }
 
-// followTheManual does what docs/recovery.md says, until the cluster is whole.
+// followTheManual takes the steps in docs/recovery.md, until all replicas vote and have all orders.
 func (o *operator) followTheManual() {
 	o.note("the operator follows the manual")
 	outage := o.leader() == nil
@@ -397,8 +405,9 @@ func (o *operator) followTheManual() {
 	}
 }
 
-// startAgain starts a replica that does not run, after the correction that its message asks for.
-// A replica that runs in a cluster which the others have replaced says so, and is stopped first.
+// startAgain starts a replica that has ended, after making the correction that its error asks for.
+// A replica that still runs in a cluster which the others have replaced reports that in
+// Status.Foreign, and is stopped first.
 func (o *operator) startAgain(h *host) {
 	if p, leader := h.process.Load(), o.leader(); p != nil && leader != nil && p.replica.running.Load() && !lives(p) &&
 		len(p.replica.Status().Foreign) > 0 && leader.replica.CheckCluster(p.replica.ClusterID()) != nil {
@@ -417,7 +426,7 @@ func (o *operator) startAgain(h *host) {
 	o.start(h)
 }
 
-// decide does what is left to an operator when all replicas run and wait.
+// decide makes the operator's decision when all replicas run and wait.
 func (o *operator) decide() {
 	if o.risk == "" {
 		o.find("the cluster waits for the operator, although nothing can be lost%s", o.describe())
@@ -436,7 +445,7 @@ func (o *operator) decide() {
 		o.end(stopped, o.hosts...)
 		for _, h := range o.hosts {
 			if f, _ := readEpochFile(h.disk, journalDir); f.Record.Log > 0 {
-				h.disk = o.newDisk() // what is left of its journal is moved away
+				h.disk = o.newDisk() // the operator moves the rest of its journal away
 			}
 		}
 		o.accepted[0] = listedLoss{unknown: true}
@@ -444,7 +453,7 @@ func (o *operator) decide() {
 	}
 }
 
-// continueFrom is exchange recover --continue-from.
+// continueFrom acts like exchange recover --continue-from.
 func (o *operator) continueFrom(id int) {
 	cfg := o.config(nil)
 	survivors, _ := FindSurvivors(context.Background(), &cfg)

@@ -17,43 +17,46 @@ import (
 	"exchange/consensus/journal"
 )
 
-// An entry is poisoned if its execution ends the process. It is in the journal before it is
-// executed, so it would end each later process too. With Config.Amends a replica gets out of that:
+// An entry is "poisoned" if executing it crashes the process. The entry is in the journal before it
+// is executed, so it would crash each later process too. With Config.Amends a replica recovers from
+// that:
 //
-//  1. It counts its deaths at an entry (poison_deaths.go). After two it loads the state before the
-//     entry, and waits. It takes no part in the agreement on epochs.
-//  2. If the others run and have passed the entry, it takes their whole state.
-//  3. Otherwise an operator sets the guilty command aside (poison_operator.go). One replica takes
-//     that decision, and the others that wait copy it.
+//  1. It counts its crashes at an entry (poison_deaths.go). After two crashes it loads the state
+//     before the entry, and waits. It takes no part in the agreement on epochs meanwhile.
+//  2. If the other replicas run and are past the entry, it fetches their whole state.
+//  3. Otherwise an operator sets aside the command that causes the crash (poison_operator.go). One
+//     replica stores that decision, and the other waiting replicas copy it.
 //  4. Each of them replaces the entry in its journal by the same amended entry. The cluster then
-//     continues as after any outage, and whoever reads a journal finds only the amended entry.
+//     continues as after any outage, and readers of a journal find only the amended entry.
 //
-// Invariant: an entry is amended only while it is the last one of the journal. Nothing follows an
-// entry in any journal before a replica has executed it. The amended entry has another chain value,
-// so no journal with the original is taken for one of the cluster.
+// Invariant: an entry is amended only while it is the last one in the journal. No journal has a
+// later entry unless some replica has executed this one. The amended entry has a different
+// Position.Chain, so a journal with the original entry never passes as part of the cluster's
+// history.
 
-// Amender is a Staged whose payloads consist of commands, of which one can be set aside.
+// Amender is a Staged whose payloads consist of commands, and which can set aside a single command.
 type Amender interface {
-	// ApplyEach is Apply that executes one command at a time, and calls begin before each.
+	// ApplyEach is like Apply, but executes one command at a time, and calls begin before each.
 	ApplyEach(payload []byte, begin func()) error
-	// Describe says in words what a command of the next payload is, and whose. Commands count
-	// from 1.
+	// Describe says in words what a command in the next payload is, and who sent it. The first
+	// command has the number 1.
 	Describe(payload []byte, command int) string
 	// Amend returns the next payload with the command p.Command set aside, and changes no state.
-	// The result must follow from the arguments and the state alone.
+	// The result must depend only on the arguments and the state.
 	Amend(payload []byte, p Poison) ([]byte, error)
 }
 
-// Poison is a command whose execution has ended a replica twice.
+// Poison describes a command that has crashed a replica twice.
 type Poison struct {
 	Entry   uint64 `json:"entry"`
-	Chain   uint32 `json:"chain"`   // behind the entry, before it was amended
-	Command int    `json:"command"` // in the entry, from 1
-	Text    string `json:"text"`    // of Amender.Describe
-	// Executed: the entry was executed completely before, so clients may have its answers.
+	Chain   uint32 `json:"chain"`   // the Position.Chain after the original entry
+	Command int    `json:"command"` // the command's number within the entry, from 1
+	Text    string `json:"text"`    // the result of Amender.Describe
+	// Executed is true if the replica has executed the whole entry before, so that clients may have
+	// its answers.
 	Executed bool `json:"executed,omitempty"`
-	// Operator has set the command aside, at the time SetAside (ns since the Unix epoch). Empty:
-	// nobody has.
+	// Operator is the name of the operator who has set the command aside, or empty if nobody has.
+	// SetAside is when that happened, in ns since the Unix epoch.
 	Operator string `json:"operator,omitempty"`
 	SetAside int64  `json:"set_aside_ns,omitempty"`
 }
@@ -62,11 +65,11 @@ func (p Poison) String() string {
 	return fmt.Sprintf("entry %d, command %d: %s", p.Entry, p.Command, p.Text)
 }
 
-// isAt tells whether the command is in the entry before the position.
+// isAt reports whether the command is in the entry that ends at a position.
 func (p Poison) isAt(at consensus.Position) bool { return p.Entry == at.Index && p.Chain == at.Chain }
 
-// Poisoned returns the command that this replica does not execute; false: there is none. Any
-// goroutine may call it.
+// Poisoned returns the command that this replica refuses to execute because it has crashed on it
+// twice. It returns false if there is none. Any goroutine may call it.
 func (r *Replica) Poisoned() (Poison, bool) {
 	if held := r.heldEntry(); held != nil {
 		return *held.standing.Poison, true
@@ -84,14 +87,15 @@ func (r *Replica) heldEntry() *heldEntry {
 // heldEntry is what other goroutines see while a replica waits before a poisoned entry.
 type heldEntry struct {
 	standing Standing
-	// amend is Amender.Amend for the entry. The caller has poisonWatch.mu.
+	// amend calls Amender.Amend for the entry. The caller holds poisonWatch.mu.
 	amend func(Poison) ([]byte, error)
 }
 
 // poisonLook is how often a replica that waits before a poisoned entry asks the others.
 const poisonLook = 200 * time.Millisecond
 
-// openPoisoned is openStorage for a journal with a poisoned entry.
+// openPoisoned does the work of loadAndOpen for a journal with a poisoned entry. It waits until the
+// command is set aside, or the cluster is past the entry.
 func (r *Replica) openPoisoned(entry journal.Record) error {
 	s := r.storage
 	if err := r.load(entry.After.Index - 1); err != nil {
@@ -103,7 +107,8 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 		err = s.open()
 	}
 	if err == nil && s.at == entry.After {
-		// The others have the entry, or its amended form, or have continued without it.
+		// The original entry is dropped in any case. The other replicas have that entry or its
+		// amended form, or have continued without it.
 		err = s.dropLastEntry(before)
 	}
 	if err != nil {
@@ -124,15 +129,15 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 	}
 	s.tellEnd()
 	if s.record().Log == 0 {
-		r.unload() // as in openStorage
+		r.unload() // a backup is loaded later, as in loadAndOpen
 		return nil
 	}
 	_, err = r.replayTo(math.MaxUint64)
 	return err
 }
 
-// awaitWayOut waits before a poisoned entry. It returns the amended entry, or nil if the cluster
-// runs and has passed the entry.
+// awaitWayOut waits until there is a way past a poisoned entry. It returns the amended entry if an
+// operator has set the command aside, or nil if the cluster runs and is past the entry.
 func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) {
 	r, w := s.r, &s.poison
 	held := s.hold(entry)
@@ -140,7 +145,7 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 	r.waits.Store(&held.standing.Waits)
 	w.held.Store(held)
 	defer func() {
-		w.mu.Lock() // an order may be using the loaded state
+		w.mu.Lock() // takeDecision may be using the loaded state
 		defer w.mu.Unlock()
 		w.held.Store(nil)
 		r.waits.Store(nil)
@@ -162,7 +167,8 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 			return nil, nil
 		}
 	}
-	// Who stops the replica may have mended the cause: more memory, or another program.
+	// The operator who stops the replica may have fixed the cause, with more memory or another
+	// program. So the next start gets one more try.
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if r.Err() != nil {
@@ -171,9 +177,11 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 	return nil, cmp.Or(s.changeNote(func(n *poisonNote) { n.Deaths = poisonDeaths - 1 }), ErrStopping)
 }
 
-// hold describes the poisoned entry, whose predecessor is loaded.
+// hold returns the description of a poisoned entry. The state before that entry must be loaded.
 func (s *storage) hold(entry journal.Record) *heldEntry {
-	state, note, record := s.r.loaded.staged.(Amender), s.poison.copied(), s.file.Record
+	state := s.r.loaded.staged.(Amender)
+	note := s.poison.copied()
+	record := s.file.Record
 	payload, _ := ApplicationPayload(entry.Payload)
 	p := &Poison{Entry: entry.After.Index, Chain: entry.After.Chain, Command: max(note.Command, 1)}
 	p.Text = state.Describe(payload, p.Command)
@@ -192,7 +200,8 @@ func (s *storage) hold(entry journal.Record) *heldEntry {
 	}}
 }
 
-// decisionAt finds the decision about the entry before a position, here or at another member.
+// decisionAt looks for an operator's decision about the entry that ends at a position. It looks in
+// this replica's own file first, and then asks the other members.
 func (s *storage) decisionAt(at consensus.Position) (Poison, bool) {
 	all := s.poison.copied().Decisions
 	isAt := func(p Poison) bool { return p.isAt(at) }
@@ -200,7 +209,7 @@ func (s *storage) decisionAt(at consensus.Position) (Poison, bool) {
 	defer end()
 	for _, m := range s.r.others() {
 		if !slices.ContainsFunc(all, isAt) {
-			all, _ = s.r.cfg.askDecisions(life, m) // the others are asked again
+			all, _ = s.r.cfg.askDecisions(life, m) // after an error, the next member is asked
 		}
 	}
 	if i := slices.IndexFunc(all, isAt); i >= 0 {
@@ -209,7 +218,8 @@ func (s *storage) decisionAt(at consensus.Position) (Poison, bool) {
 	return Poison{}, false
 }
 
-// clusterPassed tells whether a member of a living cluster has entries behind the index.
+// clusterPassed reports whether another member has a leader and a majority, and has entries after
+// the index.
 func (s *storage) clusterPassed(index uint64) bool {
 	life, end := s.untilStopped()
 	defer end()
@@ -219,18 +229,19 @@ func (s *storage) clusterPassed(index uint64) bool {
 	})
 }
 
-// dropLastEntry takes the last entry out of the journal, which is kept in a folder as it was.
+// dropLastEntry sets the journal aside in a folder, and then removes its last entry.
 func (s *storage) dropLastEntry(before consensus.Position) error {
 	err := s.setAside(before, fmt.Sprintf("replicas have died at entry %d", s.at.Index))
 	if err != nil {
 		return err
 	}
-	_ = os.Remove(s.r.cfg.path("stored")) // a lower bound that no longer holds
+	_ = os.Remove(s.r.cfg.path("stored")) // the file says how far the journal goes, which is about to be wrong
 	return s.cut(before)
 }
 
-// dropAmendedEntry is for a replica that was away while the last entry of its journal was amended,
-// and that did not die at the original. The original must not get into its records.
+// dropAmendedEntry drops the journal's last entry if the cluster has amended it. That is needed in
+// a replica that was away meanwhile, and did not crash on the original entry. The original must not
+// get into its daily records.
 func (s *storage) dropAmendedEntry() error {
 	if !s.r.cfg.Amends || s.at.Index <= s.journal.First().Index {
 		return nil
@@ -251,7 +262,7 @@ func (s *storage) dropAmendedEntry() error {
 	return nil
 }
 
-// decisions answers CommandsSetAsideBy.
+// decisions answers queryDecisions.
 func (r *Replica) decisions() (io.WriterTo, error) {
 	var all []Poison
 	if r.storage != nil {

@@ -19,26 +19,28 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// A process that the kernel kills says nothing, so a replica notes beforehand which entry it
-// executes, in memory that outlasts it. The next start counts a death if the note is still there.
+// A process that the kernel kills cannot report anything. So a replica writes down which entry it
+// is about to execute, in memory that outlives the process. If the next start still finds that
+// mark, it counts a crash (a "death") at that entry.
 //
-//   - The loop notes it in the journal's ring (journal.Execution), which no disk delays.
-//   - A replay notes it in a mapped file, since the journal is not open yet. At the entry of an
-//     earlier death it also notes the command.
+//   - The loop writes the mark into the journal's ring buffer (journal.Execution), so it never
+//     waits for a disk.
+//   - A replay writes the mark into a mapped file, because the journal is not open yet. At the
+//     entry of an earlier crash, it also writes down which command it executes.
 //
-// A kill -9 under load often hits some entry, and counts as its first death. The next replay passes
-// that entry, and the count is forgotten.
+// A kill -9 under load often hits some entry, and counts as the first crash at that entry. The next
+// replay executes the entry successfully, and the count is reset.
 
-// Files in the journal's directory.
+// These files are in the journal's directory.
 const (
 	poisonFile   = "poison"    // a poisonNote as JSON
-	replayedFile = "replaying" // u64 index of the entry, u64 command in it; little endian
+	replayedFile = "replaying" // the entry's index and the command's number, each a little-endian u64
 	replayedLen  = 16
 )
 
 const (
 	poisonFormat = 1
-	// poisonDeaths is after how many deaths at one entry a replica does not execute it.
+	// poisonDeaths is the number of crashes at one entry after which a replica does not execute it.
 	poisonDeaths = 2
 	// decisionsKept bounds poisonNote.Decisions.
 	decisionsKept = 32
@@ -49,8 +51,9 @@ type poisonNote struct {
 	Format int `json:"format"`
 	// Executed is the last entry that the loop is known to have executed completely.
 	Executed uint64 `json:"executed"`
-	// Deaths counts the deaths at the entry before Suspect. Command is that of the last one; 0: it
-	// is not known.
+	// Suspect is the position after the entry at which the replica has crashed, and Deaths counts
+	// those crashes. Command is the number of the command at the last crash, or 0 if it is not
+	// known.
 	Suspect consensus.Position `json:"suspect,omitzero"`
 	Deaths  int                `json:"deaths,omitempty"`
 	Command int                `json:"command,omitempty"`
@@ -60,12 +63,13 @@ type poisonNote struct {
 
 // poisonWatch is the part of a storage that deals with poisoned entries.
 type poisonWatch struct {
-	held atomic.Pointer[heldEntry] // nil: the replica waits before no entry
+	held atomic.Pointer[heldEntry] // nil unless the replica waits before a poisoned entry
 	note atomic.Pointer[poisonNote]
 	// mu is held to change the note, and to use the loaded state while held is set.
 	mu sync.Mutex
 
-	// execution is what the ring has. Only the goroutine that runs the replica uses it.
+	// execution is a copy of the mark in the journal's ring buffer. Only the goroutine that runs
+	// the replica uses it.
 	execution journal.Execution
 }
 
@@ -82,7 +86,8 @@ func (s *storage) noteExecution(index uint64, ended bool) {
 	s.journal.SetExecution(s.poison.execution)
 }
 
-// changeNote stores a change of the note. While an entry is held, the caller has poisonWatch.mu.
+// changeNote changes the poisonNote and writes it to its file. While the replica waits before an
+// entry, the caller holds poisonWatch.mu.
 func (s *storage) changeNote(change func(*poisonNote)) error {
 	note := s.poison.copied()
 	change(&note)
@@ -97,7 +102,7 @@ func (s *storage) changeNote(change func(*poisonNote)) error {
 	return err
 }
 
-// readNote returns the note in a journal's directory; nil: there is none.
+// readNote returns the poisonNote in a journal's directory, or nil if there is none.
 func readNote(disk journal.Disk, dir string) (*poisonNote, error) {
 	name := filepath.Join(dir, poisonFile)
 	text, err := journal.ReadFile(disk, name)
@@ -117,18 +122,21 @@ func readNote(disk journal.Disk, dir string) (*poisonNote, error) {
 	return note, nil
 }
 
-// executed tells whether the replica has executed an entry completely.
+// executed reports whether the entry is known to have been executed completely, or is part of the
+// epoch's base.
 func (n *poisonNote) executed(index uint64, record *epoch.Record) bool {
 	return max(n.Executed, record.Released, record.Begun.Base.Index) >= index
 }
 
-// OmitPoisoned takes the last entry out of a view of the journal in a directory, if the replica has
-// died twice at that entry and has never executed it. It tells whether it did. Backups and exports
-// would die at the entry too, or have trades that an operator may still set aside.
+// OmitPoisoned removes the last entry from a view of the journal in dir, if the replica has crashed
+// twice at that entry and has never executed it. It reports whether it removed the entry. Otherwise
+// backups and exports would crash on the entry too, or contain trades that an operator may still
+// set aside.
 func OmitPoisoned(view *journal.View, dir string) (bool, error) {
 	disk, last := journal.ReadOnlyDisk(), view.Last()
 	note, err := readNote(disk, dir)
-	// Command is known from the second death on, and stays when a stop allows one more try.
+	// Command is set from the second crash on. It stays set when a stop lowers Deaths to allow one
+	// more try.
 	if note == nil || note.Deaths < poisonDeaths && note.Command == 0 || note.Suspect != last {
 		return false, err
 	}
@@ -139,7 +147,7 @@ func OmitPoisoned(view *journal.View, dir string) (bool, error) {
 	return true, view.OmitLast()
 }
 
-// noteDecision stores a decision, unless the note has it.
+// noteDecision stores an operator's decision to set a command aside, unless it is stored already.
 func (s *storage) noteDecision(p Poison) error {
 	kept := s.poison.copied().Decisions
 	if slices.Contains(kept, p) {
@@ -149,8 +157,9 @@ func (s *storage) noteDecision(p Poison) error {
 	return s.changeNote(func(n *poisonNote) { n.Decisions = append(kept, p) })
 }
 
-// countDeath finds out whether the last process died at an entry. It returns the entry if that is
-// poisoned, and the next replay would execute it. The journal is not open yet.
+// countDeath finds out whether the last process crashed at an entry, and counts that crash. It
+// returns the entry if it is poisoned, and the next replay would execute it. The journal must not
+// be open yet.
 func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) {
 	if !s.r.cfg.Amends {
 		return entry, false, nil
@@ -161,8 +170,8 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 		return entry, false, err
 	}
 	name := filepath.Join(s.dir, replayedFile)
-	replayed, _ := os.ReadFile(name) // it is missing if no replay was under way
-	_ = os.Remove(name)              // lasting with the note: no death counts twice
+	replayed, _ := os.ReadFile(name) // the file exists only if the process ended during a replay
+	_ = os.Remove(name)              // no crash may count twice; writing the note syncs this removal
 	note := s.poison.copied()
 	if at, is := s.replayedAt(note.Suspect.Index); !is || at.After != note.Suspect {
 		note.forgetDeaths()
@@ -177,7 +186,8 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 			note.Command = int(binary.LittleEndian.Uint64(replayed[8:]))
 		}
 	}
-	if was := s.poison.copied(); note.Executed != was.Executed || note.Suspect != was.Suspect || note.Deaths != was.Deaths {
+	was := s.poison.copied()
+	if note.Executed != was.Executed || note.Suspect != was.Suspect || note.Deaths != was.Deaths {
 		if err := s.changeNote(func(n *poisonNote) { *n = note }); err != nil {
 			return entry, false, err
 		}
@@ -189,8 +199,9 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 	return entry, poisoned, nil
 }
 
-// countInLoop notes how the loop of a process ended. The ring keeps that until the journal is
-// opened again, so it may come more than once, and counts only as a first death.
+// countInLoop updates the note with the mark that a process's loop has left. The ring buffer keeps
+// the mark until the journal is opened again, so several starts may find the same mark. It
+// therefore counts only as a first crash.
 func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
 	if e.Index == 0 {
 		return
@@ -207,18 +218,20 @@ func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
 
 func (n *poisonNote) forgetDeaths() { n.Suspect, n.Deaths, n.Command = consensus.Position{}, 0, 0 }
 
-// replayedAt returns an entry of the journal, if no snapshot has it.
+// replayedAt returns an entry of the journal if a replay would execute it, that is, if no snapshot
+// includes it.
 func (s *storage) replayedAt(index uint64) (journal.Record, bool) {
 	inSnapshot := func(snapshot journal.Snapshot) bool { return snapshot.At.Index >= index }
 	if index <= s.files().First().Index || index > s.at.Index || slices.ContainsFunc(s.files().Snapshots(), inSnapshot) {
 		return journal.Record{}, false
 	}
-	entry, err := s.recordAt(index) // a replay reports what is wrong with it
+	entry, err := s.recordAt(index) // if the entry is damaged, the replay reports that
 	entry.Payload = slices.Clone(entry.Payload)
 	return entry, err == nil
 }
 
-// survived is called when the state is loaded, or given up for that of the others.
+// survived resets the count of crashes. It is called when the state is loaded, or when the replica
+// has decided to fetch another replica's state.
 func (s *storage) survived() error {
 	if s.poison.copied().Deaths == 0 {
 		return nil
@@ -226,18 +239,20 @@ func (s *storage) survived() error {
 	return s.changeNote((*poisonNote).forgetDeaths)
 }
 
-// noteEnd stores how the loop ended, before the journal is closed and its ring is removed.
+// noteEnd stores the loop's last mark in the note, because closing the journal removes the ring
+// buffer.
 func (s *storage) noteEnd() error {
 	if !s.r.cfg.Amends || s.poison.execution.Index == 0 {
 		return nil
 	}
 	if err := s.awaitSync(); err != nil {
-		return nil // Close reports it, and keeps the ring
+		return nil // Close reports the error, and keeps the ring buffer
 	}
 	return s.changeNote(func(n *poisonNote) { s.countInLoop(n, s.poison.execution) })
 }
 
-// replayInto applies the entries behind a loaded state, up to the index. apply executes one entry.
+// replayInto applies the entries after a loaded state, up to the entry until. apply executes one
+// entry. With Config.Amends, replayInto marks each entry in replayedFile while it is executed.
 func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record) error) (err error) {
 	if !s.r.cfg.Amends || l.at.Index >= min(until, s.at.Index) {
 		return s.replay(l.at, until, apply)
@@ -249,7 +264,7 @@ func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record)
 	}
 	defer func() {
 		_ = syscall.Munmap(replayed)
-		if p := recover(); p != nil { // the file stays, and the process ends with the usual status
+		if p := recover(); p != nil { // the file stays, so the next start counts the crash
 			s.r.Fail(fmt.Errorf("replica %d: invariant violated in entry %d: %v\n%s", s.r.cfg.ID, l.at.Index, p, debug.Stack()))
 			err = ErrStopping
 			return
@@ -271,7 +286,8 @@ func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record)
 	})
 }
 
-// replaySuspect executes the entry of an earlier death, and notes each command.
+// replaySuspect executes the entry of an earlier crash. Before each command it writes the command's
+// number into command, which is part of the mapped file.
 func (r *Replica) replaySuspect(l *loaded, payload, command []byte) error {
 	defer r.waits.Store(r.waits.Swap(new(fmt.Sprintf("this replica executes entry %d, at which it has died before. "+
 		"If that does not end, kill it and start it again", l.at.Index))))
@@ -282,14 +298,15 @@ func (r *Replica) replaySuspect(l *loaded, payload, command []byte) error {
 	})
 }
 
-// mapNewFile makes a file of zeros, and maps it.
+// mapNewFile creates a file of zeros, and maps it into memory.
 func mapNewFile(name string, size int) ([]byte, error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_TRUNC|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if _, err := f.Write(make([]byte, size)); err != nil { // a full disk shows here, not in a store
+	// a full disk fails here, and not in a write to the mapping
+	if _, err := f.Write(make([]byte, size)); err != nil {
 		return nil, err
 	}
 	return syscall.Mmap(int(f.Fd()), 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// SetCommandAside sets the command of a poisoned entry aside, in the name of an operator, and
-// returns the decision. It refuses if a voter may have answered for the entry. without lists the
-// voters that do not answer, and for which the operator accepts that risk.
+// SetCommandAside sets aside the command that has poisoned an entry, in the name of an operator,
+// and returns the decision. It refuses if a voter may have sent clients the results of the entry.
+// without lists the voters that do not answer, and for which the operator accepts that risk.
 //
-// Members without a vote count only if no voter waits before the entry, as at a standby whose
-// voters are lost. They send only what a leader has executed.
+// Non-voters are considered only if no voter waits before the entry, as at a standby whose voters
+// are lost. That is safe because non-voters send only results that a leader has executed too.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
-	s, _ := FindSurvivors(ctx, cfg) // after an error these are the members of cfg
+	s, _ := FindSurvivors(ctx, cfg) // after an error, s has the members of cfg
 	held, err := maySetAside(s.answerable(entry), entry, without)
 	if err != nil {
 		return Poison{}, err
@@ -40,7 +40,7 @@ func (s Survivors) CheckSetAside(entry uint64, without []int) error {
 	return err
 }
 
-// answerable returns the members that count when a command is set aside.
+// answerable returns the members that must be checked before a command in the entry is set aside.
 func (s Survivors) answerable(entry uint64) []Standing {
 	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
 		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
@@ -50,7 +50,8 @@ func (s Survivors) answerable(entry uint64) []Standing {
 	})
 }
 
-// maySetAside returns the member that takes the decision about an entry, or why none may.
+// maySetAside returns the member that should store the decision about an entry, or an error that
+// says why the command must not be set aside.
 func maySetAside(all []Standing, entry uint64, without []int) (held Standing, err error) {
 	first := slices.IndexFunc(all, func(s Standing) bool { return s.Poison != nil && s.Poison.Entry == entry })
 	if first < 0 {
@@ -66,7 +67,8 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 		waits := s.Poison != nil && s.Poison.Entry == entry && s.Poison.Chain == held.Poison.Chain
 		switch {
 		case s.Error != "" && s.Running:
-			return held, fmt.Errorf("replica %d cannot say yet whether it has answered for entry %d: %s. Try again", s.ID, entry, s.Error)
+			return held, fmt.Errorf("replica %d cannot say yet whether it has answered for entry %d: %s. Try again",
+				s.ID, entry, s.Error)
 		case s.Error != "" && !slices.Contains(without, s.ID):
 			return held, fmt.Errorf("whether replica %d has answered for entry %d is not known: %s. "+
 				"Start it. If it cannot come back, accept that risk with --without %d", s.ID, entry, s.Error, s.ID)
@@ -84,7 +86,7 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 	return held, nil
 }
 
-// takeDecision sets the command aside that this replica waits before.
+// takeDecision answers querySetAside: it sets aside the command that has crashed this replica.
 func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 	s := r.storage
 	entry, _ := strconv.ParseUint(order.Get("entry"), 10, 64)
@@ -106,7 +108,7 @@ func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 	decision.Operator, decision.SetAside = operator, time.Now().UnixNano()
 	for _, earlier := range s.poison.copied().Decisions {
 		if earlier.isAt(held.standing.Last) {
-			decision = earlier // the order is repeated
+			decision = earlier // the operator has repeated the request, and the first decision stays
 		}
 	}
 	if _, err := held.amend(decision); err != nil {
@@ -119,7 +121,7 @@ func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// maxOperator bounds the name of an operator, bytes.
+// maxOperator bounds the name of an operator, in bytes.
 const maxOperator = 64
 
 // CommandsSetAsideBy asks a member for the last commands that it has set aside, the oldest first.
@@ -133,12 +135,12 @@ func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, err
 
 func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err error) {
 	if err := c.askJSON(ctx, m, queryDecisions, &all); err != nil {
-		return nil, err // an earlier program answers with an object
+		return nil, err // an earlier release answers with an object, which is an error here
 	}
 	return all, nil
 }
 
-// askJSON sends a query about its part in the cluster to a member, and reads the answer.
+// askJSON sends a request from http_requests.go to a member, and decodes the JSON answer.
 func (c *Config) askJSON(ctx context.Context, m Member, query string, into any) error {
 	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()

@@ -19,7 +19,8 @@ import (
 	"exchange/testnet"
 )
 
-// wordList is an application whose payloads are words. It panics at the words that diesAt knows.
+// wordList is an application whose payloads are words. It panics at each word for which diesAt
+// returns true.
 type wordList struct {
 	diesAt   func(word string) bool
 	text     string
@@ -92,8 +93,8 @@ func (c *wordCopy) Amend(payload []byte, p Poison) ([]byte, error) {
 	return []byte(strings.Join(words, " ")), nil
 }
 
-// poisoned is three replicas of a wordList. A replica dies at words that begin with "!", and at
-// those that begin with its id, unless it is immune.
+// poisoned is a cluster of three replicas of a wordList. Unless a replica is immune, it crashes at
+// words that begin with "!" or with its id.
 type poisoned struct {
 	*trio
 	durability string
@@ -113,7 +114,7 @@ func newPoisoned(t *testing.T, durability string) *poisoned {
 	c.start(1, 2, 3)
 	c.propose("first")
 	c.haveText("first ", 1, 2, 3)
-	for _, r := range c.replicas[1:] { // a late replica has the state first, and would not replay it
+	for _, r := range c.replicas[1:] { // a late replica would fetch the state, and never replay the entry
 		c.wait("all journals count", r.storage.counts.Load)
 	}
 	return c
@@ -182,7 +183,7 @@ func (c *poisoned) haveText(want string, ids ...int) {
 	}
 }
 
-// dies waits for a replica's death.
+// dies waits until each of the replicas has crashed.
 func (c *poisoned) dies(ids ...int) {
 	c.t.Helper()
 	for _, id := range ids {
@@ -195,7 +196,8 @@ func (c *poisoned) dies(ids ...int) {
 	}
 }
 
-// holds waits until the replicas wait before a word, and returns its entry.
+// holds waits until each of the replicas refuses to execute the word, and returns the index of its
+// entry.
 func (c *poisoned) holds(word string, ids ...int) (entry uint64) {
 	c.t.Helper()
 	for _, id := range ids {
@@ -208,8 +210,9 @@ func (c *poisoned) holds(word string, ids ...int) (entry uint64) {
 	return entry
 }
 
-// poison stops the replicas, and gives some of them an entry at which they have died once. Which
-// replicas of a running cluster get to such an entry depends on timing.
+// poison stops all replicas, and gives the given ones a journal with an entry at which they have
+// crashed once. It prepares the journals directly, because in a running cluster timing decides
+// which replicas reach such an entry.
 func (c *poisoned) poison(words string, ids ...int) {
 	c.t.Helper()
 	c.stop(1, 2, 3)
@@ -252,7 +255,8 @@ func (c *poisoned) poison(words string, ids ...int) {
 	c.dies(ids...)
 }
 
-// holdAfterSecondDeath starts replicas that have died once, until they wait before the word.
+// holdAfterSecondDeath starts replicas that have crashed once, lets them crash again, and restarts
+// them. They then wait before the word, and it returns the index of its entry.
 func (c *poisoned) holdAfterSecondDeath(word string, ids ...int) uint64 {
 	c.t.Helper()
 	c.start(ids...)
@@ -261,7 +265,7 @@ func (c *poisoned) holdAfterSecondDeath(word string, ids ...int) uint64 {
 	return c.holds(word, ids...)
 }
 
-// setAside gives the order as soon as no member is loading its journal.
+// setAside calls SetCommandAside as soon as no member is loading its journal.
 func (c *poisoned) setAside(entry uint64, without ...int) (err error) {
 	c.wait("all members answer", func() bool {
 		_, err = SetCommandAside(context.Background(), c.config(1), entry, "ann", without)
@@ -292,7 +296,7 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	c.mustRefuse("no replica waits before entry", entry-1)
 	c.mustRefuse("replica 3 answers", entry, 3)
 	c.mustSetAside(entry)
-	c.dies(1) // at the next word
+	c.dies(1) // it crashes at the next poisoned word
 	c.start(1)
 	c.dies(1)
 	c.start(1)
@@ -317,7 +321,8 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	}
 }
 
-// lastForReaders is the last entry of a replica that a backup or an export gets.
+// lastForReaders returns the last entry that a backup or an export would read from a replica's
+// journal.
 func (c *poisoned) lastForReaders(id int) (index uint64) {
 	c.t.Helper()
 	view, err := journal.Inspect(c.journal(id), journal.Options{})
@@ -344,7 +349,7 @@ func (c *poisoned) lastForReaders(id int) (index uint64) {
 func TestReadersOfAJournalOmitAPoisonedEntry(t *testing.T) {
 	c := newPoisoned(t, DurabilityMemory)
 	c.poison("!a", 1)
-	afterOneDeath := c.lastForReaders(1) // which may be a kill
+	afterOneDeath := c.lastForReaders(1) // a single crash may have been a kill -9
 	entry := c.holdAfterSecondDeath("!a", 1)
 	held := c.lastForReaders(1)
 	c.stop(1)
@@ -383,9 +388,9 @@ func TestAReplicaThatDiesAloneTakesTheStateOfTheOthers(t *testing.T) {
 	follower := c.replicas[1].Status().Leader%3 + 1
 	word := fmt.Sprint(follower, "only")
 	c.propose(word)
-	c.dies(follower) // in the loop
+	c.dies(follower) // the first crash is in the loop
 	c.start(follower)
-	c.dies(follower) // in the replay
+	c.dies(follower) // the second crash is in the replay
 	c.start(follower)
 	entry := c.holds(word, follower)
 	c.mustRefuse("may have answered", entry)
@@ -413,7 +418,7 @@ func TestAnAnsweredEntryIsNotSetAside(t *testing.T) {
 		t.Errorf("a backup would end at entry %d, before the answered entry %d", last, entry)
 	}
 
-	c.stop(1, 2, 3) // which lets them try again
+	c.stop(1, 2, 3) // a stop allows them one more try
 	immunize(true)
 	c.start(1, 2, 3)
 	c.haveText("first !a ", 1, 2, 3)
@@ -429,7 +434,7 @@ func TestAReplicaThatHasPassedAnEntryForgetsItsDeath(t *testing.T) {
 		c.stop(1)
 		c.immune[1].Store(false)
 		c.start(1)
-		c.dies(1) // it would wait if the earlier death still counted
+		c.dies(1) // it would wait instead, if the earlier crash still counted
 	}
 }
 

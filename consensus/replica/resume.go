@@ -11,30 +11,35 @@ import (
 	"exchange/internal/planted"
 )
 
-// How a replica with a journal starts, and continues after a majority has lost its memory:
+// This file shows how a replica with a journal starts, and how it continues after a majority has
+// lost its memory:
 //
 //  1. lockStorage locks the directory and reads what this replica has promised (epoch_file.go).
-//  2. openStorage loads the state: the newest snapshot, and then the entries behind it
-//     (resume_state.go). The ports are open, so that replicas can repair each other's records. Only
-//     when the state is loaded, the journal is opened for writing and the replica talks to others.
-//  3. agree asks the other members. A living cluster is joined as a learner, and what is missing is
-//     fetched. Otherwise the members agree on the next epoch and its base (package epoch).
-//  4. enter makes the state that of the base, and Run begins a new loop with a new node.
-//  5. A running replica without a majority leaves its epoch when the others are about to agree on
-//     the next one, and continues at 3 with its state in memory.
+//  2. openStorage loads the newest snapshot, and then the entries after it (resume_state.go). The
+//     ports are open, so that replicas can repair each other's records. Only when the state is
+//     loaded does the replica open the journal for writing and send messages about epochs.
+//  3. agree asks the other members. If the cluster runs, the replica joins it as a learner, and
+//     fetches what it lacks. Otherwise the members agree on the next epoch and on its base, which
+//     is the position where the epoch's log begins (package epoch).
+//  4. enter prepares the state for that epoch, and Run begins a new loop with a new node.
+//  5. A running replica without a majority leaves its epoch when the members are about to agree on
+//     the next one. It continues at step 3, with its state in memory.
 //
-// Without a journal none of this exists, and r.storage is nil.
+// A replica without a journal takes none of these steps, and its r.storage is nil.
 
-// answerTime is how long the other members have to answer before this one says that it waits.
+// answerTime is how long a replica gives the other members to answer, before it reports that it is
+// waiting.
 const answerTime = time.Second
 
-// explainEvery is how often a replica that waits works out why.
+// explainEvery is how often a waiting replica updates the text that says why it waits.
 const explainEvery = 100 * time.Millisecond
 
-// errAstray: the application has gone on in a way that the cluster has not.
-var errAstray = errors.New("this replica has executed entries that the cluster has continued without; start it again, and it loads its state from disk")
+// errAstray means that the application's state has entries which are not in the cluster's history.
+var errAstray = errors.New("this replica has executed entries that the cluster has continued without; " +
+	"start it again, and it loads its state from disk")
 
-// resume finds out how this replica takes part, and makes its state ready.
+// resume takes steps 2 to 4: it finds out which epoch this replica joins, and whether it votes at
+// once, and prepares the state.
 func (r *Replica) resume() (err error) {
 	s, due := r.storage, nextStart()
 	if !s.opened.Load() {
@@ -60,7 +65,7 @@ func (r *Replica) resume() (err error) {
 			return err
 		}
 		if r.unlisted(r.Members()) != nil {
-			continue // an answer has brought a newer list
+			continue // an answer has brought a newer list, which lacks this replica
 		}
 		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
 			runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left")
@@ -71,14 +76,17 @@ func (r *Replica) resume() (err error) {
 			}
 		})
 	}
-	s.history, r.members.epoch = start.Epoch.History, start.Epoch
-	r.start.used, r.start.learner = true, !start.Voter
+	s.history = start.Epoch.History
+	r.members.epoch = start.Epoch
+	r.start.used = true
+	r.start.learner = !start.Voter
 	r.showStart()
-	r.cfg.epoch, r.gate.epoch = start.Epoch.Memory(), start.Epoch.Number
+	r.cfg.epoch = start.Epoch.Memory()
+	r.gate.epoch = start.Epoch.Number
 	return nil
 }
 
-// openStorage loads the state, opens the journal, and begins to talk to the others.
+// openStorage loads the state, opens the journal, and starts the exchange of messages about epochs.
 func (r *Replica) openStorage() error {
 	s := r.storage
 	if err := s.repairView(); err != nil {
@@ -105,11 +113,11 @@ func (r *Replica) openStorage() error {
 	return nil
 }
 
-// loadAndOpen loads the state and opens the journal. A state that cannot be loaded leaves the
-// journal as it was.
+// loadAndOpen loads the state and opens the journal. If the application cannot load the state, the
+// journal stays unchanged.
 func (r *Replica) loadAndOpen() (err error) {
 	s := r.storage
-	// A backup is loaded only if a cluster begins with it.
+	// Log is 0 for a backup. A backup is loaded later, and only if a new cluster begins with it.
 	if s.view != nil && s.file.Record.Log > 0 {
 		if err = r.load(math.MaxUint64); err != nil && !errors.Is(err, errNoBeginning) {
 			return err
@@ -129,21 +137,25 @@ func (r *Replica) loadAndOpen() (err error) {
 	return err
 }
 
-// lose says that the journal leads to no state: the replica gets the state of the others.
+// lose records that no state can be loaded from the journal. The replica then fetches the state of
+// another replica.
 func (s *storage) lose() {
 	s.lost = true
 	s.with((*epoch.Member).Lost)
 }
 
-// countStart counts this start in the journal's directory, and then in Config.Dir. A journal with a
-// lower count than Config.Dir is an old copy, or another directory was used since.
+// countStart stores the new incarnation, first in the epoch file and then in Config.Dir. So a
+// journal with a lower incarnation than Config.Dir is an old copy, or the replica has used another
+// journal since.
 //
-// The count follows the clock. Config.Dir may have been replaced or set back, and a member that has
-// seen a later start may not answer now. That member would never admit a lower number.
+// The incarnation is at least the value from the clock. Config.Dir may have been replaced or rolled
+// back, and a member that has seen a later start may not answer now. That member would never admit
+// a lower incarnation.
 func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	s, seen := r.storage, uint64(0)
-	// A takeover does not wait for the lost site. All members begin its first epoch with new nodes,
-	// which have seen nobody.
+	// The new voters of a takeover do not ask for earlier incarnations, because they would have to
+	// wait for the lost site. They need not ask: all members begin this epoch with new nodes, which
+	// have seen no incarnation.
 	if e := start.Epoch; !start.Voter || e.TakeOver.At == 0 || e.TakeOver.Base != e.Base {
 		seen = r.seenBefore()
 	}
@@ -160,10 +172,12 @@ func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	return r.start.store(&r.cfg)
 }
 
-// agree waits until it is known how this replica takes part.
+// agree waits until package epoch has decided which epoch this replica starts in. Meanwhile it
+// makes the changes to the journal that package epoch asks for.
 func (s *storage) agree() (epoch.Start, error) {
 	r := s.r
-	why, explained := "", time.Now().Add(answerTime-explainEvery)
+	why := ""
+	explained := time.Now().Add(answerTime - explainEvery)
 	var yielded epoch.Fork
 	for said := (time.Time{}); ; {
 		if r.stopping.Load() {
@@ -209,7 +223,7 @@ func (s *storage) agree() (epoch.Start, error) {
 				continue
 			}
 			why = fmt.Sprintf("the cluster continues after entry %d: %v", base.Index, err)
-			time.Sleep(fetchPause) // the attempt itself has caused an event
+			time.Sleep(fetchPause) // the attempt has sent to s.event, so the select below would not pause
 		}
 		r.waits.Store(new(why))
 		if why != "" && time.Since(said) >= sayEvery {
@@ -220,14 +234,16 @@ func (s *storage) agree() (epoch.Start, error) {
 		}
 		select {
 		case <-s.event:
-		case q := <-r.requests: // it was meant for the epoch that this replica has left
+		case q := <-r.requests: // the request was meant for the loop of the epoch that this replica has left
 			q.refuse()
 		case <-time.After(tickEvery):
 		}
 	}
 }
 
-// enter makes the state ready for the epoch: a voter begins with the state at its base.
+// enter prepares the state for an epoch. A replica that votes at once begins with the state at the
+// epoch's base. A learner drops the entries that the cluster has continued without, and keeps the
+// rest.
 func (r *Replica) enter(start epoch.Start) error {
 	s, base := r.storage, start.Epoch.Base
 	if start.Voter {
@@ -239,7 +255,7 @@ func (r *Replica) enter(start epoch.Start) error {
 	}
 	r.base = consensus.Position{}
 	if (!r.votes() || s.founder.Load()) && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
-		return r.load(math.MaxUint64) // these entries are the epoch's, and need no comparison
+		return r.load(math.MaxUint64) // these entries come from this epoch, so they need no comparison
 	}
 	shared, err := s.compareJournals(start.Epoch)
 	if err != nil {
@@ -253,7 +269,7 @@ func (r *Replica) enter(start epoch.Start) error {
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&
 		!planted.Bug("joins with a state of its own") {
-		return errAstray // it would serve and release entries that the cluster may not have
+		return errAstray // the replica would serve and release entries that the cluster may not have
 	}
 	if unproven && s.at.Index > base.Index {
 		// The cluster has continued without the last entries of this journal.
@@ -261,7 +277,7 @@ func (r *Replica) enter(start epoch.Start) error {
 			return errAstray
 		}
 		if !s.leadsTo(base) {
-			r.unload() // the journal has no common position: the whole state is fetched
+			r.unload() // the state at the base cannot be loaded, so the whole state is fetched
 			return nil
 		}
 		if err := s.cut(base); err != nil {
@@ -269,11 +285,12 @@ func (r *Replica) enter(start epoch.Start) error {
 		}
 		s.tellEnd()
 	}
-	_, err = r.replayTo(s.at.Index) // it may have accepted a base while the others began
+	_, err = r.replayTo(s.at.Index) // the journal may have grown towards a base while the others began the epoch
 	return err
 }
 
-// leave ends this replica's part in an epoch. Its journal is complete after that.
+// leave ends this replica's part in an epoch. Afterwards the journal has all entries that the
+// replica knows to be committed, and is synced.
 func (r *Replica) leave() error {
 	s := r.storage
 	if s == nil {
@@ -282,7 +299,8 @@ func (r *Replica) leave() error {
 	r.running.Store(false)
 	r.streams.leave()
 	if l := r.lead; l.active {
-		r.lead, r.batch = lead{}, r.batch[:0]
+		r.lead = lead{}
+		r.batch = r.batch[:0]
 		if l.current && !r.app.Follow("this replica leaves the epoch, because no majority runs") {
 			return errAstray
 		}
@@ -302,12 +320,13 @@ func (r *Replica) leave() error {
 		if !r.gate.full {
 			break
 		}
-		time.Sleep(time.Millisecond) // for the disk
+		time.Sleep(time.Millisecond) // waits until the journal has room
 	}
 	_ = r.provider.Close()
 	r.provider = nil
 	if s.gap.Load() && r.intact {
-		return errors.New("no majority runs, and this replica has not saved the state that it received; start it again, and it loads its state from disk")
+		return errors.New("no majority runs, and this replica has not saved the state that it received; " +
+			"start it again, and it loads its state from disk")
 	}
 	s.gap.Store(false)
 	if err := s.awaitSync(); err != nil {
@@ -317,7 +336,7 @@ func (r *Replica) leave() error {
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
-		r.leaving.Store(false) // under the lock: until Left, each step of the member sets it again
+		r.leaving.Store(false) // this needs the lock, because each step before Left sets the flag again
 		s.tellMembers(m)
 		s.tellPolicy(m)
 	})

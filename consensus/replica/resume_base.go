@@ -14,12 +14,14 @@ import (
 	"exchange/internal/planted"
 )
 
-// Before a member accepts the base of the next epoch, its journal has to lead there. It fetches the
-// entries that it lacks. If its journal has other entries, or no snapshot before the base, it sets
-// the journal aside and takes that of another member. Entries behind the base stay until the epoch
-// has begun.
+// The base of an epoch is the position where its log begins. A member may accept a base only if it
+// can load the state at that position from its own journal. So it fetches the entries that it
+// lacks. If its journal has different entries, or no snapshot before the base, the member sets the
+// journal aside and copies that of another member. Entries after the base stay until the epoch has
+// begun.
 
-// provide makes the journal lead to the base, and end there if the epoch has begun.
+// provide makes sure that the state at the base can be loaded from the journal. If the epoch has
+// begun, it also cuts the journal at the base.
 func (s *storage) provide(base consensus.Position) error {
 	if !s.leadsTo(base) {
 		err := s.fetchBase(base)
@@ -41,7 +43,7 @@ func (s *storage) provide(base consensus.Position) error {
 	return nil
 }
 
-// leadsTo tells whether the state at a position can be loaded from this journal.
+// leadsTo reports whether the state at a position can be loaded from this journal.
 func (s *storage) leadsTo(at consensus.Position) bool {
 	if s.lost || !s.has(at) {
 		return false
@@ -57,7 +59,8 @@ func (s *storage) leadsTo(at consensus.Position) bool {
 	return false
 }
 
-// has tells whether the position is one of the journal. Damage before it is repaired.
+// has reports whether the journal contains the position. It repairs damaged records that it finds
+// on the way.
 func (s *storage) has(at consensus.Position) bool {
 	if at.Index > s.at.Index {
 		return false
@@ -94,7 +97,8 @@ func (s *storage) fetchBase(base consensus.Position) error {
 	return errors.Join(failed, errors.New("start a replica that has it"))
 }
 
-// answeringFirst lists the other members so that no silent one is waited for in vain.
+// answeringFirst returns the other members, beginning with those that have answered recently. That
+// avoids waiting for a member that is down.
 func (s *storage) answeringFirst() []Member {
 	var answering, silent []Member
 	for _, m := range s.r.others() {
@@ -107,25 +111,25 @@ func (s *storage) answeringFirst() []Member {
 	return append(answering, silent...)
 }
 
-// fetchBaseFrom fetches entries of one member until the journal ends at the base. If this journal
-// does not lead there, it begins anew with a snapshot of the other one.
+// fetchBaseFrom fetches entries from one member until the journal ends at the base. If this journal
+// cannot be continued to the base, it is replaced, beginning with a snapshot of that member.
 func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	oldest := uint64(0)
 	continues := !s.lost && s.at.Index < base.Index
-	if continues && s.at.Index == 0 { // the entries need the member's first state
+	if continues && s.at.Index == 0 { // the entries must be applied to the member's first state
 		continues = s.takeSnapshot(life, client, m, 0, consensus.Position{}) == nil || s.sharesFirstState(life, m) == nil
 	}
 	if continues {
 		if err := s.extend(life, client, m, base); !errors.Is(err, ErrGone) {
 			return err
 		}
-		if s.memberHas(m, s.at) { // its next entry is damaged, and an older snapshot would lead there again
+		if s.memberHas(m, s.at) { // the member's next entry is damaged, so only a later snapshot helps
 			oldest = s.at.Index + 1
 		}
 	}
 	err := s.takeSnapshot(life, client, m, oldest, base)
 	if errors.Is(err, ErrGone) && oldest == 0 {
-		// A member that has all entries from the first one on needs to have no snapshot.
+		// The member has no snapshot. None is needed if it has all entries from the first one on.
 		if _, hasFirst := s.positionOf(m, 1); hasFirst {
 			err = s.sharesFirstState(life, m)
 			if err == nil {
@@ -139,11 +143,13 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 	return s.extend(life, client, m, base)
 }
 
-// fetchBeginning fills an empty journal with that of a voter of the epoch, if one still begins with
-// the first entry. A member without a vote joins a new cluster a moment after the voters, and so
-// does a founder that the majority did not wait for. With their state, its records would lack that
-// moment. The voters are starting too, so each one is asked until it says that it lacks the
-// beginning.
+// fetchBeginning fills an empty journal from a voter of the epoch whose journal still begins with
+// the first entry.
+//
+// A non-voter joins a new cluster a moment after the voters, and so does a founder that the
+// majority did not wait for. If such a replica fetched the voters' state, its daily records would
+// lack the first entries. The voters are starting too, so fetchBeginning repeats its request until
+// a voter says that it lacks the beginning.
 func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	life, end := s.untilStopped()
 	defer end()
@@ -158,14 +164,14 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 				continue
 			}
 			var err error
-			if !begun { // this replica's own first state may come from another configuration
+			if !begun { // this replica's own first state may differ, because of its configuration
 				err = s.takeSnapshot(life, client, m, 0, consensus.Position{})
 			}
 			begun = err == nil
 			if begun {
 				err = s.extend(life, client, m, i.Last)
 			}
-			if s.at.Index > 0 { // the rest is fetched as after a restart
+			if s.at.Index > 0 { // the remaining entries are fetched later, as after a restart
 				if s.awaitSync() != nil {
 					return false
 				}
@@ -182,7 +188,7 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	}
 }
 
-// firstEntryTime bounds the wait of fetchBeginning for a voter that sends a first entry.
+// firstEntryTime bounds how long fetchBeginning waits for a voter to send the first entry.
 const firstEntryTime = 3 * time.Second
 
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {
@@ -228,7 +234,7 @@ func (s *storage) awaitSync() error {
 	return s.journal.Err()
 }
 
-// append waits for room.
+// append appends an entry to the journal, and waits if the journal has no room for it.
 func (s *storage) append(after consensus.Position, payload []byte) error {
 	record := journal.Record{After: after, Epoch: max(s.runs.Load(), 1), Version: s.version(), Payload: payload}
 	for !s.Append(record) {
@@ -243,9 +249,10 @@ func (s *storage) append(after consensus.Position, payload []byte) error {
 	return nil
 }
 
-// takeSnapshot begins the journal anew with a snapshot of another member, between the entry oldest
-// and the base.
-func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Member, oldest uint64, base consensus.Position) error {
+// takeSnapshot replaces the journal by a snapshot of another member. The snapshot's entry must be
+// between oldest and the base, both included.
+func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Member,
+	oldest uint64, base consensus.Position) error {
 	body, err := httpGet(life, client, m.State, fmt.Sprintf("/v1/state?saved=%d", base.Index))
 	if err != nil {
 		return err
@@ -261,7 +268,8 @@ func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Memb
 	return s.replace(journal.Snapshot{At: at, Members: c.members}, stream{c})
 }
 
-// replace sets the journal aside, and begins it anew with the state at a position; nil: no state.
+// replace sets the journal aside, and begins a new one with a snapshot of state. If state is nil,
+// the new journal has no snapshot.
 func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
 	at := about.At
 	if err := errors.Join(s.awaitSync(), s.setAllAside(at.Index)); err != nil {
@@ -282,7 +290,7 @@ func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
 	return s.noteFirstState()
 }
 
-// stream is a reader as a source of bytes.
+// stream turns an io.Reader into an io.WriterTo.
 type stream struct{ io.Reader }
 
 func (s stream) WriteTo(w io.Writer) (int64, error) { return io.Copy(w, s.Reader) }

@@ -10,20 +10,22 @@ import (
 	"exchange/internal/planted"
 )
 
-// Whichever way an operator chooses, the cluster continues from one member's journal. So one
-// account serves all of them: what each member has (Survivors), and what the others have beyond the
-// chosen one (MayBeLost).
+// An operator can continue a cluster with ContinueFrom or with a takeover. Either way, the cluster
+// continues from one member's journal. So both use the same calculation: Survivors shows what each
+// member has, and MayBeLost shows what the others have beyond the chosen member.
 
 // Choice is a way to continue a cluster that does not continue by itself.
 type Choice struct {
 	// From is the member whose journal is continued.
 	From int `json:"from"`
-	// TakeOver has the voters of a takeover; 0: it is ContinueFrom.
+	// TakeOver has the new voters if the choice is a takeover. It is 0 if the choice is
+	// ContinueFrom.
 	TakeOver consensus.Seats `json:"take_over,omitempty"`
 }
 
-// Best returns the choice that loses least among the members that run; false: there is none at
-// present. It is not refused, unless the members change meanwhile.
+// Best returns the choice that loses the fewest entries of the running members. It returns false if
+// there is no choice at present. The members will accept the choice, unless their situation changes
+// meanwhile.
 func (s Survivors) Best() (c Choice, found bool) {
 	if _, loads := s.Loading(); loads {
 		return c, false
@@ -71,15 +73,17 @@ func majorityOf(voters, some consensus.Seats) bool {
 	return (voters & some).Count() >= voters.Majority()
 }
 
-// nonVoterIsAhead reports whether only a takeover keeps all that the members which run have.
+// nonVoterIsAhead reports whether a non-voter's journal goes further than that of every running
+// voter. Only a takeover keeps its entries then.
 func (s Survivors) nonVoterIsAhead() bool {
 	longest := s.Longest()
 	return longest.NonVoter && !planted.Bug("only the voters are looked at") &&
 		!slices.ContainsFunc(s.Standings, func(m Standing) bool { return !m.NonVoter && m.takesPart() && !longest.ahead(m) })
 }
 
-// MayBeLost says what is lost if the cluster continues from the member: at least so many entries,
-// which another member has. why says what nobody can know; empty: nothing else can be lost.
+// MayBeLost estimates the loss if the cluster continues from the member from. entries is the least
+// number of entries that are lost, because another member has them. why lists the reasons why more
+// may be lost, and is empty if there are none.
 func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 	var own Standing
 	for _, s := range all {
@@ -94,7 +98,7 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 		}
 		foreign := s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != ""
 		isBackup := s.Error == "" && s.Epoch == 0 && s.HasJournal()
-		// Which history a backup is of is not known, so its length is all that can be compared.
+		// The history of a backup is not known, so only its length can be compared.
 		if isBackup || s.ahead(own) && !foreign {
 			entries = max(entries, s.Last.Index-min(own.Last.Index, s.Last.Index))
 		}
@@ -109,13 +113,13 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 				"replica %d has a later epoch, whose entries replica %d lacks whatever their numbers are", s.ID, from))
 		}
 	}
-	if len(unknown) > 0 { // a non-voter has only what the voters had
+	if len(unknown) > 0 { // non-voters matter only if a voter is in doubt, because they have only what voters had
 		unknown = append(unknown, ofNonVoters...)
 	}
 	return entries, strings.Join(unknown, "; ")
 }
 
-// doubts says why the member may have had more entries than it shows.
+// doubts returns the reasons why the member may have had more entries than it shows.
 func (s Standing) doubts(foreign bool) (all []string) {
 	say := func(format string, values ...any) {
 		all = append(all, fmt.Sprintf(format, append([]any{s.ID}, values...)...))
@@ -140,7 +144,8 @@ func (s Standing) doubts(foreign bool) (all []string) {
 	return all
 }
 
-// MostComplete returns the member whose journal goes furthest; 0: no member that runs has one.
+// MostComplete returns the id of the running member whose journal goes furthest, or 0 if no running
+// member has a journal.
 func MostComplete(all []Standing) (id int) {
 	var best Standing
 	for _, s := range all {

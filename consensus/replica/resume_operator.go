@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 	"syscall"
 
@@ -18,66 +17,75 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// When the members cannot continue by themselves without the risk of a loss, they run and wait. An
-// operator looks at what each one has (Survey), and orders the cluster to continue from one of them
+// When the members cannot continue without the risk of a loss, they stay up and wait. An operator
+// then looks at each member's journal (Survey), and tells the cluster to continue from one of them
 // (ContinueFrom).
 
-// Standing is what one member has.
+// Standing describes a member's journal and status, for an operator who has to recover the cluster.
 type Standing struct {
 	ID    int    `json:"id"`
-	Error string `json:"error,omitempty"` // why its journal is not known; only Running is set then
-	// Running: a process answers. Lives: it sees a leader and a majority, so that there is nothing
-	// to recover.
+	Error string `json:"error,omitempty"` // why the member's journal is not known; the journal's fields are zero then
+	// Running is true if the member's process answers. Lives is true if the member sees a leader
+	// and a majority, so that there is nothing to recover.
 	Running bool `json:"running"`
 	Lives   bool `json:"lives"`
-	// Epoch is that of its journal; 0: the directory is empty, or has a restored backup.
+	// Epoch is the epoch that the journal belongs to. It is 0 if the directory is empty, or has a
+	// restored backup.
 	Epoch uint64             `json:"epoch"`
-	Last  consensus.Position `json:"last"` // end of its journal
-	// Unbroken is false if entries may be missing behind Last, because the host lost its power.
+	Last  consensus.Position `json:"last"` // the end of the journal
+	// Unbroken is false if entries after Last may be missing, for example after a power cut.
 	Unbroken bool `json:"unbroken"`
-	// Policy is the Durability in force at the end of its journal.
+	// Policy is the durability policy that was in effect at the end of the journal.
 	Policy string `json:"policy"`
 	// Waits says why the member does not continue by itself.
 	Waits     string `json:"waits,omitempty"`
 	Directory uint64 `json:"directory"`
-	// History is when the cluster last continued from a backup or on an operator's order, as far as
-	// the member knows, ns since the Unix epoch. Epochs count within one history.
+	// History is when the cluster last continued from a backup or at an operator's request, as far
+	// as the member knows, in ns since the Unix epoch. Values of Epoch can be compared only within
+	// one history.
 	History uint64 `json:"history,omitempty"`
-	// Stale: the journal is an old copy, or the member has used another directory since.
+	// Stale is true if the journal is an old copy, or the member has used another directory since.
 	Stale bool `json:"stale,omitempty"`
-	// Ordered: an order to continue from this member waits for a majority.
+	// Ordered is true while the member has an operator's request to continue or to take over, and
+	// has not carried it out yet.
 	Ordered bool `json:"ordered,omitempty"`
-	// Poison is the command that the member has died at twice, and waits before; nil: none.
+	// Poison is the command that has crashed the member twice, and that it does not execute. It is
+	// nil if there is none.
 	Poison *Poison `json:"poison,omitempty"`
-	// ClusterID is the id of the cluster that the member belongs to; empty: not known.
+	// ClusterID is the id of the member's cluster, or empty if that is not known.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Voters are those at the end of its journal; 0: its program does not know takeovers. TookOver
-	// is the History that the last takeover began; 0: there was none.
+	// Voters are the voters at the end of the journal, or 0 if the member's release does not know
+	// takeovers. TookOver is the History that the last takeover began, or 0 if there was none.
 	Voters   consensus.Seats `json:"voters,omitempty"`
 	TookOver uint64          `json:"took_over,omitempty"`
-	// Members are those at the end of its journal, with and without a vote.
+	// Members are the voters and non-voters at the end of the journal.
 	Members consensus.Seats `json:"members,omitempty"`
-	// NonVoter: it has no vote by the newest list.
+	// NonVoter is true if the member is a non-voter in the newest list.
 	NonVoter bool `json:"non_voter,omitempty"`
-	// Time is that of its last entry by Config.EntryTime, ns since the Unix epoch; 0: not known.
+	// Time is the Config.EntryTime of the last entry, in ns since the Unix epoch, or 0 if it is not
+	// known.
 	Time int64 `json:"time_ns,omitempty"`
-	// FirstState is a sum of the state that the first entry follows; 0: not known.
+	// FirstState is a checksum of the state before the first entry, or 0 if it is not known.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
 
-// HasJournal tells whether the cluster can continue from the member.
+// HasJournal reports whether the member has a journal or a backup that the cluster can continue
+// from.
 func (s Standing) HasJournal() bool { return s.Epoch > 0 || s.Last.Index > 0 }
 
-// ahead tells whether the journal goes further than another one.
+// ahead reports whether this member's journal goes further than another member's. It compares the
+// history, then the epoch, and then the last entry.
 func (s Standing) ahead(of Standing) bool {
-	return s.HasJournal() && (!of.HasJournal() ||
-		cmp.Or(cmp.Compare(s.History, of.History), cmp.Compare(s.Epoch, of.Epoch), cmp.Compare(s.Last.Index, of.Last.Index)) > 0)
+	byEpoch := cmp.Or(cmp.Compare(s.History, of.History), cmp.Compare(s.Epoch, of.Epoch))
+	goesFurther := cmp.Or(byEpoch, cmp.Compare(s.Last.Index, of.Last.Index)) > 0
+	return s.HasJournal() && (!of.HasJournal() || goesFurther)
 }
 
 func standingOf(id int, i epoch.Info) Standing {
 	s := Standing{
-		ID: id, Lives: i.Lives, Epoch: i.Log, Last: i.Last, Unbroken: !i.Broken, Policy: i.Policy.String(), Directory: i.Directory,
-		History: i.Begun.History, Stale: i.Stale, ClusterID: idOf(i.Begun.Founded), TookOver: i.Begun.TakeOver.At,
+		ID: id, Lives: i.Lives, Epoch: i.Log, Last: i.Last, Unbroken: !i.Broken, Policy: i.Policy.String(),
+		Directory: i.Directory, History: i.Begun.History, Stale: i.Stale,
+		ClusterID: idOf(i.Begun.Founded), TookOver: i.Begun.TakeOver.At,
 	}
 	if s.Epoch == 0 && i.Counts {
 		s.Epoch = i.Begun.Number
@@ -87,7 +95,8 @@ func standingOf(id int, i epoch.Info) Standing {
 
 var errNoJournal = errors.New("this replica keeps no journal")
 
-// asOperator calls a function that uses the member, for a request of an operator.
+// asOperator calls f with the epoch.Member, for an operator's request. It fails if the replica has
+// no journal, or is still loading it.
 func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 	s := r.storage
 	if s == nil {
@@ -101,15 +110,19 @@ func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 	return f(s.member)
 }
 
-// standing answers Survey.
+// standing answers queryStanding.
 func (r *Replica) standing() (io.WriterTo, error) {
 	var s Standing
 	if held := r.heldEntry(); held != nil {
 		s = held.standing
 	} else if err := r.asOperator(func(m *epoch.Member) error {
 		s = standingOf(r.cfg.ID, m.Info())
-		s.Running, s.Waits, s.Ordered, s.Voters = true, r.Waits(), m.Ordered(), m.Info().Seats
-		s.Members, s.FirstState = r.storage.journalMembers(m.Begun()), r.storage.file.FirstState
+		s.Running = true
+		s.Waits = r.Waits()
+		s.Ordered = m.Ordered()
+		s.Voters = m.Info().Seats
+		s.Members = r.storage.journalMembers(m.Begun())
+		s.FirstState = r.storage.file.FirstState
 		return nil
 	}); err != nil {
 		return nil, err
@@ -120,10 +133,11 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// timedWithin is how many entries at the end of a journal are read for a time.
+// timedWithin is how many entries at the end of a journal lastTime reads.
 const timedWithin = 8
 
-// lastTime returns the time of a journal's last entry that has one; 0: none is found.
+// lastTime returns the time of the last entry in a journal that has a time. It returns 0 if it
+// finds none.
 func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 	if c.EntryTime == nil {
 		return 0
@@ -139,7 +153,7 @@ func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 	return at
 }
 
-// Survey asks all voters what they have. cfg is used as by CurrentMembers.
+// Survey asks each voter for its Standing. It uses cfg as CurrentMembers does.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -175,9 +189,10 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// refusedStanding is the standing of a member from whose address an error has come. A member that
-// loads its journal refuses, but so do a proxy and a replica of another cluster. Only the member
-// also answers with this cluster's list.
+// refusedStanding returns the Standing of a member whose address has answered with an error. A
+// member that loads its journal refuses the request, but so do a proxy and a replica of another
+// cluster. To tell them apart, it asks for the list of members: only the real member answers with
+// this cluster's list.
 func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Member, err error) Standing {
 	s := Standing{ID: m.ID, Error: err.Error()}
 	answer, answered := errors.AsType[statusError](err)
@@ -198,7 +213,8 @@ func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Mem
 	return s
 }
 
-// Inspect returns what a stopped member has in the directory of its journal. It changes nothing.
+// Inspect returns the Standing of a stopped member from its journal's directory. It changes
+// nothing.
 func Inspect(dir string) (s Standing, err error) {
 	f, err := readEpochFile(journal.SystemDisk(), dir)
 	if err != nil {
@@ -211,7 +227,7 @@ func Inspect(dir string) (s Standing, err error) {
 	return stoppedStanding(f, view), nil
 }
 
-// stoppedStanding is what a member has whose journal is not open.
+// stoppedStanding returns the Standing of a member whose journal is not open.
 func stoppedStanding(f epochFile, view *journal.View) Standing {
 	m := epoch.New(epoch.Config{ID: f.ID, Members: []int{f.ID}}, f.Record, view.Last())
 	s := standingOf(f.ID, m.Info())
@@ -219,9 +235,9 @@ func stoppedStanding(f epochFile, view *journal.View) Standing {
 	return s
 }
 
-// ContinueFrom orders the cluster to continue from the member. Entries that only others have are
-// set aside. s is what Survey returned; if the member has changed since, the order is refused. The
-// order ends as epoch.Member.Continue says.
+// ContinueFrom tells the cluster to continue from a member's journal. Entries that only other
+// members have are set aside. s must be what Survey returned: the member refuses the request if its
+// journal has changed since. epoch.Member.Continue says when the request expires.
 func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 	for _, m := range CurrentMembers(ctx, cfg).Members {
 		if m.ID != s.ID {
@@ -238,12 +254,12 @@ func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 	return fmt.Errorf("continue from replica %d: it is not a member", s.ID)
 }
 
-// order names the standing that an order is for.
+// order returns a text that identifies the journal which the operator has seen.
 func order(s Standing) string {
-	return strconv.FormatUint(s.Directory, 10) + "-" + strconv.FormatUint(s.Epoch, 10) + "-" + strconv.FormatUint(s.Last.Index, 10)
+	return fmt.Sprintf("%d-%d-%d", s.Directory, s.Epoch, s.Last.Index)
 }
 
-// takeOrder makes this member the one that the cluster continues from.
+// takeOrder answers queryContinue: it makes the cluster continue from this member's journal.
 func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 	return bytes.NewReader(nil), r.asOperator(func(m *epoch.Member) error {
 		switch s := standingOf(r.cfg.ID, m.Info()); {

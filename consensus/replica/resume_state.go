@@ -11,10 +11,19 @@ import (
 	"exchange/internal/planted"
 )
 
+// This file loads the application's state from the journal:
+//
+//  1. load restores the newest usable snapshot into a Staged, and replays the entries after it. The
+//     result waits in Replica.loaded.
+//  2. replayTo applies further entries if the journal has grown since, or loads the state again if
+//     the journal was cut.
+//  3. advance installs the state in a voter that begins an epoch. A learner first fetches the
+//     entries that it lacks (state_continue.go).
+
 // Replay describes the replay of the journal at the start of a replica.
 type Replay struct {
-	Snapshot uint64 // entry that the snapshot belongs to; 0: none, or that of the beginning
-	At, Of   uint64 // entries replayed, and the last one
+	Snapshot uint64 // the entry of the snapshot that was loaded; 0 if the replay begins with the first entry
+	At, Of   uint64 // the last entry that is replayed so far, and the last entry to replay
 	Took     time.Duration
 }
 
@@ -27,7 +36,7 @@ type loaded struct {
 
 const replayEvery = time.Second
 
-// unload drops the state that was prepared.
+// unload drops the state that load has prepared.
 func (r *Replica) unload() {
 	if r.loaded != nil {
 		discard(r.loaded.staged)
@@ -43,7 +52,7 @@ type journalFiles interface {
 	Snapshots() []journal.Snapshot
 }
 
-// files is the journal, or its view before it is opened.
+// files returns the journal, or its read-only view if the journal is not open yet.
 func (s *storage) files() journalFiles {
 	if s.journal == nil {
 		return s.view
@@ -51,13 +60,13 @@ func (s *storage) files() journalFiles {
 	return s.journal
 }
 
-// load prepares the state at the end of the journal, or at the entry with the index. It writes
-// nothing, except to repair damaged records.
+// load prepares the state at the end of the journal, or at the entry until if that is earlier. It
+// changes the journal only to repair damaged records.
 func (r *Replica) load(until uint64) error {
 	s := r.storage
 	r.unload()
 	if s.at.Index == 0 && len(s.files().Snapshots()) == 0 {
-		return nil // the application begins with its own state, or gets that of the others
+		return nil // the application begins with its own first state, or fetches that of another replica
 	}
 	began := time.Now()
 	l := &loaded{staged: r.app.Stage()}
@@ -70,7 +79,9 @@ func (r *Replica) load(until uint64) error {
 	said := began
 	err = s.replayInto(l, until, func(e journal.Record) error {
 		if now := time.Now(); r.cfg.Replayed != nil && now.Sub(said) >= replayEvery {
-			said, progress.At, progress.Took = now, e.After.Index, now.Sub(began)
+			said = now
+			progress.At = e.After.Index
+			progress.Took = now.Sub(began)
 			r.cfg.Replayed(progress)
 		}
 		if r.stopping.Load() {
@@ -97,21 +108,23 @@ func (r *Replica) load(until uint64) error {
 	return nil
 }
 
-// payloadsBetween is a lower bound of the payloads' bytes. An entry takes less than 128 bytes more
-// of the log than its payload, and at the log's end less than twice that.
+// payloadsBetween returns a lower bound for the bytes of the payloads between two positions. In the
+// log, an entry takes less than 128 bytes more than its payload. Where the log wraps around, it
+// takes less than twice that total.
 func payloadsBetween(from, to consensus.Position) uint64 {
 	half := (to.Offset - from.Offset) / 2
 	return half - min(half, 128*(to.Index-from.Index))
 }
 
-// restore loads the newest snapshot that is not behind the entry. It passes over snapshots whose
-// files are damaged. If the application cannot load a sound one, a setting or its environment is
-// the cause, and nothing may be given up for that.
+// restore loads the newest snapshot at or before the entry until. It skips snapshots whose files
+// are damaged. If the application cannot load an undamaged snapshot, the cause is a setting or the
+// environment. restore then fails, because no data may be given up for such a cause.
 func (s *storage) restore(l *loaded, until uint64) (err error) {
 	damaged := error(nil)
 	for _, snapshot := range s.files().Snapshots() {
-		// A snapshot that is not on the way of the journal was received, and the process ended
-		// before the journal began there. If it is behind the end, findBeginning completes that.
+		// Skip a snapshot whose position is not in the journal. It came from another replica, and
+		// the process ended before the journal was restarted from it. If it is after the journal's
+		// end, it is used, and findBeginning completes that restart.
 		if snapshot.At.Index > until || snapshot.At.Index <= s.at.Index && !s.has(snapshot.At) {
 			continue
 		}
@@ -132,7 +145,8 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 	if first := s.files().First().Index; first > 0 {
 		return errors.Join(damaged, fmt.Errorf("%w: it begins after entry %d", errNoBeginning, first))
 	}
-	// Without a snapshot, the first entry follows the state that the application has at its start.
+	// Without a snapshot, the entries are applied to the state that the application has at its
+	// start.
 	own, err := s.r.firstStateLike(s.firstStateSum())
 	if errors.Is(err, errOtherFirstState) {
 		return errors.Join(damaged, fmt.Errorf("%w: %w", errNoBeginning, err))
@@ -143,15 +157,17 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 	return l.staged.Restore(own)
 }
 
-// errNoBeginning: all snapshots before the journal's entries are lost or damaged.
+// errNoBeginning means that all snapshots from which the journal could be replayed are lost or
+// damaged.
 var errNoBeginning = errors.New("the journal has no snapshot to begin with")
 
-// borrowPatience is how long a replica waits for members that run to have a snapshot that fits its
-// journal. For others to run it waits as for a repair.
+// borrowPatience is how long a replica waits for a running member to save a snapshot that fits this
+// journal. While the other members fail to answer, it waits for repairPatience instead.
 const borrowPatience = 15 * time.Second
 
-// borrowSnapshot copies the snapshot of another member that this journal continues. The journal may
-// have the only copy of the last entries, so it is not given up as long as somebody may have one.
+// borrowSnapshot copies a snapshot from another member, from which this journal can be replayed. It
+// reports whether it got one. It keeps trying for a while, because this journal may have the only
+// copy of the last entries.
 func (s *storage) borrowSnapshot(why error) bool {
 	text := why.Error() + "; this replica waits for that of another one"
 	s.r.waits.Store(&text)
@@ -182,7 +198,8 @@ func restoreSnapshot(staged Staged, snapshot journal.Snapshot) error {
 	return nil
 }
 
-// replay gives the records behind a position, up to the entry with the index.
+// replay calls apply for each record after a position, up to the entry until. It repairs damaged
+// records.
 func (s *storage) replay(at consensus.Position, until uint64, apply func(journal.Record) error) error {
 	until = min(until, s.at.Index)
 	if at.Index >= until {
@@ -195,7 +212,7 @@ func (s *storage) replay(at consensus.Position, until uint64, apply func(journal
 	defer func() { records.Close() }()
 	for at.Index < until {
 		e, err := records.Next()
-		if err == io.EOF && s.journal != nil { // it is not synced yet
+		if err == io.EOF && s.journal != nil { // the next record is not synced yet
 			time.Sleep(time.Millisecond)
 			if err = s.journal.Err(); err == nil {
 				continue
@@ -224,7 +241,8 @@ func (s *storage) replay(at consensus.Position, until uint64, apply func(journal
 	return nil
 }
 
-// advance makes the application's state that of the position, where the journal ends.
+// advance brings the application's state to a position, and installs it. The journal must end at
+// that position.
 func (r *Replica) advance(to consensus.Position) error {
 	if r.intact && r.applied.Index > to.Index {
 		return errAstray
@@ -241,7 +259,8 @@ func (r *Replica) advance(to consensus.Position) error {
 	case at != to && r.intact:
 		return errAstray
 	case at != to:
-		return fmt.Errorf("the journal leads to %+v, the cluster continues at %+v: move the directory away, and this replica takes the state of the others", at, to)
+		return fmt.Errorf("the journal leads to %+v, the cluster continues at %+v: "+
+			"move the directory away, and this replica takes the state of the others", at, to)
 	}
 	if l := r.loaded; l != nil {
 		if err := complete(l.staged); err != nil {
@@ -252,16 +271,22 @@ func (r *Replica) advance(to consensus.Position) error {
 		}
 		r.members.state = l.members
 	}
-	r.loaded, r.intact, r.applied = nil, true, to
+	r.loaded = nil
+	r.intact = true
+	r.applied = to
 	return nil
 }
 
-// replayTo applies what the journal has behind the present state, up to the entry with the index,
-// and returns the position of the state.
+// replayTo applies the journal's entries after the present state, up to the entry until. It returns
+// the position that the state has then.
 func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 	s := r.storage
-	// The journal may have been cut since the state was loaded, and have got other entries.
-	if l := r.loaded; l != nil && (l.at.Index > until || l.at != s.at && !s.has(l.at) && !planted.Bug("a loaded state outlasts a cut")) {
+	// Since the state was loaded, the journal may have been cut, and continued with different
+	// entries.
+	wasCut := func(at consensus.Position) bool {
+		return at != s.at && !s.has(at) && !planted.Bug("a loaded state outlasts a cut")
+	}
+	if l := r.loaded; l != nil && (l.at.Index > until || wasCut(l.at)) {
 		if err := r.load(until); err != nil {
 			return consensus.Position{}, err
 		}

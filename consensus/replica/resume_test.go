@@ -14,8 +14,8 @@ import (
 	"exchange/consensus"
 )
 
-// Followers save snapshots, and drop entries that nobody needs. All stop, and start again from
-// there.
+// Followers save snapshots, and drop the entries that are no longer needed. Then all replicas stop,
+// and restart from those snapshots.
 func TestSnapshotsWhileRunning(t *testing.T) {
 	c := newTrio(t, func(cfg *Config) { cfg.SnapshotEntries = 100 })
 	c.start(1, 2, 3)
@@ -23,11 +23,11 @@ func TestSnapshotsWhileRunning(t *testing.T) {
 	follower := c.leader()%3 + 1
 	s := c.services[follower].Replica().storage
 	c.wait("two snapshots of a follower", func() bool {
-		c.execute(1) // all 500 may have come before the first one
+		c.execute(1) // all 500 entries may have come before the first snapshot
 		all := s.journal.Snapshots()
 		return len(all) == DefaultSnapshotsKept && all[1].At.Index >= 100
 	})
-	// The leader has copied one, and drops entries too.
+	// The leader copies a follower's snapshot, and drops entries too.
 	leads := c.services[c.leader()].Replica().storage
 	c.wait("a snapshot of the leader", func() bool {
 		all := leads.journal.Snapshots()
@@ -57,8 +57,8 @@ func TestSnapshotsWhileRunning(t *testing.T) {
 	c.equal()
 }
 
-// A replica that returns fetches only the entries that it lacks. One without a journal takes the
-// whole state, and its journal begins there.
+// A returning replica fetches only the entries that it lacks. A replica that has lost its journal
+// fetches the whole state, and its new journal begins at that state.
 func TestReturningReplicaFetchesWhatItLacks(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -68,7 +68,7 @@ func TestReturningReplicaFetchesWhatItLacks(t *testing.T) {
 	away := leader%3 + 1
 	c.stop(away)
 	c.mu.Lock()
-	c.taken[away] = nil // it may have joined late
+	c.taken[away] = nil // forget a transfer from its first start, if it joined late
 	c.mu.Unlock()
 	c.execute(300)
 	c.start(away)
@@ -106,8 +106,9 @@ func TestReturningReplicaFetchesWhatItLacks(t *testing.T) {
 	}
 }
 
-// A backup has no file about epochs. Restored on all members, it is what a new cluster begins with;
-// one member of a living cluster takes the state of the others instead.
+// A backup has no epoch file. If it is restored on all members, a new cluster begins with it. If it
+// is restored on one member of a running cluster, that member fetches the state of the others
+// instead.
 func TestRestoredBackup(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -149,8 +150,9 @@ func TestRestoredBackup(t *testing.T) {
 	}
 }
 
-// A replica loses all snapshots, or they are damaged, and keeps its entries. It borrows a snapshot,
-// and its journal still counts: with the policy memory nothing continues without it.
+// A replica's snapshots are all lost or damaged, but it still has its entries. It copies a snapshot
+// from another member, so that its journal stays usable. With the policy memory, the cluster cannot
+// continue without that journal.
 func TestAJournalWithoutSnapshots(t *testing.T) {
 	c := newTrio(t, func(cfg *Config) { cfg.SnapshotEntries, cfg.Durability = 100, DurabilityMemory })
 	restart := func() {
@@ -170,7 +172,8 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 		}
 		return true
 	}
-	for begun := uint64(0); begun == 0; restart() { // each start begins a segment, and old ones go
+	// each start begins a new segment, so that old ones can be removed
+	for begun := uint64(0); begun == 0; restart() {
 		for c.execute(100); !saved(); {
 			c.execute(10)
 		}
@@ -178,7 +181,7 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 	}
 	before := c.text(1)
 	for _, damage := range []func(string) error{os.Remove, func(name string) error { return os.Truncate(name, 100) }} {
-		// If others had to give it the state, its snapshot follows.
+		// If the replica had to fetch the whole state, it saves its snapshot a little later.
 		c.wait("a snapshot of replica 1", func() bool { return len(c.services[1].Replica().storage.journal.Snapshots()) > 0 })
 		for id := 1; id <= 3; id++ {
 			c.stop(id)
@@ -201,12 +204,13 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 	}
 }
 
-// The cluster runs without journals for a time. One that returns with its old journal takes the
-// state of the others; and when all return with theirs, they do not go back to that state unasked.
+// The cluster runs without journals for a time. A replica that returns with its old journal fetches
+// the state of the others. When all return with their old journals, they do not go back to that old
+// state without an operator.
 func TestJournalsThatWereLeft(t *testing.T) {
 	journals := true
 	c := newTrio(t, func(cfg *Config) {
-		cfg.Durability = DurabilityOneDisk // whoever leads has the disk that it waits for
+		cfg.Durability = DurabilityOneDisk // any leader can meet this policy with its own disk
 		if !journals {
 			cfg.Durability, cfg.LeftJournal, cfg.Journal = DurabilityNone, cfg.Journal, ""
 		}
@@ -241,8 +245,8 @@ func TestJournalsThatWereLeft(t *testing.T) {
 	})
 }
 
-// All journals are gone, although the replicas ran before: their disks may only not be mounted. No
-// new cluster begins by itself.
+// All journals are gone, although the replicas have run before. No new cluster may begin by itself,
+// because the disks may just not be mounted.
 func TestAllJournalsAreGone(t *testing.T) {
 	found := false
 	c := newTrio(t, func(cfg *Config) { cfg.Found = found })
@@ -271,11 +275,11 @@ func TestAllJournalsAreGone(t *testing.T) {
 	c.execute(1)
 }
 
-// Two replicas that have lost everything begin a new cluster on an operator's word, while the third
-// one is away. That one keeps its journal, says so, and does not disturb them, whether they have
-// fewer entries by then or more.
+// Two replicas that have lost everything begin a new cluster with Config.Found, while the third is
+// away. When the third returns, it keeps its journal and reports the conflict. It does not disturb
+// the new cluster, whether that has fewer entries by then or more.
 func TestAClusterBeganAnewMeanwhile(t *testing.T) {
-	for restarts := range 3 { // how often the old cluster continued: so many epochs more it has had
+	for restarts := range 3 { // each restart gives the old cluster one more epoch
 		t.Run(fmt.Sprint(restarts), func(t *testing.T) { beginAnewMeanwhile(t, restarts) })
 	}
 }
@@ -318,8 +322,9 @@ func beginAnewMeanwhile(t *testing.T, restarts int) {
 	c.execute(1)
 }
 
-// A replica's journal is replaced by an old copy while all are stopped. With one other replica it
-// does not continue: what both had may be lost. With all others it gets what it lacks.
+// A replica's journal is replaced by an old copy while all replicas are stopped. With only one
+// other replica, the cluster must not continue, because acknowledged entries may be lost. Once all
+// replicas run, the replica fetches the entries that it lacks.
 func TestAnOldCopyOfAJournal(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -363,7 +368,8 @@ func TestAnOldCopyOfAJournal(t *testing.T) {
 	}
 }
 
-// A majority of fewer members may not have what was acknowledged.
+// A configuration that leaves out a member is refused, because a majority of the remaining members
+// may lack acknowledged entries.
 func TestMembersAreLeftOut(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -377,7 +383,8 @@ func TestMembersAreLeftOut(t *testing.T) {
 	}
 }
 
-// A state that is behind what others count on in the journal does not take its place.
+// A fetched state must not replace a journal that has later entries, if other members rely on that
+// journal.
 func TestStateBehindTheJournal(t *testing.T) {
 	s := &storage{at: consensus.Position{Index: 10}}
 	f := fetch{r: &Replica{storage: s}}
@@ -394,8 +401,8 @@ func TestStateBehindTheJournal(t *testing.T) {
 	}
 }
 
-// A function that waits for the loop when the replica stops is not called: the node's memory is
-// gone by then, and a request for the state would crash the process.
+// A function that is still waiting in Do when the replica stops is not called. The node's memory is
+// unmapped by then, so a request for the state would crash the process.
 func TestDoAfterTheLoopHasEnded(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)

@@ -6,30 +6,34 @@ import (
 	"exchange/consensus"
 )
 
-// aside are entries that were decided while the state was being copied. They are taken out of the
-// log, which is short: a leader that waits for this replica to read it could propose nothing.
+// aside buffers the entries that are committed while the state is being copied, and cannot be
+// applied yet. They are taken out of the log because the log is small. Otherwise the leader would
+// have to wait for this replica to read them, and could propose nothing.
 type aside struct {
 	entries []consensus.Entry
-	bytes   int // of their payloads
+	bytes   int // the total size of their payloads
 }
 
-// asideBytes bounds them. Later ones stay in the log.
+// asideBytes bounds the buffered payloads. Further entries stay in the log.
 const asideBytes = 256 << 20
 
-// setAside takes the decided entries out of the node's log.
+// setAside moves the committed entries from the node's log into the buffer.
 func (g *gate) setAside(n *consensus.Node) {
-	// the payload of one that the journal had no room for lies in the log
+	// While g.full is set, an entry waits for room in the journal, and its payload still points
+	// into the log. So the log must not be read further.
 	for a := &g.aside; !g.full && a.bytes < asideBytes; {
 		e, ok := n.Next()
 		if !ok {
 			return
 		}
 		e.Payload = slices.Clone(e.Payload)
-		a.entries, a.bytes = append(a.entries, e), a.bytes+len(e.Payload)
+		a.entries = append(a.entries, e)
+		a.bytes += len(e.Payload)
 	}
 }
 
-// next puts the next decided entry into e; false: there is none.
+// next puts the next committed entry into e, from the buffer or else from the node. It returns
+// false if there is none.
 func (a *aside) next(n *consensus.Node, e *consensus.Entry) (ok bool) {
 	if len(a.entries) == 0 {
 		*e, ok = n.Next()

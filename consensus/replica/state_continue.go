@@ -7,15 +7,16 @@ import (
 	"exchange/consensus"
 )
 
-// A replica with a journal usually lacks only the entries decided since it stopped. It fetches
-// these from another member's memory or journal, and continues its own journal with them. If no
-// member has them any more, it takes the whole state.
+// A replica with a journal usually lacks only the entries that were committed since it stopped. It
+// fetches them from another member's memory or journal, and appends them to its own journal. If no
+// member has them any more, the replica fetches the whole state.
 
 // liveEntries is how many entries one turn of the loop applies while a running application catches
 // up.
 const liveEntries = 256
 
-// begin finds the state to continue from. It runs on the loop.
+// begin chooses the state that the transfer starts from: the running application's state, the state
+// that was loaded from the journal, or an empty one. It runs on the loop.
 func (f *fetch) begin() {
 	r := f.r
 	if r.storage != nil && (r.storage.gap.Load() || f.refused > 0) {
@@ -25,18 +26,27 @@ func (f *fetch) begin() {
 	case r.storage == nil:
 		f.staged = r.app.Stage()
 	case r.storage.gap.Load() || f.refused > 0:
-		f.staged, r.intact = r.app.Stage(), false // it may be loaded in place
+		f.staged = r.app.Stage()
+		r.intact = false // the new state may be loaded into the memory of the present one
 	case r.intact && r.applied.Index > 0:
-		f.at, f.members, f.live, f.continues = r.applied, r.members.state, true, true
+		f.at = r.applied
+		f.members = r.members.state
+		f.live = true
+		f.continues = true
 	case r.loaded != nil && r.loaded.at.Index > 0:
-		f.staged, f.at, f.members, f.continues = r.loaded.staged, r.loaded.at, r.loaded.members, true
+		f.staged = r.loaded.staged
+		f.at = r.loaded.at
+		f.members = r.loaded.members
+		f.continues = true
 	default:
-		f.staged, r.intact = r.app.Stage(), false
+		f.staged = r.app.Stage()
+		r.intact = false
 	}
 	r.loaded = nil
 }
 
-// needsAll tells whether the whole state is needed after this outcome of follow.
+// needsAll reports whether the whole state must be fetched, given the result of follow. If so, it
+// prepares f for that.
 func (f *fetch) needsAll(err error) bool {
 	switch {
 	case errors.Is(err, ErrStaged):
@@ -48,7 +58,7 @@ func (f *fetch) needsAll(err error) bool {
 	case errors.Is(err, ErrGone):
 		f.refused++
 		if f.refused < len(f.r.sources()) {
-			return false // another one may have them
+			return false // another source may have the entries
 		}
 	default:
 		return false
@@ -68,7 +78,8 @@ func (f *fetch) request() string {
 	return fmt.Sprint(entriesRequest, f.at.Index)
 }
 
-// take applies the entries of an answer, and appends them to the journal if that leads there.
+// take applies the entries of an answer. If the transfer continues the journal, take also appends
+// them to it.
 func (f *fetch) take(entries []byte) error {
 	for f.live && len(entries) > 0 {
 		err := ErrStopping
@@ -84,7 +95,8 @@ func (f *fetch) take(entries []byte) error {
 	return f.apply(entries)
 }
 
-// applyLive applies some entries to the application itself. It runs on the loop.
+// applyLive applies up to liveEntries entries to the running application, and returns the rest. It
+// runs on the loop.
 func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 	for n := 0; n < liveEntries && len(entries) > 0; n++ {
 		after, payload, rest, err := nextEntry(entries, f.at)
@@ -95,16 +107,18 @@ func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 			return entries, err
 		}
 		f.passes(after, payload)
-		f.r.applied, entries = after, rest
+		f.r.applied = after
+		entries = rest
 		f.r.applyEntry(payload)
 		f.members = f.r.members.state
 	}
 	return entries, nil
 }
 
-// reached checks that the state has what the present epoch began with. A whole state takes the
-// place of the journal, so it must have everything that others count on being there: a follower may
-// be behind that.
+// reached checks that the fetched state is recent enough to be installed. A state that continues
+// the journal must have reached the base of the present epoch. A whole state replaces the journal,
+// so it must include every entry that other members rely on this journal for. A follower's state
+// may be older than that.
 func (f *fetch) reached() error {
 	if !f.continues {
 		if s := f.r.storage; s != nil && s.counts.Load() && f.at.Index < s.at.Index {

@@ -15,18 +15,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// entryTail keeps the entries decided since a state was copied, for the replica that gets the
-// state: loading it takes so long that the log, which is a ring, no longer holds them. An entry is
+// entryTail keeps the entries that were committed since a state was copied, for the replica that
+// fetches that state. Loading a state takes so long that the log, which is a ring buffer, has
+// overwritten them by then. Each entry has this format, with little-endian integers:
 //
-//	position behind it, u32 length, payload
+//	position after the entry, u32 length, payload
 //
-// little endian. Only the loop changes it. The content of a chunk never changes, so others may read
-// the chunks that they got.
+// Only the loop changes an entryTail. Bytes in a chunk never change once they are written, so other
+// goroutines may read the chunks that they have got.
 type entryTail struct {
-	chunks []tailChunk // the oldest first; nil: nothing is kept
-	first  uint64      // index of the first entry that is kept, or will be
-	asked  int64       // monotonic ns when it was last asked for
-	held   bool        // the journal needs them (snapshot_begin.go)
+	chunks []tailChunk // the oldest first; nil if no entries are being kept
+	first  uint64      // the index of the oldest entry that is kept, or of the next one to come
+	asked  int64       // when the entries were last asked for, in monotonic ns
+	held   bool        // true while the journal needs the entries (snapshot_begin.go)
 }
 
 type tailChunk struct {
@@ -35,28 +36,30 @@ type tailChunk struct {
 }
 
 const (
-	tailChunkBytes = 1 << 20 // of a chunk, but for one entry that is longer
+	tailChunkBytes = 1 << 20 // the size of a chunk, unless a single entry is longer
 	// tailChunks bounds the chunks kept. A replica that needs older entries has to take a newer
 	// state.
 	tailChunks = 128
-	// tailPatience: the entries are dropped when nobody has asked for them for so long.
+	// tailPatience is how long the entries are kept after the last request for them.
 	tailPatience = 30 * time.Second
-	// tailPiece and longestPiece are the least and the most that pieceBytes gives.
+	// tailPiece and longestPiece are the lowest and the highest result of pieceBytes.
 	tailPiece    = 4 << 20
 	longestPiece = 32 << 20
 	tailHeader   = 20 + 4
 	tailMagic    = "RPENTRY1"
 )
 
-// pieceBytes bounds one answer with entries, except that it has at least one entry. Each answer
-// costs a round trip, so a cluster with a long log, as a far standby needs it, sends longer ones.
+// pieceBytes bounds the bytes of one answer with entries, but an answer may always have one entry.
+// Each answer costs a round trip. So a cluster with a large log, which a far standby needs, sends
+// longer answers.
 func (c *Config) pieceBytes() int { return min(max(c.LogBytes/2, tailPiece), longestPiece) }
 
-// nearBytes is the longest answer after which a replica continues from the log. Such an answer was
-// not cut off, and the log holds what is committed during the next one for long enough.
+// nearBytes is the size of an answer at or below which a replica stops fetching entries, and
+// continues from the log. Such a short answer was not cut off by pieceBytes. It also shows that the
+// log is large enough for the entries that are committed meanwhile.
 func (c *Config) nearBytes() int { return min(c.LogBytes/4, c.pieceBytes()/2) }
 
-// begin keeps what follows the entry with the index, if it is not being kept already.
+// begin starts to keep the entries after index, unless entries are being kept already.
 func (t *entryTail) begin(index uint64, now int64) {
 	t.asked = now
 	if t.chunks == nil {
@@ -64,7 +67,7 @@ func (t *entryTail) begin(index uint64, now int64) {
 	}
 }
 
-// add keeps an entry, if anything is kept: its payload, and the position behind it.
+// add keeps an entry's payload and the position after it. It does nothing unless begin was called.
 func (t *entryTail) add(after consensus.Position, payload []byte) {
 	if t.chunks == nil {
 		return
@@ -100,8 +103,8 @@ func (t *entryTail) after(index uint64, now int64) ([]tailChunk, error) {
 	return append([]tailChunk(nil), t.chunks[max(i, 0):]...), nil
 }
 
-// copyEntries returns the entries applied after the one with the index, in the format of the
-// transfer: whole entries, some MiB at most. What is not in memory is read from the journal.
+// copyEntries returns the applied entries after index, in the format of entryTail, with about
+// pieceBytes at most. It reads them from the journal if they are not in memory.
 func (r *Replica) copyEntries(index uint64, chain string) (io.WriterTo, error) {
 	a, err := r.keptEntries(index)
 	if err != nil && r.storage != nil {
@@ -142,16 +145,17 @@ func (r *Replica) keptEntries(index uint64) (io.WriterTo, error) {
 	return bytes.NewReader(seal(out)), nil
 }
 
-// errNotHere: the entries that were asked for follow another history.
+// errNotHere means that the source's journal differs from the receiver's at the entry before the
+// requested ones.
 var errNotHere = fmt.Errorf("%w: the journals do not agree on the entry before them", ErrGone)
 
-// entriesAfter is the request for the entries behind a position.
+// entriesAfter returns the request for the entries after a position.
 func entriesAfter(at consensus.Position) string {
 	return fmt.Sprintf("%s%d&chain=%d", entriesRequest, at.Index, at.Chain)
 }
 
-// entries reads from the journal what copyEntries returns. chain, if not empty, is that of the
-// entry with the index.
+// entries reads the answer of copyEntries from the journal. chain is the receiver's Position.Chain
+// at index, or empty.
 func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 	out := []byte(tailMagic)
 	last := s.journal.Last()
@@ -167,13 +171,13 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 		return append(out, e.Payload...)
 	})
 	if errors.As(err, new(*journal.Damage)) && !planted.Bug("damage before a snapshot stops a recovery") {
-		return nil, fmt.Errorf("%w: %w", ErrGone, err) // a snapshot may be behind the damage
+		return nil, fmt.Errorf("%w: %w", ErrGone, err) // the receiver may find a snapshot that is after the damage
 	}
 	return answer, err
 }
 
-// records reads from the journal what another member needs to repair its own. This journal may be
-// damaged too, at other records. The answer ends with the record that reaches so many bytes.
+// records reads the records that another member needs to repair its journal. This journal may be
+// damaged too, at other records. The answer ends with the record at which it reaches enough bytes.
 func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	if s.opened.Load() {
 		answer, err := s.copyRecords([]byte(recordsMagic), after, enough, appendRecord)
@@ -195,7 +199,8 @@ func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	return bytes.NewReader(seal(out)), err
 }
 
-// copyRecords appends records until they have enough bytes.
+// copyRecords appends the journal's records after an entry to out, using add, until it has appended
+// enough bytes. It returns out with a checksum.
 func (s *storage) copyRecords(out []byte, after uint64, enough int,
 	add func([]byte, *journal.Record) []byte) (io.WriterTo, error) {
 	records, err := s.journal.Read(after)
@@ -221,10 +226,10 @@ func (s *storage) copyRecords(out []byte, after uint64, enough int,
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal appends the checksum.
+// seal appends the CRC32C of b to b.
 func seal(b []byte) []byte { return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)) }
 
-// unseal checks an answer and returns its entries.
+// unseal checks the magic string and the checksum of an answer, and returns the bytes between them.
 func unseal(b []byte, magic string) ([]byte, error) {
 	if len(b) < len(magic)+crc32.Size || string(b[:len(magic)]) != magic {
 		return nil, errVersion
@@ -236,8 +241,9 @@ func unseal(b []byte, magic string) ([]byte, error) {
 	return body[len(magic):], nil
 }
 
-// nextEntry splits off the first entry. It must follow at: the next index, and the chain over all
-// payloads so far.
+// nextEntry splits the first entry off b. It checks that the entry follows the position at: the
+// entry must have the next index, and must continue the checksum over all payloads
+// (Position.Chain).
 func nextEntry(b []byte, at consensus.Position) (after consensus.Position, payload, rest []byte, err error) {
 	after, rest, ok := consensus.DecodePosition(b)
 	if !ok || len(rest) < 4 || uint64(len(rest)-4) < uint64(binary.LittleEndian.Uint32(rest)) {
@@ -255,5 +261,6 @@ func follows(at, after consensus.Position, payload []byte) bool {
 	if planted.Bug("kept entries have a gap") {
 		return after.Index > at.Index
 	}
-	return after.Index == at.Index+1 && after.Offset > at.Offset && after.Chain == crc32.Update(at.Chain, castagnoli, payload)
+	return after.Index == at.Index+1 && after.Offset > at.Offset &&
+		after.Chain == crc32.Update(at.Chain, castagnoli, payload)
 }

@@ -2,10 +2,10 @@ package replica
 
 import "testing"
 
-// A replica that took an answer that was cut off for the last one would try the log hours too
-// early.
+// An answer that was cut off at pieceBytes must not look like the last answer. Otherwise the
+// replica would try to continue from the log while it still lacks many entries.
 func TestAnAnswerThatWasCutOffIsNotTheLast(t *testing.T) {
-	const releasedLimit = 70 << 20 // the longest answer that earlier programs read
+	const releasedLimit = 70 << 20 // the longest answer that earlier releases read
 	for c := (Config{LogBytes: 1 << 12}); c.LogBytes <= 1<<30; c.LogBytes *= 2 {
 		if piece, near := c.pieceBytes(), c.nearBytes(); 2*near > piece || 4*near > c.LogBytes || 2*piece > releasedLimit {
 			t.Errorf("with a log of %d bytes, answers have up to %d, and %d end the transfer", c.LogBytes, piece, near)

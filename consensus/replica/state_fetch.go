@@ -20,43 +20,55 @@ import (
 	"exchange/internal/planted"
 )
 
+// This file has the receiver's side of a state transfer (state_source.go has the requests). The
+// receiver loads everything into a Staged, outside the loop:
+//
+//  1. begin looks for a state of its own that lacks only entries (state_continue.go). If there is
+//     one, steps 2 and 3 are skipped.
+//  2. pieces fetches the application's Stores, which only grow, piece by piece.
+//  3. state fetches the rest of the state, at one position of the log.
+//  4. follow fetches the entries after that position, until the log still has the next ones.
+//  5. install makes the loop continue from that state.
+
 const (
 	// fetchPause is how long a replica waits before it asks the others again.
 	fetchPause = 50 * time.Millisecond
-	// headerTimeout bounds the wait for the beginning of an answer: the source copies its state
-	// first.
+	// headerTimeout bounds the wait for the beginning of an answer. It is long, because the source
+	// copies its state first.
 	headerTimeout = time.Minute
-	// maxPieces bounds the pieces taken of one source: more than the largest stores have.
+	// maxPieces bounds the pieces that are fetched from one source. Even the largest stores have
+	// fewer.
 	maxPieces = 1 << 14
-	// urgentAfter is how long the followers are asked for their state before the leader has to copy
-	// its own.
+	// urgentAfter is how long only followers are asked for their state. After that the leader has
+	// to copy its own state too.
 	urgentAfter = 3 * time.Second
-	// installTries bounds how often more entries are asked for because the log went on beyond those
-	// there are.
+	// installTries bounds the attempts to install a state. An attempt fails if the log no longer
+	// has the entries after the state, and more entries are fetched before the next one.
 	installTries   = 8
 	entriesRequest = "/v1/state/entries?after="
 	maxEntries     = longestPiece + 2*tailChunkBytes + 64<<20
 )
 
-// ErrStaged: the data received does not continue the staged state, which is therefore useless. A
-// Staged wraps it.
+// ErrStaged means that the received data does not continue the staged state, which therefore cannot
+// be used. The methods of a Staged return errors that wrap it.
 var ErrStaged = errors.New("the received data does not continue the staged state")
 
 // Transfer describes the transfer of a state: its source, size and duration.
 type Transfer struct {
 	From                  int
-	Bytes, State, Entries int64 // all; of the last state; of the entries behind it
+	Bytes, State, Entries int64 // the bytes in total, of the last state, and of the entries after it
 	Pieces, Took          time.Duration
 	At                    consensus.Position
 }
 
-// fetchState asks the other replicas for their state until one sends it, and installs it. It asks
-// followers before the leader: a replica applies nothing while it copies its state, and the
-// leader's clients would have to wait. The staged part is kept when a source dies.
+// fetchState asks the other voters for their state until one sends it, and installs that state. It
+// asks followers before the leader, because a replica applies nothing while it copies its state,
+// and the leader's clients would have to wait. If a source dies, the part that was received is
+// kept.
 func (r *Replica) fetchState() {
 	r.fetches.Add(1)
 	if !r.fetching.CompareAndSwap(false, true) {
-		return // the one that runs sees that another was asked for
+		return // the fetchState that is running checks r.fetches when it ends
 	}
 	asked := r.fetches.Load()
 	defer func() {
@@ -73,8 +85,11 @@ func (r *Replica) fetchState() {
 	f := fetch{r: r, began: time.Now(), life: life}
 	client := r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
-	// who has just started does not know yet who leads; the leader does
-	last, spare, joins := "", "&spare=leader", fmt.Sprint("&epoch=", r.adoptedMemory())
+	// A replica that has just started does not know the leader yet. So the first round sends
+	// &spare=leader, which makes the leader refuse.
+	last := ""
+	spare := "&spare=leader"
+	joins := fmt.Sprint("&epoch=", r.adoptedMemory())
 	if r.storage != nil {
 		joins = fmt.Sprint("&epoch=", r.storage.record().Begun.Memory())
 	}
@@ -92,7 +107,7 @@ func (r *Replica) fetchState() {
 			}
 			f.done.Took = time.Since(f.began)
 			if err != nil && spare != "" {
-				continue // all are asked again
+				continue // the next round asks all sources again, without &spare
 			}
 			if (err == nil || err.Error() != last) && r.cfg.StateTaken != nil {
 				r.cfg.StateTaken(f.done, err)
@@ -112,7 +127,7 @@ func (r *Replica) fetchState() {
 	}
 }
 
-// sources lists the other voters, the leader last.
+// sources returns the other voters, with the leader last.
 func (r *Replica) sources() (all []Member) {
 	list := r.Members()
 	leader, _ := list.Member(r.Status().Leader)
@@ -127,11 +142,11 @@ func (r *Replica) sources() (all []Member) {
 	return all
 }
 
-// Ask sends a request to another replica, whose Answer answers it.
+// Ask sends a request to another replica's Answer, and returns the answer.
 type Ask func(request string) (io.ReadCloser, error)
 
-// TakeState fetches the state of one other replica. It is for embedded replicas, whose owner
-// chooses the source and transports the data; others fetch it by themselves.
+// TakeState fetches the state of one other replica. It is meant for embedded replicas, whose owner
+// chooses the source and carries the data. Other replicas fetch their state by themselves.
 func (r *Replica) TakeState(ask Ask) error {
 	f := fetch{r: r, began: time.Now(), life: *r.life.Load()}
 	return f.from(ask)
@@ -141,22 +156,22 @@ func (r *Replica) TakeState(ask Ask) error {
 type fetch struct {
 	r        *Replica
 	ask      Ask
-	life     context.Context // of the loop that it is for
+	life     context.Context // ends when the replica leaves the epoch that needs this state
 	staged   Staged
-	at       consensus.Position // of what is staged
-	policy   policyState        // there
-	members  Membership         // the same
+	at       consensus.Position // the position of the state so far
+	policy   policyState        // the durability policy at that position
+	members  Membership         // the list of members at that position
 	policyAt int64              // when the source was asked for the policy
 	began    time.Time
 	done     Transfer
 
-	// The journal, or the application, has a state that only lacks entries (state_continue.go).
+	// continues is true if this replica has a state that lacks only entries (state_continue.go).
 	continues bool
-	live      bool // it is the application's
-	refused   int  // so many sources do not have these entries
+	live      bool // true if that state is the running application's, and not a Staged
+	refused   int  // how many sources have refused because they lack these entries
 }
 
-// from takes the state of one replica.
+// from fetches the state from one source, and installs it.
 func (f *fetch) from(ask Ask) (err error) {
 	f.ask = ask
 	if f.staged == nil && !f.live && !f.r.Do(f.begin) {
@@ -200,7 +215,7 @@ func (f *fetch) pieces() error {
 			return errors.Join(err, drained(c))
 		})
 		if errors.Is(err, errors.ErrUnsupported) {
-			return nil // the state has everything
+			return nil // the source has no Stores, so its state has everything
 		}
 		if err != nil || !more {
 			return err
@@ -227,7 +242,9 @@ func (f *fetch) state() error {
 		if err := f.staged.Restore(c); err != nil {
 			return err
 		}
-		f.at, f.members, f.done.State = at, members, c.n
+		f.at = at
+		f.members = members
+		f.done.State = c.n
 		if err := drained(c); err != nil {
 			return err
 		}
@@ -238,7 +255,7 @@ func (f *fetch) state() error {
 	})
 }
 
-// drained reads a stream to its end, where the checksum is.
+// drained checks that no data is left in c. It reads c to its end, which verifies the checksum.
 func drained(c *chunkReader) error {
 	if n, err := io.Copy(io.Discard, c); err != nil {
 		return fmt.Errorf("%w: %w", ErrStaged, err)
@@ -248,8 +265,8 @@ func drained(c *chunkReader) error {
 	return nil
 }
 
-// follow fetches the entries decided since the state was copied, until few are missing, and
-// installs the state.
+// follow fetches the entries that were committed since the state was copied. When only a few are
+// missing, it installs the state.
 func (f *fetch) follow() error {
 	if err := f.askPolicy(); err != nil {
 		return fmt.Errorf("policy: %w", err)
@@ -287,9 +304,10 @@ func (f *fetch) follow() error {
 	}
 }
 
-// askPolicy finds the policy in force, which a state does not contain. The source may be further
-// than the state. If its policy is weaker for that, the entries of the state were stored as the
-// stronger one demands.
+// askPolicy asks the source for the durability policy in effect, which is not part of a state. The
+// source may be further in the log than the state, and may have a weaker policy by then. That is
+// safe: the policy is lowered only after the earlier entries were stored as the stronger policy
+// demands.
 func (f *fetch) askPolicy() error {
 	r := f.r
 	own := policyNamed(r.cfg.Durability)
@@ -305,8 +323,9 @@ func (f *fetch) askPolicy() error {
 	f.policyAt = Now()
 	p.policy = cmp.Or(policyNamed(source.InForce), own)
 	p.logged = cmp.Or(policyNamed(source.Logged), p.policy)
-	p.loweredFrom, p.loweredAt = policyNamed(source.LoweredFrom), Now()-int64(source.LoweredAgo)
-	if f.continues { // the source may be behind this journal, or have no state
+	p.loweredFrom = policyNamed(source.LoweredFrom)
+	p.loweredAt = Now() - int64(source.LoweredAgo)
+	if f.continues { // the source may have fewer entries than this journal, or no state
 		named, _ := r.storage.named.get()
 		p.policy, p.logged = max(p.policy, named), max(p.logged, named)
 		if source.InForce == "" {
@@ -316,9 +335,10 @@ func (f *fetch) askPolicy() error {
 	return err
 }
 
-// passes notes an entry that the staged state has got.
+// passes advances the position and the policy of the fetched state past an entry.
 func (f *fetch) passes(after consensus.Position, payload []byte) {
-	f.at, f.policy = after, f.policy.after(payload[0], policyNamed(f.r.cfg.Durability), f.policyAt)
+	f.at = after
+	f.policy = f.policy.after(payload[0], policyNamed(f.r.cfg.Durability), f.policyAt)
 }
 
 func (f *fetch) apply(entries []byte) error {
@@ -333,7 +353,7 @@ func (f *fetch) apply(entries []byte) error {
 			err = f.members.applyTo(f.staged, after.Index, payload)
 		}
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrStaged, err) // it may be applied in part
+			return fmt.Errorf("%w: %w", ErrStaged, err) // the entry may have been applied in part
 		}
 		f.passes(after, payload)
 		entries = rest
@@ -341,7 +361,7 @@ func (f *fetch) apply(entries []byte) error {
 	return nil
 }
 
-// install makes the loop continue from the state.
+// install makes the loop continue from the fetched state.
 func (f *fetch) install() error {
 	err := ErrStopping
 	f.r.Do(func() {
@@ -353,7 +373,8 @@ func (f *fetch) install() error {
 			return
 		}
 		f.r.putInForce(f.policy)
-		// Otherwise the node has the log, and finds the changes there.
+		// The node needs the state's voters only if it continues from the state's position.
+		// Otherwise it still has its log, and finds the changes of members there.
 		if list := f.r.takeMembers(f.members); atNode {
 			f.r.connectMembers(false)
 			f.r.setVoters(list)
@@ -363,27 +384,32 @@ func (f *fetch) install() error {
 	return err
 }
 
-// install runs on the loop.
+// install replaces the application's state by s, which is at the given position. It runs on the
+// loop.
 func (r *Replica) install(s Staged, at consensus.Position) error {
 	if r.atNode {
 		if err := r.node.InstallSnapshot(at); err != nil {
 			return err
 		}
-		r.gate.aside = aside{} // the node goes on behind the state
+		r.gate.aside = aside{} // the node continues after the state, so the buffered entries are not needed
 	} else if at.Index < r.applied.Index {
 		return fmt.Errorf("the state at entry %d is too old: entry %d was applied here", at.Index, r.applied.Index)
 	}
 	r.streams.close("this replica installs the state of another one")
 	if s == nil {
-		// The application has the state already.
+		// The entries were applied to the running application, so there is nothing to install.
 	} else if err := s.Install(); err != nil {
-		// the node has gone on to it
+		// The node may have moved to the new position already, so the replica cannot continue.
 		r.Fail(fmt.Errorf("the received state cannot be installed: %w", err))
 		return err
 	}
-	r.applied, r.appliedAt, r.haveState, r.atNode, r.intact = at, r.now, true, false, true
+	r.applied = at
+	r.appliedAt = r.now
+	r.haveState = true
+	r.atNode = false
+	r.intact = true
 	if !planted.Bug("kept entries have a gap") {
-		r.tail = entryTail{} // the next entries do not follow those kept
+		r.tail = entryTail{} // the kept entries do not lead up to the new position
 	}
 	return nil
 }
@@ -400,12 +426,13 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 	return read(body)
 }
 
-// httpClient makes a client for the other members' State; 0: no bound.
+// httpClient returns a client for requests to other members. whole bounds a request with its whole
+// answer, and header bounds the wait for the answer's header. 0 means no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
 		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.shownID()}}
 	}
-	names.Recall(names.File(c.Dir, c.ID)) // for those who ask before the replica is open
+	names.Recall(names.File(c.Dir, c.ID)) // loads stored addresses, for callers without an open replica
 	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
 	client := &http.Client{Transport: withSecrets{transport, c, c.shownID()}}
 	if whole > 0 {
@@ -440,7 +467,7 @@ func httpGet(ctx context.Context, client *http.Client, address, request string) 
 	return nil, statusError{resp.StatusCode, string(bytes.TrimSpace(text))}
 }
 
-// statusError is an answer that refuses a request.
+// statusError is an HTTP answer with an error status.
 type statusError struct {
 	status int
 	text   string

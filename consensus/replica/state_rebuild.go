@@ -11,58 +11,64 @@ import (
 	"exchange/internal/planted"
 )
 
-// A replica applies nothing while State.Copy runs, so its clients would wait. While it has a stream
-// of its own, it therefore makes the copy from its journal: outside the loop it loads its newest
-// snapshot once more, and applies the entries up to the position of the state. That takes the
-// memory of a second state, and no time of the loop.
+// A replica applies nothing while State.Copy runs, so its clients would have to wait. A replica
+// that serves clients through a stream therefore makes the copy from its journal. Outside the loop,
+// it loads its newest snapshot a second time, and applies the entries up to the position of the
+// requested state. That needs memory for a second state, but does not delay the loop.
 //
-// If that fails, as with a damaged journal, the next copy is made from the application's own state.
+// If that fails, for example because the journal is damaged, the next copy is made from the
+// application's own state.
 
 // Rebuilder is a State whose copy can be made from the journal.
 type Rebuilder interface {
-	// Rebuild is called on the loop, instead of Copy. The loop applies entries again at once.
+	// Rebuild is called on the loop, instead of Copy. The loop continues to apply entries as soon
+	// as it returns.
 	Rebuild() Rebuilt
 }
 
-// Rebuilt is a second state on its way to the position of a Rebuilder. One goroutine outside the
-// loop calls its methods.
+// Rebuilt is a second state, which is built from the journal up to the position of its Rebuilder.
+// One goroutine outside the loop calls its methods.
 type Rebuilt interface {
-	// Restore loads an earlier snapshot. It need not read all of it.
+	// Restore loads an earlier snapshot. It need not read the whole snapshot.
 	Restore(snapshot io.Reader) error
-	// Apply applies the next payload behind it.
+	// Apply applies the next payload after the snapshot.
 	Apply(payload []byte) error
-	// Copy does for the Rebuilder what State.Copy would have done, or says how the states differ.
+	// Copy gives the Rebuilder the data that State.Copy would have copied. It returns an error if
+	// the two states differ.
 	Copy() error
 }
 
-// Occupied is implemented by an application that knows whether clients would notice a State.Copy.
-// Another replica is then asked for its state first. A follower without clients also sleeps longer.
+// Occupied is implemented by an application that knows whether it has clients, which would notice
+// the pause of a State.Copy. If it has clients, other replicas are asked for their state first. A
+// follower without clients also sleeps longer.
 type Occupied interface {
 	// HasClients is called on the loop.
 	HasClients() bool
 }
 
-// capture is the application's state at one position, until it is copied.
+// capture refers to the application's state at one position, until copyCaptured has copied it.
 type capture struct {
 	state   State
 	at      consensus.Position
 	members string
-	rebuilt Rebuilt // nil: the replica is frozen
+	rebuilt Rebuilt // nil if the loop is frozen for a plain State.Copy
 }
 
-// rebuilds tells whether the next copy is made from the journal. It runs on the loop.
+// rebuilds reports whether the next copy will be made from the journal. It runs on the loop.
 func (r *Replica) rebuilds() bool {
 	s := r.storage
-	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() && !planted.Bug("a state is copied in the loop's time")
+	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() &&
+		!planted.Bug("a state is copied in the loop's time")
 }
 
-// copyPauses tells whether clients would have to wait for the next copy. It runs on the loop.
+// copyPauses reports whether clients would have to wait during the next copy. It runs on the loop.
 func (r *Replica) copyPauses() bool {
 	app, knows := r.app.(Occupied)
 	return knows && app.HasClients() && !r.rebuilds()
 }
 
-// capture runs on the loop. Unless it fails, the caller must call copyCaptured.
+// capture prepares a copy of the state at the applied position. It runs on the loop. If it
+// succeeds, the caller must call copyCaptured.
 func (r *Replica) capture(has string) (c capture, err error) {
 	rebuilds := r.rebuilds()
 	if rebuilds && r.storage.rebuilding.Load() {
@@ -81,12 +87,13 @@ func (r *Replica) capture(has string) (c capture, err error) {
 		c.rebuilt = state.Rebuild()
 		r.Thaw()
 	}
-	c.at, c.members = r.applied, r.members.state.encode()
+	c.at = r.applied
+	c.members = r.members.state.encode()
 	return c, nil
 }
 
-// copyCaptured copies the state outside the loop. With asFollower, a replica that comes to lead
-// while it is frozen gives up with errCopying.
+// copyCaptured copies the state outside the loop. If asFollower is set and the replica becomes the
+// leader during the copy, it gives up with errCopying, provided that the state is Interruptible.
 func (r *Replica) copyCaptured(c capture, asFollower bool) error {
 	if s := r.storage; c.rebuilt != nil {
 		defer s.rebuilding.Store(false)
@@ -127,7 +134,8 @@ func (s *storage) rebuild(c capture) error {
 	return errNoBeginning
 }
 
-// replayBeside applies the entries between a snapshot and a capture, while the loop appends more.
+// replayBeside applies the journal's entries from a snapshot's position up to the captured
+// position. The loop continues to append entries meanwhile.
 func (s *storage) replayBeside(at consensus.Position, c capture) error {
 	ended := func() bool {
 		return s.r.stopping.Load() || s.r.leaving.Load() || s.gap.Load() || s.journal.Err() != nil

@@ -9,12 +9,12 @@ import (
 	"exchange/testnet"
 )
 
-// heldRelay is a relay whose copies wait until the test lets them go on.
+// heldRelay is a relay whose copies of the state wait until the test lets them continue.
 type heldRelay struct {
 	relay
 	armed   atomic.Bool
 	damaged atomic.Bool
-	copying chan bool // true: from the journal
+	copying chan bool // reports a waiting copy; true if it is made from the journal
 	goOn    chan struct{}
 }
 
@@ -53,9 +53,9 @@ func (b *rebuiltRelay) Copy() error {
 	return nil
 }
 
-// The clients' records are applied while a snapshot, or a state for another replica, is held back
-// in the middle of its copy. With a journal that does not lead to the state, there is a snapshot
-// all the same.
+// The replica continues to apply its clients' records while a copy of its state is held up, whether
+// the copy is for a snapshot or for another replica. If the copy from the journal fails, a snapshot
+// is still saved.
 func TestCopiesDoNotPauseClients(t *testing.T) {
 	app := &heldRelay{relay: relay{id: 1, fail: func(err error) { t.Error(err) }}, copying: make(chan bool), goOn: make(chan struct{})}
 	var failures atomic.Int32

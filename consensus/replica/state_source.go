@@ -14,39 +14,49 @@ import (
 	"exchange/internal/planted"
 )
 
-// State transfer: a replica that returns without its memory, or is so far behind that the log was
-// overwritten, gets the state of another replica and continues from the log. It prefers a follower
-// to the leader. It sends these HTTP requests:
+// This file has the source's side of a state transfer. A replica needs a transfer if it returns
+// without its memory, or has fallen so far behind that the log was overwritten. It fetches the
+// state of another replica, preferably a follower, and then continues from the log
+// (state_fetch.go). The source answers these GET requests:
 //
-//	GET /v1/state/stores?has=H        a piece of the stores that only grow, if the application has any; repeated until there is no more
-//	GET /v1/state?has=H               the state at one position of the log; from a leader only if nobody else can: then with &urgent=1
-//	GET /v1/state?saved=INDEX         the newest snapshot on disk up to this entry
-//	GET /v1/state/members             see http_requests.go
-//	GET /v1/state/entries?after=INDEX the entries applied since; repeated until the log still holds what follows
-//	GET /v1/state/entries?after=INDEX&records=1  the same as records of the journal (journal_repair.go)
+//	/v1/state/stores?has=H         the next piece of the application's Stores, if it has any
+//	/v1/state?has=H                the state at one position of the log. A leader that has a
+//	                               follower sends it only with &urgent=1
+//	/v1/state?saved=INDEX          the newest snapshot on disk up to this entry
+//	/v1/state/entries?after=INDEX  the next entries after this one. With &records=1 they are sent
+//	                               as records of the journal (journal_repair.go)
+//	/v1/state/members              see http_requests.go
 //
-// With &spare=leader a leader refuses, and a replica whose clients would have to wait: another one
-// may have the same. With &epoch=MEMORY a member refuses unless it has joined that epoch: it may
-// still have entries that the cluster has given up.
+// With &spare=leader, a leader refuses the request, and so does a replica whose clients would have
+// to wait for the copy. The sender then tries another replica. With &epoch=MEMORY, a member refuses
+// unless it has joined the epoch with this Epoch.Memory, because it may still have entries that the
+// cluster has given up.
 //
-// A state or a piece is sent as a magic number, the position (only for a state), chunks of a u32
-// length and bytes, a length of 0, and the CRC32C of all that; little endian. After a change of
-// members, a state has membersMagic, and the list follows the position: a u32 length and bytes.
+// A state or a piece is sent in this format, with little-endian integers:
+//
+//  1. A magic string.
+//  2. For a state, its position. With membersMagic, which is used after a change of members, the
+//     list of members follows as a u32 length and bytes.
+//  3. Chunks, each with a u32 length and bytes, and then a length of 0.
+//  4. The CRC32C of all the bytes before it.
+
 const (
 	stateMagic   = "RPSTATE1"
 	membersMagic = "RPSTATE2"
 	pieceMagic   = "RPPIECE1"
-	// knowsMembers in a request for entries says that the program knows changes of members.
+	// knowsMembers is added to a request for entries. It says that the sender's release can read
+	// entries that change the members.
 	knowsMembers = "&members"
 	maxChunk     = 1 << 20
-	// copyRest is how many times as long as a leader copied its state it copies it for nobody else.
+	// copyRest limits the time that a leader spends on copies of its state. After a copy, it
+	// refuses further copies for copyRest times as long as that copy took.
 	copyRest = 20
 )
 
 var (
-	// ErrRequest: the request of another replica is unknown or malformed.
+	// ErrRequest means that the request of another replica is unknown or malformed.
 	ErrRequest = errors.New("unknown request")
-	// ErrGone: the requested entries are not kept any more.
+	// ErrGone means that the requested entries are no longer kept.
 	ErrGone = errors.New("the requested entries are not kept any more; take a newer state")
 
 	errLeads   = errors.New("this replica leads; ask a follower first")
@@ -57,10 +67,12 @@ var (
 	errDamaged = errors.New("the transfer was incomplete or damaged")
 )
 
-// Answer answers a request of another replica, given as the path and query of a URL. The caller
-// writes the answer outside the loop. ErrRequest: the request is unknown; ErrGone: the entries are
-// not kept any more; other errors say why there is no answer at present. A program with an HTTP
-// server of its own passes such requests to Answer.
+// Answer answers a request of another replica, which is given as the path and query of a URL. The
+// caller writes the answer outside the loop. A program with its own HTTP server passes such
+// requests to Answer.
+//
+// The error wraps ErrRequest if the request is unknown, and ErrGone if the entries are no longer
+// kept. Any other error says why there is no answer at present.
 func (r *Replica) Answer(request string) (io.WriterTo, error) {
 	u, err := url.ParseRequestURI(request)
 	if err != nil {
@@ -76,7 +88,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 	if s := r.storage; s != nil && !s.opened.Load() && u.Path != membersPath && !q.Has("records") {
 		return nil, s.errLoading()
 	}
-	if joins, err := strconv.ParseUint(q.Get("epoch"), 10, 64); err == nil && r.storage != nil && !r.storage.serves(joins) {
+	joins, err := strconv.ParseUint(q.Get("epoch"), 10, 64)
+	if err == nil && r.storage != nil && !r.storage.serves(joins) {
 		return nil, errNoState
 	}
 	switch u.Path {
@@ -101,15 +114,18 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.storage.records(after, tailPiece)
 		}
 		answer, err := r.copyEntries(after, q.Get("chain"))
-		if r.known.changed.Load() && !q.Has("members") && !r.embedded { // last: a change may have come meanwhile
-			return nil, errors.New("the members of this cluster have changed, and this program does not know such entries; upgrade it")
+		// checked after the copy, which may include a new change of members
+		if r.known.changed.Load() && !q.Has("members") && !r.embedded {
+			return nil, errors.New("the members of this cluster have changed, " +
+				"and this program does not know such entries; upgrade it")
 		}
 		return answer, err
 	}
 	return nil, fmt.Errorf("%w: %s", ErrRequest, u.Path)
 }
 
-// serves tells whether a replica that joins the epoch with this memory may take what is here.
+// serves reports whether a replica that joins the epoch with this Epoch.Memory may take entries or
+// a state from this replica.
 func (s *storage) serves(memory uint64) bool {
 	if !s.opened.Load() {
 		return false
@@ -120,9 +136,11 @@ func (s *storage) serves(memory uint64) bool {
 	return s.member.Serves(memory, hasState) || planted.Bug("entries of an earlier epoch are served")
 }
 
-// copyState copies the state at one position for another replica, and keeps the entries that
-// follow. The caller writes the result outside the loop. A leader that has a follower with the
-// state refuses, unless it is urgent, and copies for a small part of the time only.
+// copyState copies the state at one position for another replica, and starts to keep the entries
+// that follow it. The caller writes the result outside the loop.
+//
+// A leader that has a confirmed follower refuses, unless the request is urgent. A leader also
+// limits the time that it spends on copies (copyRest).
 func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error) {
 	var captured capture
 	refusal, leads := ErrStopping, false
@@ -167,7 +185,8 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 	return &c, err
 }
 
-// copyPiece gives a piece of the application's Stores.
+// copyPiece returns the next piece of the application's Stores, for a replica that has the part
+// which has describes.
 func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	app, ok := r.app.(PieceOf)
 	if !ok {
@@ -184,7 +203,7 @@ func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	return c, refusal
 }
 
-// carried is a state or a piece on its way to another replica.
+// carried writes a state or a piece in the format at the top of this file.
 type carried struct {
 	magic string
 	head  []byte
@@ -194,7 +213,8 @@ type carried struct {
 func carriedState(at consensus.Position, members string, state io.WriterTo) carried {
 	c := carried{magic: stateMagic, head: at.AppendTo(nil), body: state}
 	if members != "" {
-		c.magic, c.head = membersMagic, append(binary.LittleEndian.AppendUint32(c.head, uint32(len(members))), members...)
+		c.magic = membersMagic
+		c.head = append(binary.LittleEndian.AppendUint32(c.head, uint32(len(members))), members...)
 	}
 	return c
 }
@@ -210,7 +230,7 @@ func (c *carried) WriteTo(w io.Writer) (int64, error) {
 	return out.n, out.end()
 }
 
-// chunkWriter writes a stream whose length is not known in advance.
+// chunkWriter writes data in chunks, so that its length need not be known in advance.
 type chunkWriter struct {
 	w    io.Writer
 	sum  hash.Hash32
@@ -255,10 +275,11 @@ type chunkReader struct {
 	n       int64
 	left    int
 	over    error
-	members string // of a state
+	members string // the encoded list of members that came with a state
 }
 
-// openChunks reads the magic, and the position if there is one.
+// openChunks reads the head of a state or a piece, and returns a reader for the rest. For a state
+// it also returns the position.
 func openChunks(r io.Reader, magic string) (c *chunkReader, at consensus.Position, err error) {
 	c = &chunkReader{r: r, sum: crc32.New(castagnoli)}
 	head := make([]byte, len(magic))
@@ -319,7 +340,7 @@ func (c *chunkReader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// next begins the next chunk, or ends the stream.
+// next reads the length of the next chunk. After the last chunk it verifies the checksum.
 func (c *chunkReader) next() {
 	var word [4]byte
 	c.over = c.plain(word[:])

@@ -8,20 +8,21 @@ import (
 	"time"
 )
 
-// A member that is suspended, or whose host has lost its power, closes no connection. Whoever asks
-// it for something would wait for as long as that lasts, although another member has the same. So
-// it is first asked whether it is there, and a transfer ends when nothing comes any more.
+// A member that is suspended, or whose host has lost its power, does not close its connections. A
+// request to it would wait for as long as that lasts, although another member has the same data. So
+// a replica first sends a small request with a short timeout, and it ends a transfer when no more
+// data arrives.
 
 const (
-	// thereTimeout is how long a member may take to say that it is there.
+	// thereTimeout is the timeout of the small request that checks whether a member is up.
 	thereTimeout = 2 * time.Second
-	// silentAfter is how long a transfer may stand still.
+	// silentAfter is how long a transfer may go without receiving data.
 	silentAfter = 10 * time.Second
 )
 
 var errSilent = errors.New("the other replica has stopped sending")
 
-// answers asks a member whether it is there, and whether it is the one that is meant.
+// answers returns nil if the member is up, and no other replica answers at its address.
 func (r *Replica) answers(m Member) error {
 	client := r.cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -29,10 +30,11 @@ func (r *Replica) answers(m Member) error {
 	return err
 }
 
-// transfer is what another member sends. Only the time in Read counts: its reader may be slow.
+// transfer is the body of another member's answer, with a timeout for each Read. The time between
+// two calls of Read does not count, because the reader may be slow.
 type transfer struct {
 	io.ReadCloser
-	end      context.CancelFunc // of the request
+	end      context.CancelFunc // cancels the request
 	patience time.Duration
 	timer    *time.Timer
 	silent   atomic.Bool
@@ -63,8 +65,8 @@ func (t *transfer) Close() error {
 	return t.ReadCloser.Close()
 }
 
-// untilStopped is a context for requests that end with the replica, also while its loop does not
-// run.
+// untilStopped returns a context that ends when the replica stops. Unlike Replica.life, it also
+// works while the loop does not run.
 func (s *storage) untilStopped() (context.Context, context.CancelFunc) {
 	life, end := context.WithCancel(context.Background())
 	go func() {

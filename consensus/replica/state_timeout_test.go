@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// silent listens at the address and answers nobody, as a process that is suspended.
+// silent listens at the address and never answers, like a suspended process.
 func silent(t *testing.T, address string) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -22,8 +22,8 @@ func silent(t *testing.T, address string) {
 	t.Cleanup(func() { l.Close() })
 }
 
-// A replica that returns without its disk takes the state of the leader, although the follower that
-// it asks first does not answer.
+// A replica that returns without its disk fetches the leader's state, although the follower that it
+// asks first does not answer.
 func TestStateWhileAnotherMemberIsSilent(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -43,7 +43,7 @@ func TestStateWhileAnotherMemberIsSilent(t *testing.T) {
 	c.equal()
 }
 
-// A transfer ends when its source sends nothing any more, and the request with it.
+// A transfer fails when its source stops sending, and its request is cancelled.
 func TestATransferStandsStill(t *testing.T) {
 	gone := make(chan struct{})
 	source := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
@@ -69,8 +69,8 @@ func TestATransferStandsStill(t *testing.T) {
 	<-gone
 }
 
-// On a very busy host every answer of another member takes longer than half a second. A new cluster
-// without journals begins all the same.
+// On a very busy host, every answer of another member takes longer than half a second. A new
+// cluster without journals must still begin.
 func TestMembersThatAnswerLate(t *testing.T) {
 	c := newTrio(t, func(cfg *Config) { cfg.Durability, cfg.Journal = DurabilityNone, "" })
 	c.late = time.Second

@@ -17,12 +17,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// A takeover replaces voters that are lost (epoch/takeover.go). It needs no entry of the log: the
-// epoch names the new voters, and they replace those of every list from before. takeover_order.go
-// has the operator's side.
+// In a takeover, an operator replaces voters that are lost (epoch/takeover.go). No log entry
+// records that. Instead, the new epoch names the new voters, and they replace the voters of every
+// earlier list of members. The takeover's "base" is the position from which the new history
+// continues.
+//
+// This file has a replica's side of a takeover:
+//
+//  1. answerTakeOver passes the operator's request to package epoch (takeover_order.go sends it).
+//  2. followTakeOver puts the new voters into the list of members.
+//  3. yield makes a replica that has missed the takeover set aside the entries that were lost.
 
-// TookOver is when an operator last replaced the voters; zero: none ever did. Only functions that
-// Do runs, and the application's methods, may call it.
+// TookOver returns when an operator last replaced the voters, or the zero time if that never
+// happened. Only functions that Do runs, and the application's methods, may call it.
 func (r *Replica) TookOver() (at time.Time) {
 	if t := r.runsIn().TakeOver; t.At != 0 {
 		at = time.Unix(0, int64(t.At))
@@ -30,8 +37,9 @@ func (r *Replica) TookOver() (at time.Time) {
 	return at
 }
 
-// Overtaken reports whether the replica of a journal's directory knows of a takeover, and has yet
-// to set aside what that gave up. Its last entries may be no part of the cluster's history then.
+// Overtaken reports whether the replica with this journal directory knows of a takeover, but has
+// not yet set aside the entries that the takeover gave up. The journal's last entries may then not
+// be part of the cluster's history.
 func Overtaken(dir string) bool {
 	f, _ := readEpochFile(journal.SystemDisk(), dir)
 	begun := f.Record.Begun
@@ -39,14 +47,15 @@ func Overtaken(dir string) bool {
 	return missed || f.Record.Yields != nil
 }
 
-// Succession is what a list remembers of its last takeover, however the members change afterwards.
+// Succession describes the last takeover. Every later list of members keeps it unchanged.
 type Succession struct {
-	// Voters are the members that took over, and Version is that of the list before they did.
+	// Voters are the members that took over. Version is the list's version before the takeover.
 	Voters  consensus.Seats `json:"voters"`
 	Version uint64          `json:"version"`
-	// Follows is the Membership.TookOver of the history that they replaced.
+	// Follows is the Membership.TookOver of the history that the takeover has replaced.
 	Follows uint64 `json:"follows,omitempty"`
-	// Others has the State of the other members of that time. That history may still run there.
+	// Others has the HTTP addresses of the other members at that time. The replaced history may
+	// still run on those hosts.
 	Others []string `json:"others,omitempty"`
 }
 
@@ -54,24 +63,30 @@ func successionOf(t epoch.TakeOver) *Succession {
 	return &Succession{Voters: t.Voters, Version: max(t.List, 1) - 1, Follows: t.Earlier[0].At}
 }
 
-// after returns the list with the voters of the epoch's takeover, unless the list is later.
+// after returns the list with the voters that the epoch's takeover names. A list that includes that
+// takeover already, or a later one, is returned unchanged.
 func (m Membership) after(e epoch.Epoch) Membership {
 	t := e.TakeOver
 	if m.TookOver >= t.At {
 		return m
 	}
-	m.Version, m.Promoted, m.Founded, m.TookOver, m.History, m.Epoch = t.List, 0, e.Founded, t.At, t.At, 0
-	m.Members, m.Succession = slices.Clone(m.Members), successionOf(t)
+	m.Version, m.Promoted = t.List, 0
+	m.Founded, m.History, m.Epoch = e.Founded, t.At, 0
+	m.TookOver = t.At
+	m.Members = slices.Clone(m.Members)
+	m.Succession = successionOf(t)
 	for i := range m.Members {
 		if !t.Voters.Has(m.Members[i].ID) {
 			m.Succession.Others = append(m.Succession.Others, m.Members[i].State)
 		}
-		m.Members[i].NonVoter, m.Members[i].Joining = !t.Voters.Has(m.Members[i].ID), false
+		m.Members[i].NonVoter = !t.Voters.Has(m.Members[i].ID)
+		m.Members[i].Joining = false
 	}
 	return m
 }
 
-// journalMembers returns the members at the end of the journal: a takeover from it has no others.
+// journalMembers returns the ids of the members at the end of the journal. A takeover that
+// continues this journal has only these members.
 func (s *storage) journalMembers(in epoch.Epoch) (ids consensus.Seats) {
 	cfg := &s.r.cfg
 	if list := s.members.Load(); list != nil && list.ofEpoch().Holds(in) {
@@ -79,7 +94,7 @@ func (s *storage) journalMembers(in epoch.Epoch) (ids consensus.Seats) {
 	}
 	ids = idsOfMembers(cfg.Members)
 	if cfg.Join != "" {
-		ids &^= consensus.Seats(0).With(cfg.ID) // the entry that has added it is still to come
+		ids &^= consensus.Seats(0).With(cfg.ID) // the journal does not have the entry that added this replica
 	}
 	return ids
 }
@@ -91,8 +106,9 @@ func idsOfMembers(members []Member) (ids consensus.Seats) {
 	return ids
 }
 
-// withOwnAddresses returns a list that a takeover has made of some replica's configuration with the
-// addresses of this one's. A replica's own address may be a wildcard there.
+// withOwnAddresses replaces the addresses in a list by those of this replica's configuration, if a
+// takeover made the list from some replica's configuration. That replica's own address may be a
+// wildcard there, which other replicas cannot use.
 func (c *Config) withOwnAddresses(list Membership) Membership {
 	if list.TookOver == 0 || list.Index != 0 || c.Join != "" {
 		return list
@@ -107,8 +123,8 @@ func (c *Config) withOwnAddresses(list Membership) Membership {
 	return list
 }
 
-// followTakeOver brings the member and the known list in line: either may get the news first. The
-// caller has the lock.
+// followTakeOver passes news of a takeover between m and the replica's list of members, because
+// either of them may learn of it first. The caller holds s.mu.
 func (s *storage) followTakeOver(m *epoch.Member) {
 	if known := s.r.Members(); m.Begun().TakeOver.At > known.TookOver {
 		s.r.hear(known.after(m.Begun()))
@@ -116,11 +132,13 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 	m.SetNewestList(s.r.Members().ofEpoch())
 }
 
-// errOvertaken ends a replica whose application has executed what the takeover gave up.
-var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w", errAstray)
+// errOvertaken stops a replica whose application has executed entries that a takeover gave up.
+var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w",
+	errAstray)
 
-// yield sets aside what the journal has behind the base of a takeover. A journal that no longer
-// leads to the base keeps its entries until it begins anew with the state of another replica.
+// yield sets aside the journal's entries after the base of a takeover, and cuts the journal there.
+// If the state at the base cannot be loaded from this journal, the entries are set aside but not
+// cut. They stay until the journal is replaced with the state of another replica.
 func (s *storage) yield(t epoch.Fork) (err error) {
 	r := s.r
 	t.Base = s.lastCommon(t.Base)
@@ -148,9 +166,10 @@ func (s *storage) yield(t epoch.Fork) (err error) {
 	return err
 }
 
-// lastCommon returns where this journal leaves the history of a takeover. That is before the
-// takeover's base if the voters had lost entries in a power cut that the other site kept, and gave
-// their numbers to others. What no member can compare any more counts as common.
+// lastCommon returns the last position that this journal shares with the history of a takeover.
+// That is usually the takeover's base. It is earlier if the old voters lost entries in a power cut
+// which the other site kept, and then used the same indexes for new entries. An entry that can no
+// longer be compared counts as shared.
 func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	if s.lost || s.has(base) || planted.Bug("a takeover gives up only what follows its base") {
 		return base
@@ -174,8 +193,8 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	return base
 }
 
-// awaitWitnesses returns the members whose journals are of the takeover's history. The news of a
-// takeover may come before any of them has answered, so it waits a little.
+// awaitWitnesses returns the members whose journals belong to the takeover's history. The news of a
+// takeover may arrive before any of them has answered, so it waits for up to thereTimeout.
 func (s *storage) awaitWitnesses() (all []Member) {
 	for end := time.Now().Add(thereTimeout); ; time.Sleep(tickEvery) {
 		for _, m := range s.r.others() {
@@ -190,16 +209,17 @@ func (s *storage) awaitWitnesses() (all []Member) {
 	}
 }
 
-// noteTakeOver writes into a folder's note that it has what a takeover gave up.
+// noteTakeOver marks a set-aside folder as holding the entries that a takeover gave up.
 func (s *storage) noteTakeOver(a *journal.Aside, t epoch.Fork) error {
 	if t.At == 0 || !a.TookOver.IsZero() {
 		return nil
 	}
-	a.TookOver, a.First = time.Unix(0, int64(t.At)).UTC(), t.Base.Index+1
+	a.TookOver = time.Unix(0, int64(t.At)).UTC()
+	a.First = t.Base.Index + 1
 	return journal.WriteAside(s.options.Disk, a)
 }
 
-// answerTakeOver takes the operator's order.
+// answerTakeOver answers queryTakeOver, which is the operator's request for a takeover.
 func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 	voters, err1 := strconv.ParseUint(q.Get(queryTakeOver), 10, 16)
 	survivors, err2 := strconv.ParseUint(q.Get("survivors"), 10, 16)
@@ -212,13 +232,13 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		unknown := consensus.Seats(voters|survivors) &^ idsOfMembers(list.Members)
 		switch {
 		case m.Begun().TakeOver.At > seen:
-			return nil // the others were faster
+			return nil // the other members have carried out the takeover already
 		case m.Info().Lives:
 			return errors.New("it sees a leader and a majority of the voters")
 		case unknown != 0:
 			return fmt.Errorf("its file lacks replica %v. Give all members the same list, and start it again", unknown)
 		}
-		// Members without a vote talk to each other only when they have stored their list.
+		// Non-voters exchange messages about epochs only after they have stored their list.
 		r.known.changed.Store(true)
 		if err := r.storage.storeMembers(m, list); err != nil {
 			return err
@@ -229,7 +249,8 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 	})
 }
 
-// answerWithdrawal ends the operator's order. The answer shows whether that was too late.
+// answerWithdrawal withdraws the operator's request for a takeover. It answers with the replica's
+// Standing, which shows whether the takeover has begun already.
 func (r *Replica) answerWithdrawal() (io.WriterTo, error) {
 	if err := r.asOperator(func(m *epoch.Member) error {
 		m.Withdraw()

@@ -11,26 +11,28 @@ import (
 	"exchange/internal/planted"
 )
 
-// An operator's command may get answers from several histories of its cluster. It goes to the one
-// that the replica of its file would follow, by the rules of takeover_rivals.go.
+// After a takeover, an operator's command may get answers from several histories of its cluster.
+// The command goes to the history that the replica of its configuration file would follow, by the
+// rules in takeover_rivals.go.
 
-// histories has the answers that FindCluster has got.
+// histories groups the answers that FindCluster has received by history.
 type histories struct {
-	// own is the list of the file. If stored is false, its replica's directories are on another
-	// host, so the file belongs to no history.
+	// own is the list of members of the configuration file. stored is false if the directories of
+	// the file's replica are on another host. The file then belongs to no history.
 	own    Membership
 	stored bool
-	// all has the histories by their Membership.TookOver, and at has that by the member's State.
+	// all has each history under its Membership.TookOver. at has the TookOver that each HTTP
+	// address has answered with.
 	all map[uint64]*seenHistory
 	at  map[string]uint64
 }
 
-// seenHistory is what the members of one history have answered.
+// seenHistory sums up the answers of the members of one history.
 type seenHistory struct {
-	// list is their newest one, and news has the members that took over.
+	// list is the newest list among the answers, and news names the members that took over.
 	list Membership
 	news takeOverNews
-	// Each of these is true if it is true of any answer.
+	// Each of these flags is true if it is true for at least one answer.
 	runs, displaces, givenUp bool
 }
 
@@ -40,7 +42,7 @@ func newHistories(own Membership, stored bool) *histories {
 	return &histories{own: own, stored: stored, all: all, at: map[string]uint64{}}
 }
 
-// add takes the answer from a member's address.
+// add records the answer from a member's address.
 func (h *histories) add(from Member, a *listAnswer) {
 	if id := a.List.idAt(from.State); id != 0 {
 		from.ID = id
@@ -66,8 +68,9 @@ func (h *histories) add(from Member, a *listAnswer) {
 	seen.givenUp = seen.givenUp || news.claim == epoch.GivenUp
 }
 
-// choose returns the newest list of the history that holds. Each takeover replaces the history
-// before it, unless it was given up, or that history runs and does not yield.
+// choose returns the newest list of the history that commands should go to. Each takeover replaces
+// the history before it, with two exceptions: the takeover was given up, or the earlier history
+// runs and does not yield to it.
 func (h *histories) choose() (Membership, error) {
 	var holds *seenHistory
 	for _, at := range slices.Sorted(maps.Keys(h.all)) {
@@ -90,8 +93,8 @@ func (h *histories) choose() (Membership, error) {
 	return holds.list, nil
 }
 
-// isGivenUp reports whether a takeover was given up. before is the history that holds without it;
-// nil: none has answered.
+// isGivenUp reports whether the takeover t was given up. before is the history that would count
+// without t, or nil if no such history has answered.
 func (h *histories) isGivenUp(t, before *seenHistory) bool {
 	if t.givenUp && !t.runs {
 		return true
@@ -105,7 +108,7 @@ func (s *seenHistory) name() string {
 		time.Unix(0, int64(s.news.at)).UTC().Format(time.RFC3339), idsOfMembers(s.news.voters))
 }
 
-// rivalsOf returns the members of a list that have answered for a later takeover.
+// rivalsOf returns the members of a list that have answered with a later takeover than the list's.
 func (h *histories) rivalsOf(list Membership) (rivals consensus.Seats) {
 	for _, m := range list.Members {
 		if h.at[m.State] > list.TookOver {

@@ -16,23 +16,34 @@ import (
 	"exchange/rdmaio"
 )
 
-// Survivors is what all members have, with and without a vote. An operator looks at it, and may
-// then order a takeover.
+// This file has the operator's side of a takeover:
+//
+//  1. FindSurvivors asks all members what their journals have.
+//  2. Survivors.Check decides whether the chosen members may take over.
+//  3. Survivors.TakeOver sends the request to each member that can take part, and waits until the
+//     new voters have a leader.
+//  4. If that fails, TakeOver withdraws the request.
+
+// Survivors describes the journals of all members, voters and non-voters. An operator looks at it,
+// and may then request a takeover.
 type Survivors struct {
 	List Membership
 	// Standings are in the order of List.Members.
 	Standings []Standing
 }
 
-// FindSurvivors asks all members at once. cfg is used, and the error is, as with FindCluster.
+// FindSurvivors asks all members for their Standing, in parallel. It uses cfg as FindCluster does,
+// and returns FindCluster's error.
 func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
-	// Each round waits for the members that are lost, so both begin together.
+	// Both kinds of requests wait for the lost members until they time out, so they run in
+	// parallel.
 	stored, _ := StoredMembers(cfg)
 	var found sync.WaitGroup
 	found.Go(func() { s.List, _, err = FindCluster(ctx, cfg) })
 	s.Standings = cfg.askStandings(ctx, stored.Members)
 	found.Wait()
-	if !slices.EqualFunc(stored.Members, s.List.Members, func(a, b Member) bool { return a.ID == b.ID && a.State == b.State }) {
+	same := func(a, b Member) bool { return a.ID == b.ID && a.State == b.State }
+	if !slices.EqualFunc(stored.Members, s.List.Members, same) {
 		s.Standings = cfg.askStandings(ctx, s.List.Members)
 	}
 	for i, m := range s.List.Members {
@@ -44,7 +55,7 @@ func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 	return s, err
 }
 
-// whyRival is the Standing.Error of a member whose journal is no part of the cluster's history.
+// whyRival is the Standing.Error of a member that follows a takeover which this cluster ignores.
 const whyRival = "it belongs to a takeover that has no say here"
 
 func (c *Config) askStandings(ctx context.Context, members []Member) []Standing {
@@ -59,8 +70,8 @@ func (c *Config) askStandings(ctx context.Context, members []Member) []Standing 
 	return all
 }
 
-// SetAside asks a member which folders and which commands it has set aside. What it does not answer
-// is empty.
+// SetAside asks a member which folders and which commands it has set aside. A result is empty if
+// the member does not answer that request.
 func (s Survivors) SetAside(ctx context.Context, cfg *Config, id int) ([]journal.Aside, []Poison) {
 	m, _ := s.List.Member(id)
 	folders, _ := cfg.askAside(ctx, m)
@@ -68,22 +79,24 @@ func (s Survivors) SetAside(ctx context.Context, cfg *Config, id int) ([]journal
 	return folders, commands
 }
 
-// takesPart tells whether the member can carry out a takeover.
+// takesPart reports whether the member can carry out a takeover.
 func (s Standing) takesPart() bool {
 	return s.Running && s.Error == "" && s.Poison == nil && s.Voters != 0
 }
 
-// Longest returns the member whose journal a takeover continues; the zero value: there is none.
+// Longest returns the member whose journal a takeover would continue, or the zero value if there is
+// none. It chooses a stale journal only if there is no other.
 func (s Survivors) Longest() (best Standing) {
 	for _, m := range s.Standings {
-		if m.takesPart() && m.Last.Index > 0 && (best.ID == 0 || best.Stale && !m.Stale || best.Stale == m.Stale && m.ahead(best)) {
+		isBetter := best.ID == 0 || best.Stale && !m.Stale || best.Stale == m.Stale && m.ahead(best)
+		if m.takesPart() && m.Last.Index > 0 && isBetter {
 			best = m
 		}
 	}
 	return best
 }
 
-// Check says why the voters cannot take over; nil: they can.
+// Check returns the reason why these members cannot take over as the voters, or nil if they can.
 func (s Survivors) Check(voters consensus.Seats) error {
 	var answer consensus.Seats
 	old := s.List.Seats()
@@ -100,7 +113,8 @@ func (s Survivors) Check(voters consensus.Seats) error {
 			"Wait for it, or stop it", m.ID, m.Error)
 	}
 	if majorityOf(old, answer) && !s.nonVoterIsAhead() {
-		return fmt.Errorf("a quorum of the voters answers (%v of %v), and may have later entries. Continue with them, or stop them",
+		return fmt.Errorf("a quorum of the voters answers (%v of %v), and may have later entries. "+
+			"Continue with them, or stop them",
 			answer&old, old)
 	}
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
@@ -130,10 +144,13 @@ func (s Survivors) Check(voters consensus.Seats) error {
 // takeOverLook is how often TakeOver asks whether the cluster runs.
 const takeOverLook = 20 * time.Millisecond
 
-// TakeOver makes the voters those of a new history, which continues the longest journal among the
-// members that answer. It returns the standing of a new voter that has a leader. What only other
-// members have is given up, and they set it aside when they return. If it fails, or ctx ends, it
-// withdraws the request, and the error says what remains.
+// TakeOver begins a new history with the given voters. The history continues the longest journal
+// among the members that answer. TakeOver returns the Standing of a new voter that has a leader.
+// Entries that only absent members have are given up, and those members set them aside when they
+// return.
+//
+// If the takeover fails, or ctx ends, TakeOver withdraws the request. The error then says whether
+// the takeover may still take place.
 func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.Seats) (Standing, error) {
 	if err := s.Check(voters); err != nil {
 		return Standing{}, err
@@ -143,7 +160,9 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 	var before uint64
 	for i, m := range s.Standings {
 		if m.takesPart() {
-			members, survivors, before = append(members, s.List.Members[i]), survivors.With(m.ID), max(before, m.TookOver)
+			members = append(members, s.List.Members[i])
+			survivors = survivors.With(m.ID)
+			before = max(before, m.TookOver)
 		}
 	}
 	client := cfg.httpClient(thereTimeout, 0)
@@ -164,15 +183,17 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 
 var errOtherTakeOver = errors.New("another operator's takeover was carried out in place of this one")
 
-// orderTakeOver sends the request to one member after another, until one fails. It returns those
-// that may have got it. At an unanswered one it may still be on its way.
+// orderTakeOver sends the request to one member after another, and stops at the first failure. It
+// returns the members that may have received the request. unanswered has the member that did not
+// answer, where the request may still arrive later.
 func orderTakeOver(ctx context.Context, client *http.Client, members []Member, request string) (ordered []Member,
 	unanswered consensus.Seats, _ error) {
 	for i, m := range members {
 		if err := ctx.Err(); err != nil {
 			return members[:i], 0, fmt.Errorf("the takeover was interrupted: %w", err)
 		}
-		// A request that is cut short could arrive after its withdrawal.
+		// ctx must not cancel the request, because a cancelled request could arrive after its
+		// withdrawal.
 		err := askWithin(ctx, func(ctx context.Context) error {
 			body, err := httpGet(ctx, client, m.State, request)
 			if err == nil {
@@ -191,15 +212,16 @@ func orderTakeOver(ctx context.Context, client *http.Client, members []Member, r
 	return members, 0, nil
 }
 
-// askWithin gives a request its time, also when ctx has ended.
+// askWithin runs a request with a timeout of its own, which applies even if ctx has ended.
 func askWithin(ctx context.Context, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*thereTimeout)
 	defer cancel()
 	return ask(ctx)
 }
 
-// awaitTakeOver returns the standing of a new voter that has a leader.
-func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters consensus.Seats, before uint64) (Standing, error) {
+// awaitTakeOver waits until a new voter has a leader, and returns that voter's Standing.
+func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters consensus.Seats,
+	before uint64) (Standing, error) {
 	for {
 		goesOn := false
 		for _, m := range c.askStandings(ctx, members) {
@@ -222,9 +244,11 @@ func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters con
 	}
 }
 
-// withdrawTakeOver takes the request back from the members, and tells the operator what remains.
-// The unsure members may carry it out whatever they answer.
-func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member, unsure consensus.Seats, before uint64) string {
+// withdrawTakeOver withdraws the request from the members, and returns a text that tells the
+// operator the result. The members in unsure may still carry out the takeover, whatever they
+// answer.
+func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member, unsure consensus.Seats,
+	before uint64) string {
 	answers, errs := make([]Standing, len(members)), make([]error, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {

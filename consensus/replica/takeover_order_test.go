@@ -12,7 +12,7 @@ import (
 	"exchange/consensus"
 )
 
-// survivor answers the requests of a takeover, which never gets a leader.
+// survivor is a fake member that answers the requests of a takeover, and never gets a leader.
 type survivor struct {
 	id                      int
 	refuses, begins, drops  bool

@@ -10,60 +10,64 @@ import (
 	"exchange/rdmaio"
 )
 
-// After a takeover there may be two histories, and both may have acknowledged entries. The takeover
-// wins, but no host that boots may decide that:
+// After a takeover there may be two histories, and both may have acknowledged entries. Normally the
+// takeover wins. But a host that merely boots must not end a running cluster. So three rules apply:
 //
-//  1. A cluster that runs yields only to a takeover that has run without an outage since the
+//  1. A running cluster yields only to a takeover that has run without an outage since the
 //     operator's command (epoch.Ordered).
 //  2. The members of a takeover do not start while they see the older history run. They also look
-//     for it at the members that they have removed.
-//  3. A takeover has no say once the older history has removed most members that took over. That
-//     gives it up. A member that has learned this does not start, and tells whoever asks.
+//     for that history at the members that they have removed.
+//  3. A takeover is given up when the older history has removed at least half of the members that
+//     took over. The older history then ignores it. A member of the takeover that has learned this
+//     does not start, and says so in its answers.
 //
-// Where 1 and 2 leave both sides standing, an operator stops the old site, or gives the takeover
-// up. All news of a takeover passes heeds: the lists of members, and the messages about epochs.
-// takeover_commands.go applies the same rules to an operator's commands.
+// If rules 1 and 2 leave both histories in place, an operator stops the old site, or gives the
+// takeover up. News of a takeover comes in lists of members and in messages about epochs, and the
+// rules apply to both. takeover_commands.go applies them to an operator's commands.
 
-// stillRuns is for how long a cluster counts as running after it last had a leader and a majority.
-// An election, or the restart of a voter, is no outage.
+// stillRuns is how long a cluster still counts as running after it last had a leader and a
+// majority. So an election, or the restart of a voter, is not an outage.
 const stillRuns = 5 * time.Second
 
-// orderLasts is for how long after the command a takeover may begin to run (epoch.Member.TakeOver).
+// orderLasts is how long after the operator's command a takeover may begin to run
+// (epoch.Member.TakeOver).
 const orderLasts = 2 * time.Minute
 
-// rivals is what a replica has seen of its own history, and of the other one. None of it is stored,
-// so a site that boots has no command behind it.
+// rivals is what a replica has seen of its own history and of a competing one. It is only in
+// memory, so a site that boots has forgotten the operator's command.
 type rivals struct {
 	mu sync.Mutex
-	// ownRan is when this replica's history was last seen to run, and olderRan the same for a
-	// history from before its takeover.
+	// ownRan is when this replica last saw its own history run. olderRan is when it last saw a
+	// history from before its takeover run.
 	ownRan, olderRan time.Time
-	// The operator's command is behind the takeovers from orderedFrom on, until orderedUntil. That
-	// time moves on while the takeover runs.
+	// The operator's command applies to takeovers at or after the time orderedFrom, and expires at
+	// orderedUntil. orderedUntil is extended while the takeover runs.
 	orderedFrom  uint64
 	orderedUntil time.Time
-	// givenUp is this replica's takeover if the older history has given it up.
+	// givenUp is the time of this replica's takeover if the older history has given it up, or else
+	// 0.
 	givenUp uint64
-	// asked: the members have been asked once since the start. Until then, the answer with the
-	// newest list of a takeover that is not heeded waits in pending.
+	// asked is true once the replica has asked all members after its start. Until then it cannot
+	// know whether its own history runs. So it keeps the newest list with a takeover that it could
+	// not follow yet in pending, and decides afterwards.
 	asked       bool
 	pending     *Membership
 	pendingNews takeOverNews
-	// ignored is the last takeover that was not heeded, and ignoredAt when it was heard of.
+	// ignored is the last takeover that this replica has ignored, and ignoredAt is when that was.
 	ignored   takeOverNews
 	ignoredAt time.Time
 }
 
-// takeOverNews is what another member says of a takeover.
+// takeOverNews is what another member has reported about a takeover.
 type takeOverNews struct {
 	at    uint64
 	runs  bool
 	claim epoch.Claim
-	// from is the sender, and voters are the members that took over. Their Since is the latest
-	// version of the list at which they can have been added.
+	// from is the sender, and voters are the members that took over. In each of them, Since is the
+	// latest list version at which the member can have been added.
 	from   Member
 	voters []Member
-	// succession is nil if the sender's program is too old to say who took over.
+	// succession is nil if the sender's release is too old to say who took over.
 	succession *Succession
 }
 
@@ -90,7 +94,8 @@ func newsOfMessage(in *epoch.Message) takeOverNews {
 	}
 }
 
-// votersIn returns the members that took over. A later list may still say since when they belong.
+// votersIn returns the members that took over. Their Since is the version before the takeover, or
+// the Since in list if that is lower.
 func (s *Succession) votersIn(list Membership) (voters []Member) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		since := s.Version
@@ -104,25 +109,25 @@ func (s *Succession) votersIn(list Membership) (voters []Member) {
 	return voters
 }
 
-// displaces reports whether the takeover ends a history that runs, by rule 1.
+// displaces reports whether the takeover may end a running history (rule 1).
 func (t takeOverNews) displaces() bool {
 	return t.runs && (t.claim == epoch.Ordered || planted.Bug("a takeover that has booted ends a running cluster"))
 }
 
-// follows reports whether the takeover has replaced the history of a list. Only that history can
-// tell the takeover's own members that it is given up.
+// follows reports whether the takeover has directly replaced the history of a list. Only that
+// history can tell the takeover's own members that the takeover is given up.
 func (t takeOverNews) follows(list Membership) bool {
 	return list.TookOver < t.at && (t.succession == nil || t.succession.Follows == list.TookOver)
 }
 
-// hasRemoved reports whether the list has lost a member of another history, or has given its id to
-// another host.
+// hasRemoved reports whether this list has removed a member that another history still has, or has
+// given that member's id to another host.
 func (m Membership) hasRemoved(theirs Member) bool {
 	own, is := m.Member(theirs.ID)
 	return theirs.ID != 0 && (is && own.Since > theirs.Since || !is && m.Version > theirs.Since)
 }
 
-// hasGivenUp reports whether too few of the members that took over are left in the list.
+// hasGivenUp reports whether this list has removed at least half of the members that took over.
 func (m Membership) hasGivenUp(t takeOverNews) bool {
 	left := 0
 	for _, voter := range t.voters {
@@ -133,13 +138,15 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 	return len(t.voters) > 0 && 2*left <= len(t.voters)
 }
 
-// silences reports whether news of a later takeover has no say, by rule 3.
+// silences reports whether a replica with this list must ignore news of a later takeover. It must
+// if the takeover was given up (rule 3), or if the sender was removed.
 func (m Membership) silences(t takeOverNews) bool {
 	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
 	return (givenUp || m.hasRemoved(t.from)) && !planted.Bug("a removed member has a say")
 }
 
-// heeds reports whether news may be taken. That is always so unless it is of a later takeover.
+// heeds reports whether this replica may act on a message or a list with this news. It returns
+// false only for a later takeover that the rules at the top of this file do not let win.
 func (r *Replica) heeds(t takeOverNews) bool {
 	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
@@ -150,14 +157,15 @@ func (r *Replica) heeds(t takeOverNews) bool {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
 	}
-	// A member that restarts while the others run learns from them that the command still holds.
+	// A member that restarts while the others run learns here that the operator's command still
+	// applies.
 	if t.at != 0 && t.at >= list.TookOver && t.displaces() {
 		v.orderedFrom, v.orderedUntil = t.at, time.Now().Add(stillRuns)
 	}
 	return true
 }
 
-// claim returns what this replica says of its takeover.
+// claim returns the status of this replica's takeover, which it sends to other members.
 func (r *Replica) claim() epoch.Claim {
 	own, v := r.Members().TookOver, &r.rivals
 	v.mu.Lock()
@@ -171,7 +179,8 @@ func (r *Replica) claim() epoch.Claim {
 	return epoch.Lapsed
 }
 
-// isOrdered reports whether the operator's command still holds. The caller has the lock.
+// isOrdered reports whether the operator's command still applies to a takeover. The caller holds
+// v.mu.
 func (v *rivals) isOrdered(tookOver uint64) bool {
 	return tookOver >= v.orderedFrom && time.Now().Before(v.orderedUntil)
 }
@@ -182,7 +191,8 @@ func (r *Replica) lives() bool {
 	return r.running.Load() && status.Majority && status.Leader != 0
 }
 
-// noteRunning notes that a member runs whose last takeover was at a time.
+// noteRunning records that some member has a leader and a majority. tookOver is the time of that
+// member's last takeover, which identifies its history.
 func (r *Replica) noteRunning(tookOver uint64) {
 	own, v := r.Members().TookOver, &r.rivals
 	v.mu.Lock()
@@ -198,17 +208,19 @@ func (r *Replica) noteRunning(tookOver uint64) {
 	}
 }
 
-// noteOrder is called when an operator has seen that no history runs, and orders a takeover. after
-// is the last takeover that the operator has seen.
+// noteOrder records an operator's request for a takeover. The operator has just seen that no
+// history runs. after is the time of the last takeover that the operator has seen.
 func (r *Replica) noteOrder(after uint64) {
 	v := &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.ownRan, v.olderRan, v.givenUp = time.Time{}, time.Time{}, 0
-	v.orderedFrom, v.orderedUntil = after+1, time.Now().Add(orderLasts)
+	v.orderedFrom = after + 1
+	v.orderedUntil = time.Now().Add(orderLasts)
 }
 
-// noteGivingUp notes if another member's list has given this replica's takeover up.
+// noteGivingUp checks whether another member's list shows that this replica's takeover was given
+// up, and records that.
 func (r *Replica) noteGivingUp(theirs Membership) {
 	own, v := r.Members(), &r.rivals
 	t := newsOfList(r.cfg.ID, &listAnswer{List: &own})
@@ -222,7 +234,8 @@ func (r *Replica) noteGivingUp(theirs Membership) {
 	}
 }
 
-// hearAnswer takes the list in a member's answer, and the takeover that it names.
+// hearAnswer adopts the list in a member's answer if it is newer, unless it names a takeover that
+// this replica ignores.
 func (r *Replica) hearAnswer(from int, a *listAnswer) {
 	if a.Lives {
 		r.noteRunning(a.List.TookOver)
@@ -236,7 +249,8 @@ func (r *Replica) hearAnswer(from int, a *listAnswer) {
 	if a.List.Version > 0 || r.known.changed.Load() {
 		r.hear(*a.List)
 	}
-	// A removed replica gets no other answer. It still has to set aside what the takeover gave up.
+	// A removed replica gets no messages about epochs, but it still has to set aside the entries
+	// that the takeover gave up. So it learns the new epoch from this answer.
 	if s := r.storage; s != nil && s.agrees.Load() && a.Begun != nil && r.unlisted(r.Members()) != nil {
 		s.with(func(m *epoch.Member) { m.Step(epoch.Message{Kind: epoch.Tell, Info: epoch.Info{Begun: *a.Begun}}) })
 	}
@@ -251,7 +265,8 @@ func (r *Replica) keepPending(list *Membership, t takeOverNews) {
 	}
 }
 
-// formerMembers returns the addresses of the members at the last takeover that have left since.
+// formerMembers returns the members that were removed or moved since the last takeover, and were
+// not among its voters. Only their State is set.
 func (m Membership) formerMembers() (former []Member) {
 	if m.Succession == nil || planted.Bug("only present members are asked") {
 		return nil
@@ -264,34 +279,37 @@ func (m Membership) formerMembers() (former []Member) {
 	return former
 }
 
-// askForTakeOver comes before a start talks about epochs. Old voters that start together would
-// otherwise open the market before a member of the new site has called them.
+// askForTakeOver asks the members for their lists, before a starting replica sends any message
+// about epochs. Otherwise old voters that start together could open the market before a member of
+// the new site has reached them.
 func (r *Replica) askForTakeOver() {
 	list := r.Members()
 	mayHaveRival := list.Seats().Count() < len(list.Members) || list.TookOver != 0
 	if mayHaveRival && !planted.Bug("a start does not ask for a takeover") {
-		r.exchangeLists(thereTimeout, list.formerMembers()...) // long enough for a lost packet
+		r.exchangeLists(thereTimeout, list.formerMembers()...) // the timeout allows for a lost packet
 	}
 	v := &r.rivals
 	v.mu.Lock()
 	pending, news := v.pending, v.pendingNews
 	v.asked, v.pending = true, nil
 	v.mu.Unlock()
-	if pending != nil && r.heeds(news) { // another answer may have shown that it is given up
+	if pending != nil && r.heeds(news) { // another answer may have shown that the takeover was given up
 		r.hear(*pending)
 	}
 }
 
-// awaitsOlderHistory reports whether this replica must not start, by rule 2 or 3.
+// awaitsOlderHistory reports whether this replica must not start, because the history from before
+// its takeover runs (rule 2), or has given the takeover up (rule 3).
 func (r *Replica) awaitsOlderHistory() bool {
-	givenUp, v := r.claim() == epoch.GivenUp, &r.rivals
+	givenUp := r.claim() == epoch.GivenUp
+	v := &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	olderRuns := time.Since(v.olderRan) < rememberFor && time.Since(v.ownRan) >= rememberFor
 	return !r.running.Load() && (givenUp || olderRuns) && !planted.Bug("a takeover starts beside a running cluster")
 }
 
-// whyOlderHistory explains awaitsOlderHistory.
+// whyOlderHistory returns the operator's explanation for a replica that awaitsOlderHistory stops.
 func (r *Replica) whyOlderHistory() string {
 	if r.claim() == epoch.GivenUp {
 		return "its takeover was given up: the voters from before it have removed the members that took over. " +
@@ -302,11 +320,13 @@ func (r *Replica) whyOlderHistory() string {
 		"To stay with them, remove the members that took over there (member remove)"
 }
 
-// describeRival says which other history stands beside this replica's running one; empty: none.
+// describeRival returns a text for the operator about a history that competes with this replica's
+// running one. It returns "" if there is none.
 func (r *Replica) describeRival() string {
 	v := &r.rivals
 	v.mu.Lock()
-	t, recent := v.ignored, time.Since(v.ignoredAt) < rememberFor
+	t := v.ignored
+	recent := time.Since(v.ignoredAt) < rememberFor
 	olderRuns := time.Since(v.olderRan) < rememberFor
 	v.mu.Unlock()
 	list := r.Members()

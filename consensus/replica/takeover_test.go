@@ -9,7 +9,8 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// A new voter wrote this file after a takeover.
+// The file in testdata/takeover was written by a new voter after a takeover, and must stay
+// readable.
 func TestTheStoredEpochFileOfATakeOver(t *testing.T) {
 	f, err := readEpochFile(journal.SystemDisk(), "testdata/takeover")
 	if err != nil {
@@ -37,7 +38,8 @@ func TestATakeOverReplacesOnlyEarlierLists(t *testing.T) {
 	}
 }
 
-// Replica 3 was added by an entry that no survivor has.
+// Replica 3 was added by an entry that no surviving member has, so it cannot become a voter in the
+// takeover.
 func TestANewVoterMustBeInTheLongestJournal(t *testing.T) {
 	founders := []Member{{ID: 1}, {ID: 2, NonVoter: true}}
 	list := Membership{Version: 1, Members: append(founders[:2:2], Member{ID: 3, NonVoter: true})}
