@@ -239,7 +239,8 @@ func (r *orderRoutes) list(ctx context.Context) (all []order, err error) {
 	var newest []rest.Order
 	open, err := r.client.Orders(ctx, nil)
 	if err == nil {
-		_, err = r.client.Do(ctx, "GET", fmt.Sprint("/orders?status=all&limit=", ordersShown), nil, &newest)
+		path := fmt.Sprint("/orders?status=all&after=older-&limit=", ordersShown)
+		_, err = r.client.Do(ctx, "GET", path, nil, &newest)
 	}
 	if err != nil {
 		return nil, err

@@ -57,8 +57,8 @@ func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 	if id, found := strings.CutPrefix(after, towardNewer); found && before == "" && id != "" {
 		after, before = "", id
 		p.afterItem, p.afterPrefix = false, towardNewer
-	} else if id, found := strings.CutPrefix(after, towardOlder); found && id != "" {
-		after = id
+	} else if id, found := strings.CutPrefix(after, towardOlder); found {
+		after = id // Without an id, the page begins at the newest item.
 		p.afterItem = false
 	}
 	validAfter, validBefore := true, true

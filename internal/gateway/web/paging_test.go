@@ -136,6 +136,16 @@ func TestALongRangeBeginsWithItsOldestItems(t *testing.T) {
 	r.readList(since, "", byEndDate).last.expect(t, "by end_date", 400, "paging backward")
 }
 
+func TestACursorWithoutAnIDGivesAFullPage(t *testing.T) {
+	r := newReplica(t)
+	r.sweep(8)
+	r.sweep(1)
+	items, _ := r.send(r.bob, "GET /fills?limit=5&after=older-").value.([]any)
+	if len(items) != 5 || fmt.Sprint(items[0].(map[string]any)["trade_id"]) != "9" {
+		t.Errorf("the page has %v", items)
+	}
+}
+
 func TestAListDoesNotDependOnTheUserAgent(t *testing.T) {
 	r := newReplica(t)
 	for range 4 {

@@ -42,7 +42,7 @@ export class Money {
   }
 
   async readFills(account, current) {
-    const fills = await account.request('GET', `/fills?limit=${shownFills}`);
+    const fills = await account.request('GET', `/fills?after=older-&limit=${shownFills}`);
     if (!current()) return;
     drawRows(id('fill-rows'), fills.map((f) => [
       `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,

@@ -198,7 +198,7 @@ export class Orders {
     let newest = this.listed.filter((o) => o.status === 'done');
     let failure;
     try {
-      newest = await account.request('GET', `/orders?status=all&limit=${shown}`);
+      newest = await account.request('GET', `/orders?status=all&after=older-&limit=${shown}`);
     } catch (error) {
       failure = error;
       answered = [];
