@@ -2,87 +2,98 @@ package replica
 
 import "io"
 
-// Application is what is replicated. Its state must follow from the applied payloads alone: no
-// clock, no random number, no map order.
+// Application is the state machine that the replicas run. Its state must follow from the applied
+// payloads alone, so it must not depend on a clock, on random numbers or on the order of a map.
 //
-// The replica's loop, which also runs elections and replication, calls all methods. None may wait
-// for a socket, a disk, or a lock whose holder does. For an application with commands from many
-// goroutines and an answer to each, Machine is simpler.
+// The replica's loop calls all methods. The same loop runs elections and replication, so no method
+// may wait for a socket or a disk, or for a lock whose holder waits for one. If commands come from
+// many goroutines and each gets one answer, Machine is simpler to use.
 type Application interface {
-	// Apply takes the next decided payload: all replicas get the same ones in the same order. It is
-	// valid until Apply returns. An empty payload says that what a leader sent in part will not be
-	// continued: a new leader proposed what follows, or the leader's Propose had nothing more.
+	// Apply executes the next committed payload. All replicas get the same payloads in the same
+	// order. The payload is valid only until Apply returns.
+	//
+	// An application may split a long command over several payloads. An empty payload means that
+	// such an incomplete command will not be continued: either a new leader has taken over, or the
+	// leader's Propose had nothing more.
 	Apply(payload []byte)
-	// Lead says that this replica is the leader and has applied everything that earlier leaders
-	// decided: its answers are current.
+	// Lead is called when this replica is the leader and has applied everything that earlier
+	// leaders committed. From then on its answers are up to date.
 	Lead()
-	// Follow says that this replica is no longer the leader. Payloads that it proposed and did not
-	// apply may still be decided. keep: the state is that of the applied payloads; false: the
-	// application has executed ahead of them and needs the state of another replica.
+	// Follow is called when a leadership that began with Lead has ended. Payloads that this replica
+	// proposed and has not applied may still be committed.
+	//
+	// Follow returns true if the state contains exactly the applied payloads. It returns false if
+	// the application has executed commands before they were committed. The replica then fetches
+	// the state of another replica.
 	Follow(reason string) (keep bool)
-	// Propose appends the next payload to dst, at most room bytes, or returns dst unchanged. The
-	// loop calls it on the leader only, in every turn.
+	// Propose appends the next payload, of at most room bytes, to dst. It returns dst unchanged if
+	// there is nothing to propose. The loop calls it only between Lead and Follow, normally in
+	// every turn.
 	Propose(now int64, dst []byte, room int) []byte
-	// Turn is called at the end of each turn of the loop, to send answers and check timers. worked:
-	// there was something to do.
+	// Turn is called at the end of a turn of the loop, so that the application can send answers and
+	// check its timers. It reports whether there was any work.
 	Turn(now int64) (worked bool)
-	// Rest is called before the loop sleeps; false: there is work, so it does not sleep. Whoever
-	// adds work afterwards calls Replica.Wake.
+	// Rest is called before the loop sleeps. It returns false if work is waiting, and the loop then
+	// does not sleep. A goroutine that adds work after this call must call Replica.Wake.
 	Rest() bool
 
-	// State returns the state after the last applied payload, for a replica that already has the
-	// part described by has (see Staged.Has).
+	// State returns the state after the last applied payload, for a snapshot or for another
+	// replica. has describes the part that the receiver already has (see Staged.Has), and may be
+	// empty.
 	State(has string) (State, error)
-	// Stage begins to load the state of another replica. The application keeps its present state
-	// until the new one is installed.
+	// Stage returns a Staged into which a snapshot, or the state of another replica, is loaded. The
+	// application keeps its current state until the new state is installed.
 	Stage() Staged
 }
 
-// Paced is implemented by an application that passes on what it applies, to another process for
-// example, and bounds what waits there.
+// Paced is implemented by an application that cannot always take the next payload. For example, it
+// passes payloads on to another process through a bounded queue.
 type Paced interface {
-	// Room tells whether the next payload can be applied now. false: it waits, and consensus
-	// continues; whoever makes room calls Replica.Wake. The loop calls it before each Apply.
+	// Room reports whether the next payload can be applied. The loop calls it before each Apply. If
+	// it returns false, the payload waits while consensus continues. The goroutine that makes room
+	// must then call Replica.Wake.
 	Room() bool
 }
 
-// Prompt is implemented by an application whose clients wait for single answers. Its leader begins
-// each turn with Receive, Propose, Apply and Answer. The rest of the turn, with Application.Turn,
-// follows the answer, and is left out for up to 50 µs while such commands follow each other.
+// Prompt is implemented by an application whose clients wait for each answer before they send the
+// next command. To answer sooner, the leader begins each turn with Receive, Propose, Apply and
+// Answer. The rest of the turn, including Application.Turn, comes after the answer. It is skipped
+// for up to 50 µs while such commands keep arriving.
 type Prompt interface {
-	// Receive reads what clients have sent, and tells whether commands wait for Propose.
+	// Receive reads what clients have sent, and reports whether any command is waiting for Propose.
 	Receive(now int64) (waiting bool)
-	// Answer sends what has followed from the payloads that are applied and released. soon: a
-	// client may have its next command within microseconds, so the rest of the turn waits for that.
+	// Answer sends the answers to the payloads that are applied and released. It returns true if a
+	// client may send its next command within microseconds. The loop then polls briefly for that
+	// command before it does the rest of the turn.
 	Answer(now int64) (soon bool)
 }
 
-// State is an application's state at one moment, on its way to another replica. Both methods run
-// outside the loop.
+// State is an application's state at one moment, to be saved as a snapshot or sent to another
+// replica. Both methods run outside the loop.
 type State interface {
-	// Copy copies what Apply would change. Nothing is applied until it returns.
+	// Copy copies everything that Apply could change. No payload is applied until Copy returns.
 	Copy() error
-	// WriteTo writes the copied state, while the application continues.
+	// WriteTo writes the copied state, while the application applies further payloads.
 	io.WriterTo
 }
 
-// Staged is the state of another replica while it is loaded. One goroutine outside the loop calls
-// it; only Install runs on the loop.
+// Staged is a state that is being loaded, from a snapshot or from another replica. Only Install
+// runs on the loop. One goroutine outside the loop calls the other methods.
 type Staged interface {
-	// Has describes the part of the state that is there already, as a value in a URL's query.
-	// Sources may leave that part out.
+	// Has describes the part of the state that is already loaded, so that the sending replica can
+	// leave that part out. The text is sent as a value in a URL's query.
 	Has() string
-	// Restore reads the state that a source's State wrote. An error leaves the Staged unchanged, or
-	// wraps ErrStaged.
+	// Restore reads a state that State.WriteTo wrote. If it fails, it must either leave the Staged
+	// unchanged, or return an error that wraps ErrStaged.
 	Restore(state io.Reader) error
-	// Apply applies a payload that was decided since.
+	// Apply executes the next payload that was committed after the loaded state.
 	Apply(payload []byte) error
-	// Install makes the staged state the application's own.
+	// Install replaces the application's state with the staged state.
 	Install() error
 }
 
-// Discarder is a Staged that wants to know that it will not be installed: its memory may serve the
-// next one.
+// Discarder is implemented by a Staged that wants to be notified if it will not be installed, so
+// that the next Staged can reuse its memory.
 type Discarder interface{ Discard() }
 
 func discard(s Staged) {
@@ -91,10 +102,10 @@ func discard(s Staged) {
 	}
 }
 
-// Completer is a Staged whose state refers to files of the application.
+// Completer is implemented by a Staged whose state refers to files of the application.
 type Completer interface {
-	// Complete is called before Install, not by the loop, and gets what is missing. It may be
-	// called again after further payloads. After an error the state is not installed.
+	// Complete fetches the missing files. It is called before Install, outside the loop, and may be
+	// called again after further payloads. If it fails, the state is not installed.
 	Complete() error
 }
 
@@ -105,35 +116,39 @@ func complete(s Staged) error {
 	return nil
 }
 
-// Replayer is a Staged that saves work for entries far from the journal's end.
+// Replayer is implemented by a Staged that can skip some work for entries that are far from the end
+// of the journal.
 type Replayer interface {
-	// Replay is Apply for an entry that at least so many bytes of payloads follow.
+	// Replay is called instead of Apply while the journal is replayed. At least following bytes of
+	// payloads come after this payload.
 	Replay(payload []byte, following uint64) error
 }
 
-// Interruptible is a State whose copy can be given up, so that a follower that is elected in the
-// middle of a snapshot leads at once.
+// Interruptible is implemented by a State whose copying can be cancelled. A follower that is
+// elected in the middle of a snapshot can then lead at once.
 type Interruptible interface {
-	// CopyUnless is called instead of Copy. It asks stop often, and ends when that says so.
+	// CopyUnless is called instead of Copy. It must call stop often. If stop returns true,
+	// CopyUnless gives up and returns false.
 	CopyUnless(stop func() bool) (copied bool)
 }
 
-// Trimmer is a State that can leave out of a snapshot what its application has on disk already.
+// Trimmer is implemented by a State that can omit from a snapshot the data that its application
+// already has on disk.
 type Trimmer interface {
-	// Trim is called between Copy and WriteTo, not by the loop.
+	// Trim is called between Copy and WriteTo, outside the loop.
 	Trim()
 }
 
-// Stores is a Staged whose state consists mostly of stores that only grow. They are fetched first,
-// in pieces, while the source continues; State then has to contain what is new since. Its
-// application implements PieceOf.
+// Stores is implemented by a Staged whose state consists mostly of append-only stores. The replica
+// first fetches these stores in pieces, while the sending replica keeps running. The State that
+// follows must contain whatever was added since. The application must implement PieceOf.
 type Stores interface {
-	// LoadPiece reads a piece; more: there may be another.
+	// LoadPiece reads one piece of the stores. It returns true if there may be another piece.
 	LoadPiece(piece io.Reader) (more bool, err error)
 }
 
-// PieceOf is implemented by an application with Stores: it returns a piece of limited size that
-// follows what the other replica has. The loop calls it.
+// PieceOf is the sending side of Stores. Piece returns the next part of the stores, of limited
+// size, after the part that has describes. The loop calls it.
 type PieceOf interface {
 	Piece(has string) (io.WriterTo, error)
 }

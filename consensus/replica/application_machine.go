@@ -13,47 +13,59 @@ import (
 	"exchange/internal/planted"
 )
 
-// Machine is the simple form of an application: commands come from any goroutine, and each gets an
-// answer. The state must depend on the commands alone.
+// A Service adapts a Machine to the Application interface. A command takes these steps:
+//
+//  1. Execute queues the command as a call, wakes the loop, and waits.
+//  2. Propose packs the queued commands into a payload. It splits a command that does not fit.
+//  3. When the payload is committed, Apply executes its commands on every replica. The leader keeps
+//     each answer with its call.
+//  4. When the entry is released, which means that the durability policy is met, Execute returns
+//     the answer.
+
+// Machine is the simple form of an application: any goroutine may submit a command with
+// Service.Execute, and gets its answer. The state must depend on the commands alone.
 type Machine interface {
-	// Apply executes the next command, on every replica, and gives the answer. The command is valid
-	// until Apply returns, and so is the answer until the next one.
+	// Apply executes the next committed command, on every replica, and returns the answer. The
+	// command is valid only until Apply returns. The answer must stay valid until the next call of
+	// Apply.
 	Apply(command []byte) (answer []byte)
-	// Snapshot writes the state; nothing is applied meanwhile.
+	// Snapshot writes the whole state. No command is applied meanwhile.
 	Snapshot(w io.Writer) error
-	// Restore replaces the state by one that Snapshot wrote; nothing is applied meanwhile.
+	// Restore replaces the state with a state that Snapshot wrote. No command is applied meanwhile.
 	Restore(r io.Reader) error
 }
 
-// Copier is implemented by a Machine whose state takes long to write. Then commands continue
-// meanwhile.
+// Copier is implemented by a Machine whose state takes long to write. Commands are then applied
+// while the state is being written.
 type Copier interface {
-	// Copy returns what writes the state, in place of Snapshot. WriteTo runs while later commands
-	// are applied, and may write a part of the state before such a command, and another behind it.
-	// A replica that restores it applies all commands behind Copy again: the result must be the
-	// same.
+	// Copy is called instead of Snapshot, and returns a value that writes the state. Its WriteTo
+	// runs while later commands are applied, so it may write one part of the state before such a
+	// command, and another part after it. A replica that restores this state applies all commands
+	// since Copy again, and that must give the correct state.
 	Copy() (io.WriterTo, error)
 }
 
 var (
-	// ErrUnknown: this replica lost the leadership before the answer. The command may have been
-	// executed, or may still be.
-	ErrUnknown = errors.New("replica: the leadership ended before the answer; the command may or may not be executed: check before you repeat it")
-	// ErrTooLong: the command is longer than MaxCommand.
+	// ErrUnknown means that this replica lost the leadership before it could answer. The command
+	// may have been executed, or may still be executed later.
+	ErrUnknown = errors.New("replica: the leadership ended before the answer; " +
+		"the command may or may not be executed: check before you repeat it")
+	// ErrTooLong means that the command is longer than MaxCommand.
 	ErrTooLong = fmt.Errorf("replica: command too long: at most %d bytes", MaxCommand)
 )
 
 const (
-	// MaxCommand bounds a command, bytes. One that is longer than a log entry goes through the log
-	// in parts.
+	// MaxCommand is the largest size of a command, in bytes. A command that does not fit into one
+	// log entry is split over several entries.
 	MaxCommand = 64 << 20
-	// maxWaiting bounds the commands that wait to be proposed, bytes, but for one that is longer.
-	// Execute waits for room.
+	// maxWaiting limits the total bytes of the commands that wait to be proposed. Execute blocks
+	// until there is room. A longer command is accepted when the queue is empty.
 	maxWaiting = 4 << 20
-	// partFollows marks a part of a command that another part follows.
+	// partFollows is set in the length of a command's part if another part follows.
 	partFollows = 1 << 31
 	partHeader  = 4
-	// maxEnded bounds the ended calls that are kept before others that wait.
+	// maxEnded is how many answered calls may stay in the list of proposed calls while later calls
+	// are still waiting.
 	maxEnded = 1024
 )
 
@@ -64,29 +76,31 @@ type Service struct {
 	clients *Clients
 
 	mu      sync.Mutex
-	room    *sync.Cond // for Execute
+	room    *sync.Cond // Execute waits on this for room in the queue
 	open    bool
 	waiting []*call
-	bytes   int // of their commands
+	bytes   int // the total size of the commands in waiting
 
-	// The loop's.
+	// Only the loop uses the following fields.
 	leads   bool
-	woke    bool    // a caller, in this turn
-	sending []*call // taken from waiting; the first may be proposed in part
-	sent    int     // so many bytes of the first
-	under   []*call // proposed; those from applied on were not applied yet,
+	woke    bool    // set if a caller of Execute was woken in this turn
+	sending []*call // calls taken from waiting and not yet fully proposed
+	sent    int     // how many bytes of the first call in sending are proposed
+	under   []*call // the proposed calls, in the order of the log
+	// applied is how many of the proposed calls are applied, and ended is how many have been
+	// answered. So ended <= applied.
 	applied int
-	ended   int    // and those before this one have their answer
-	partial []byte // of a command whose last part has not been applied
+	ended   int
+	partial []byte // the parts so far of a command whose last part is not applied yet
 
-	released uint64 // entries up to here are
+	released uint64 // the index of the last released entry
 }
 
-// call is one command on its way.
+// call is one call of Execute that waits for its answer.
 type call struct {
 	command []byte
 	answer  []byte
-	index   uint64 // of the entry with its last part
+	index   uint64 // the log entry that has the command's last part
 	err     error
 	done    chan struct{}
 }
@@ -98,7 +112,8 @@ func (c *call) end(err error) {
 
 var calls = sync.Pool{New: func() any { return &call{done: make(chan struct{}, 1)} }}
 
-// OpenMachine joins the cluster. Nothing runs before Run of the Service's Replica.
+// OpenMachine opens a replica that runs m. The replica joins its cluster, and executes commands,
+// only after Service.Run is called.
 func OpenMachine(cfg Config, m Machine) (*Service, error) {
 	s := NewService(m)
 	r, err := Open(cfg, s)
@@ -106,33 +121,37 @@ func OpenMachine(cfg Config, m Machine) (*Service, error) {
 	return s, err
 }
 
-// Attach connects the Service with the replica that it was opened as an Application of, and returns
-// the clients that it serves. OpenMachine does that itself.
+// Attach connects the Service to the replica that was opened with it as the Application. It returns
+// the Service's Clients. OpenMachine calls Attach itself.
 func (s *Service) Attach(r *Replica) *Clients {
 	s.replica, s.clients.replica = r, r
 	return s.clients
 }
 
-// NewService is for a program that opens the replica itself; others call OpenMachine.
+// NewService returns a Service for a program that calls Open and Attach itself. Most programs call
+// OpenMachine instead.
 func NewService(m Machine) *Service {
 	s := &Service{machine: m, clients: NewClients(nil)}
 	s.room = sync.NewCond(&s.mu)
 	return s
 }
 
-// Replica is what the machine runs on.
+// Replica returns the replica that the machine runs on.
 func (s *Service) Replica() *Replica { return s.replica }
 
-// Run serves until Stop of the Replica, or until it cannot go on.
+// Run runs the replica until Replica.Stop is called, or until the replica cannot continue. Calls of
+// Execute that are still waiting then return an error.
 func (s *Service) Run() error {
 	err := s.replica.Run()
 	s.stopLeading()
 	return err
 }
 
-// Execute has the command decided and executed on every replica, and appends its answer behind dst.
-// Only the leader executes commands: with ErrNotLeader it was not executed, with ErrUnknown it may
-// have been. Any goroutine may call it.
+// Execute replicates the command, and waits until it is applied here and the durability policy is
+// met. It returns dst with the machine's answer appended. Any goroutine may call it.
+//
+// Only the leader accepts commands. After ErrNotLeader the command was not executed. After
+// ErrUnknown it may have been executed.
 func (s *Service) Execute(dst, command []byte) ([]byte, error) {
 	if len(command) > MaxCommand {
 		return dst, ErrTooLong
@@ -148,12 +167,13 @@ func (s *Service) Execute(dst, command []byte) ([]byte, error) {
 	c.command, c.answer = nil, nil
 	calls.Put(c)
 	if err != nil {
-		return dst, err // there may be an answer that is not released
+		return dst, err // c.answer may hold an answer that is not released, so return dst
 	}
 	return answer, nil
 }
 
-// put queues a command for the loop; false: this replica is not the leader.
+// put queues a call for the loop, and waits if the queue is full. It returns false if this replica
+// is not the leader.
 func (s *Service) put(c *call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -166,7 +186,8 @@ func (s *Service) put(c *call) bool {
 	return s.open
 }
 
-// Apply takes a decided payload: commands, each in one part or more, of a length and bytes.
+// Apply executes the commands in a committed payload. A payload is a sequence of parts, each with a
+// 32-bit length and that many bytes. A command consists of one or more parts.
 func (s *Service) Apply(payload []byte) {
 	if len(payload) == 0 {
 		s.partial = s.partial[:0]
@@ -194,15 +215,16 @@ func (s *Service) Apply(payload []byte) {
 	}
 }
 
-// Released lets the answers go that follow from entries up to the index.
+// Released answers the calls whose entries, up to index, meet the durability policy.
 func (s *Service) Released(index uint64) {
 	s.released = index
 	s.answer()
 }
 
-// answer ends the calls whose entry is released.
+// answer wakes the callers whose commands are applied and released.
 func (s *Service) answer() {
-	for s.ended < s.applied && (s.under[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
+	for s.ended < s.applied &&
+		(s.under[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
 		s.ended++
 		s.under[s.ended-1].end(nil)
 		s.woke = true
@@ -216,7 +238,7 @@ func (s *Service) answer() {
 	}
 }
 
-// Lead admits commands and clients.
+// Lead starts to accept commands and clients.
 func (s *Service) Lead() {
 	s.leads = true
 	s.mu.Lock()
@@ -225,7 +247,7 @@ func (s *Service) Lead() {
 	s.clients.Admit()
 }
 
-// Follow ends the commands that wait.
+// Follow fails all calls of Execute that are still waiting, and disconnects the clients.
 func (s *Service) Follow(string) bool {
 	s.stopLeading()
 	return true
@@ -234,11 +256,13 @@ func (s *Service) Follow(string) bool {
 func (s *Service) stopLeading() {
 	s.mu.Lock()
 	waiting := s.waiting
-	s.open, s.waiting, s.bytes = false, nil, 0
+	s.open = false
+	s.waiting, s.bytes = nil, 0
 	s.room.Broadcast()
 	s.mu.Unlock()
 	if s.sent > 0 {
-		s.under, s.sending = append(s.under, s.sending[0]), s.sending[1:]
+		s.under = append(s.under, s.sending[0])
+		s.sending = s.sending[1:]
 	}
 	for _, c := range s.under[s.ended:] {
 		c.end(ErrUnknown)
@@ -246,11 +270,14 @@ func (s *Service) stopLeading() {
 	for _, c := range append(s.sending, waiting...) {
 		c.end(ErrNotLeader)
 	}
-	s.leads, s.under, s.applied, s.ended, s.sending, s.sent = false, nil, 0, 0, nil, 0
+	s.leads = false
+	s.under, s.applied, s.ended = nil, 0, 0
+	s.sending, s.sent = nil, 0
 	s.clients.Dismiss()
 }
 
-// Propose puts waiting commands into a payload.
+// Propose appends waiting commands to dst, using at most room bytes. It splits the first command
+// that does not fit.
 func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 	if len(s.sending) == 0 {
 		s.mu.Lock()
@@ -258,7 +285,7 @@ func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 		s.room.Broadcast()
 		s.mu.Unlock()
 	}
-	sent := 0 // whole commands
+	sent := 0 // how many commands are proposed completely
 	for _, c := range s.sending {
 		rest := c.command[s.sent:]
 		if room < partHeader+min(len(rest), 1) {
@@ -282,13 +309,14 @@ func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// Room tells whether the machine has room for commands, if it is Paced.
+// Room reports whether the machine can take more commands. That is always so unless the machine is
+// Paced.
 func (s *Service) Room() bool {
 	paced, ok := s.machine.(Paced)
 	return !ok || paced.Room()
 }
 
-// Turn lets the callers run that have their answer.
+// Turn lets the callers that got their answers in this turn run at once, on another thread.
 func (s *Service) Turn(int64) bool {
 	if s.woke {
 		s.woke = false
@@ -297,14 +325,15 @@ func (s *Service) Turn(int64) bool {
 	return false
 }
 
-// Rest tells whether nothing waits.
+// Rest reports whether the loop may sleep, because the queue of new commands is empty.
 func (s *Service) Rest() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.waiting) == 0
 }
 
-// State gives the machine's state, and the parts of a command that is not complete.
+// State returns the machine's state, together with the parts applied so far of an incomplete
+// command.
 func (s *Service) State(string) (State, error) {
 	return &machineState{machine: s.machine, partial: bytes.Clone(s.partial)}, nil
 }
@@ -334,7 +363,8 @@ func (m *machineState) WriteTo(w io.Writer) (int64, error) {
 	return n + int64(len(head)), err
 }
 
-// Stage restores in place: nothing is applied to a machine whose replica needs a state.
+// Stage returns a Staged that restores directly into the machine. That is safe, because the loop
+// applies nothing while the replica waits for a state.
 func (s *Service) Stage() Staged { return stagedMachine{s} }
 
 type stagedMachine struct{ s *Service }

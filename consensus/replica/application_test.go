@@ -8,12 +8,13 @@ import (
 	"exchange/consensus"
 )
 
-// room is an application's room for payloads.
+// room is a Paced whose answer the test sets.
 type room bool
 
 func (r *room) Room() bool { return bool(*r) }
 
-// An application without room gets no payloads. The others continue, and it gets them later.
+// An application without room gets no payloads. The other replicas continue, and the application
+// gets the payloads once it has room again.
 func TestAnApplicationWithoutRoom(t *testing.T) {
 	w := newWorld(t)
 	w.execute("before", "1")
@@ -31,7 +32,7 @@ func TestAnApplicationWithoutRoom(t *testing.T) {
 	w.equal(2)
 }
 
-// An application whose state has something undecided takes that of another replica.
+// An application whose state contains an uncommitted change fetches the state of another replica.
 func TestRefetch(t *testing.T) {
 	w := newWorld(t)
 	w.execute("before", "1")
@@ -51,7 +52,8 @@ func TestRefetch(t *testing.T) {
 	w.equal(3)
 }
 
-// A client that is forwarded to replica 2 has to connect again when that one dies or another leads.
+// A client that is forwarded to replica 2 must reconnect when replica 2 dies, or when another
+// replica becomes the leader.
 func TestForwardedClientsConnectAgain(t *testing.T) {
 	for _, c := range []struct {
 		event consensus.Event

@@ -12,11 +12,20 @@ import (
 	"exchange/consensus"
 )
 
-// ErrNotLeader: this replica is not the leader; the command was not executed.
+// Without streams, only the leader serves clients. A connection takes these steps:
+//
+//  1. Serve accepts the connection, unless the limit is reached (clients_limit.go).
+//  2. The leader passes the connection to the application's serve function.
+//  3. A follower either closes the connection, or forwards it to /v1/client at the leader, where
+//     Handler serves it.
+//  4. When the leadership ends, Dismiss closes all connections, and the clients reconnect.
+
+// ErrNotLeader means that this replica is not the leader, so the command was not executed.
 var ErrNotLeader = consensus.ErrNotLeader
 
-// Clients are the connections that a replica serves while it leads. A Service has its own; an
-// Application calls Admit when it can answer, and Dismiss when it no longer leads.
+// Clients holds the connections that a replica serves while it leads. A Service creates its own
+// Clients. An Application calls Admit when it can answer as the leader, and Dismiss when its
+// leadership ends.
 type Clients struct {
 	replica *Replica
 	places  places
@@ -25,17 +34,17 @@ type Clients struct {
 	opens   chan struct{} // closed while open is true
 	served  map[io.Closer]struct{}
 
-	intercept func(conn net.Conn, pass func(net.Conn)) // nil: there is none
+	intercept func(conn net.Conn, pass func(net.Conn)) // nil unless Intercept was called
 }
 
-// NewClients is for the clients of an Application that runs on the replica.
+// NewClients returns the Clients for an Application that runs on r.
 func NewClients(r *Replica) *Clients {
 	c := &Clients{replica: r, opens: make(chan struct{}), served: map[io.Closer]struct{}{}}
 	c.Limit(ClientLimit{})
 	return c
 }
 
-// Admit serves clients from now on. Any goroutine may call it.
+// Admit starts to serve clients. Any goroutine may call it.
 func (c *Clients) Admit() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -45,28 +54,29 @@ func (c *Clients) Admit() {
 	}
 }
 
-// admits waits at most so long until clients are admitted, and tells whether they are.
-func (c *Clients) admits(patience time.Duration) bool {
+// admits reports whether clients are admitted. If they are not, it waits for Admit until the
+// timeout.
+func (c *Clients) admits(timeout time.Duration) bool {
 	c.mu.Lock()
 	open, opens := c.open, c.opens
 	c.mu.Unlock()
-	if open || patience == 0 {
+	if open || timeout == 0 {
 		return open
 	}
 	select {
 	case <-opens:
 		return true
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return false
 	}
 }
 
-// admitPatience is how long a client waits at a new leader that is not ready yet, before the leader
-// is looked for again.
+// admitPatience is how long a connection waits at a new leader that is not ready yet. After that
+// time, the leader is looked up again.
 const admitPatience = 20 * time.Millisecond
 
-// Dismiss closes all connections: the clients connect to the next leader. Any goroutine may call
-// it.
+// Dismiss stops serving clients and closes their connections, so that they connect to the next
+// leader. Any goroutine may call it.
 func (c *Clients) Dismiss() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +88,8 @@ func (c *Clients) Dismiss() {
 	}
 }
 
-// serve runs f with the connection, if clients are admitted.
+// serve calls f with the connection, and closes the connection afterwards. If clients are not
+// admitted, it returns false and leaves the connection open.
 func (c *Clients) serve(conn net.Conn, f func(net.Conn)) bool {
 	c.mu.Lock()
 	open := c.open
@@ -103,31 +114,33 @@ func (c *Clients) serve(conn net.Conn, f func(net.Conn)) bool {
 type AtFollower uint8
 
 const (
-	// Forward forwards it to the leader.
+	// Forward forwards the connection to the leader.
 	Forward AtFollower = iota
-	// Refuse closes the connection: the client tries another replica.
+	// Refuse closes the connection, so that the client tries another replica.
 	Refuse
 )
 
-// ServeClients gives clients that connect to the listener to serve while this replica leads; it
-// ends when the listener is closed. Connections are closed when serve returns, and when the lead
-// ends. Members whose followers forward serve handler's /v1/client with the same function.
+// ServeClients accepts connections until the listener is closed. While this replica leads, it calls
+// serve for each connection in a new goroutine. A connection is closed when serve returns, or when
+// the leadership ends. If followers forward connections, every member must also serve Handler, with
+// the same serve function.
 func (s *Service) ServeClients(l net.Listener, follower AtFollower, serve func(net.Conn)) error {
 	return s.clients.Serve(l, follower, serve)
 }
 
-// Handler answers what other replicas ask (Replica.Handler), and serves clients that they pass on.
+// Handler returns the HTTP handler for this member's State address. It answers the requests of
+// other replicas (Replica.Handler), and calls serve for each client that a follower forwards.
 func (s *Service) Handler(serve func(net.Conn)) http.Handler { return s.clients.Handler(serve) }
 
 // acceptPause is the wait after a connection could not be accepted.
 const acceptPause = 10 * time.Millisecond
 
-// Serve is Service.ServeClients for an Application.
+// Serve does for an Application what Service.ServeClients does for a Machine.
 func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn)) error {
 	pass := func(conn net.Conn) {
 		for !c.serve(conn, serve) && follower == Forward {
 			if c.replica.forward(conn) != errLeadsHere {
-				break // if no leader took it, it is closed without an answer
+				break // the forwarding has ended, or no leader took the connection
 			}
 			c.admits(admitPatience)
 		}
@@ -137,7 +150,9 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 		if errors.Is(err, net.ErrClosed) {
 			return err
 		}
-		if err != nil { // no files, most likely: others are closed soon
+		// Most likely the process has no free file descriptor. Other connections will close soon,
+		// so try again.
+		if err != nil {
 			time.Sleep(acceptPause)
 			continue
 		}
@@ -156,15 +171,17 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 	}
 }
 
-// Intercept gives f each connection that Serve accepts, at the leader and at followers. f may
-// answer the client itself, or call pass, which serves or forwards a connection until that ends.
-// Call Intercept before Serve.
+// Intercept makes Serve call f for each accepted connection, at the leader and at followers. f may
+// answer the client itself. It may also call pass, which serves or forwards the connection until it
+// ends. Call Intercept before Serve.
 func (c *Clients) Intercept(f func(conn net.Conn, pass func(net.Conn))) { c.intercept = f }
 
-// Handler is Service.Handler for an Application.
+// Handler does for an Application what Service.Handler does for a Machine.
 func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 	inner, open := c.replica.Handler(), new(openMembers)
-	forwarded := c.replica.guard(c.forwardedClients(serve), func() bool { return open.exist(c.replica.cfg, c.replica.Members().Members) })
+	forwarded := c.replica.guard(c.forwardedClients(serve), func() bool {
+		return open.exist(c.replica.cfg, c.replica.Members().Members)
+	})
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if q.URL.Path == "/v1/client" {
 			forwarded.ServeHTTP(w, q)
@@ -174,15 +191,16 @@ func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 	})
 }
 
-// forwardedClients serves the clients that followers pass on.
+// forwardedClients returns the handler that serves the connections which followers forward to this
+// replica.
 func (c *Clients) forwardedClients(serve func(net.Conn)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-		patience := time.Duration(0)
+		timeout := time.Duration(0)
 		if c.replica.Status().Leader == c.replica.cfg.ID {
-			patience = admitPatience
+			timeout = admitPatience
 		}
 		hijacker, can := w.(http.Hijacker)
-		if !c.admits(patience) || !can || q.Header.Get("Upgrade") != "client" {
+		if !c.admits(timeout) || !can || q.Header.Get("Upgrade") != "client" {
 			http.Error(w, ErrNotLeader.Error(), http.StatusServiceUnavailable)
 			return
 		}
@@ -190,7 +208,8 @@ func (c *Clients) forwardedClients(serve func(net.Conn)) http.Handler {
 		if err != nil {
 			return
 		}
-		if _, err := fmt.Fprint(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: client\r\n\r\n"); err != nil || in.Reader.Buffered() > 0 {
+		_, err = fmt.Fprint(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: client\r\n\r\n")
+		if err != nil || in.Reader.Buffered() > 0 {
 			conn.Close()
 			return
 		}

@@ -7,14 +7,16 @@ import (
 	"exchange/consensus"
 )
 
-// forwarded are the connections over which this replica forwards clients to leaders. A leader that
-// was killed closes its connections only when the system has freed its memory, and one that was
-// stopped does not at all. So they are closed here as soon as another replica takes over, and the
-// clients connect again. A replica that does not lead refuses forwarded clients, so none goes round
-// in circles.
+// forwarded tracks the connections over which this replica forwards clients to the leader. It
+// closes them as soon as the leader dies or another replica takes over, so that the clients
+// reconnect. The old leader would be too slow: a killed process closes its connections only after
+// the kernel has freed its memory, and a stopped process never closes them.
+//
+// A replica that does not lead refuses forwarded clients, so a client is never forwarded in a
+// circle.
 type forwarded struct {
 	mu  sync.Mutex
-	all map[net.Conn]int // to this leader
+	all map[net.Conn]int // the id of the leader that each connection goes to
 }
 
 func (f *forwarded) add(c net.Conn, leader int) {
@@ -32,7 +34,7 @@ func (f *forwarded) remove(c net.Conn) {
 	delete(f.all, c)
 }
 
-// closeWhere closes the connections to those leaders.
+// closeWhere closes the connections to each leader for which gone returns true.
 func (f *forwarded) closeWhere(gone func(leader int) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -43,14 +45,16 @@ func (f *forwarded) closeWhere(gone func(leader int) bool) {
 	}
 }
 
-// notice closes the connections that an event makes useless, outside the loop.
+// notice closes the connections that a consensus event has made useless. It does so in a new
+// goroutine, so that the loop does not wait.
 func (f *forwarded) notice(e consensus.Event) {
 	if gone := goneAfter(e); gone != nil {
 		go f.closeWhere(gone)
 	}
 }
 
-// goneAfter says which leaders serve no clients after the event; nil: it does not say.
+// goneAfter returns a function that reports whether a leader has stopped serving clients because of
+// the event. It returns nil if the event says nothing about that.
 func goneAfter(e consensus.Event) func(leader int) bool {
 	switch {
 	case e.Kind == consensus.PeerDied:
@@ -58,7 +62,7 @@ func goneAfter(e consensus.Event) func(leader int) bool {
 	case e.Kind == consensus.WriterChanged:
 		return func(leader int) bool { return leader != int(e.Peer) }
 	case e.Kind == consensus.RoleChanged && e.Role == consensus.Leader:
-		return func(int) bool { return true } // this replica leads
+		return func(int) bool { return true } // this replica has become the leader itself
 	}
 	return nil
 }

@@ -8,26 +8,31 @@ import (
 	"syscall"
 )
 
-// ClientLimit bounds the connections of clients at one replica: those that it serves, and those
-// that it forwards. Without a bound they could take the files that the journal needs.
+// ClientLimit limits the client connections of one replica, both served and forwarded. Without a
+// limit, clients could use up the file descriptors that the journal needs.
 type ClientLimit struct {
-	// Most connections at a time; 0: as many as the process has files for. Setting is its name.
+	// Most is the largest number of connections at a time. If it is 0, only the process's limit on
+	// open files applies. Setting is the name of the setting for Most, which a refusal mentions.
 	Most    int
 	Setting string
-	// Files is how many files the application opens for a client that it serves.
+	// Files is how many file descriptors the application opens for each client that it serves.
 	Files int
-	// Refusal gives the reason in the application's protocol; nil: the connection is only closed.
+	// Refusal turns the reason for a refusal into a message of the application's protocol. If
+	// Refusal is nil, the connection is closed without a message.
 	Refusal func(why string) string
 }
 
 const (
-	// keptFiles are for the journal, the provider and the other replicas.
+	// keptFiles is how many file descriptors are reserved for the journal, the transport and
+	// connections to other replicas.
 	keptFiles = 256
-	// forwardFiles are those of a forwarded client: a socket to the leader, and a pipe each way.
+	// forwardFiles is how many further file descriptors a forwarded client needs: a socket to the
+	// leader, and a pipe in each direction.
 	forwardFiles = 5
 )
 
-// Room is how many connections are allowed in this process, and the reason to refuse the next one.
+// Room returns how many connections this process allows, and the reason to give when it refuses one
+// more.
 func (l ClientLimit) Room() (most int, why string) {
 	files := uint64(1 << 30)
 	if limit := new(syscall.Rlimit); syscall.Getrlimit(syscall.RLIMIT_NOFILE, limit) == nil {
@@ -40,29 +45,33 @@ func (l ClientLimit) Room() (most int, why string) {
 	return most, fmt.Sprintf("max number of clients reached: the replica has files for %d (ulimit -n)", most)
 }
 
-// places counts the connections under a limit.
+// places counts the open client connections, and enforces their limit.
 type places struct {
 	most    int64
 	refusal string
 	taken   atomic.Int64
 }
 
-// Limit replaces the default, which is the zero ClientLimit. Call it before clients are served.
+// Limit sets the limit on connections. The default is the zero ClientLimit. Call Limit before
+// clients are served.
 func (c *Clients) Limit(l ClientLimit) {
 	most, why := l.Room()
-	c.places.most, c.places.refusal = int64(most), ""
+	c.places.most = int64(most)
+	c.places.refusal = ""
 	if l.Refusal != nil {
 		c.places.refusal = l.Refusal(why)
 	}
 }
 
-// take gives a connection a place, or refuses and closes it. It does not wait for the client.
+// take counts a new connection and returns true. If the limit is reached, it sends the refusal,
+// closes the connection and returns false. It never waits for the client.
 func (p *places) take(conn net.Conn) bool {
 	if p.taken.Add(1) <= p.most {
 		return true
 	}
 	p.leave()
-	if _, plain := conn.(*net.TCPConn); plain { // TLS would need a handshake first
+	// A TLS connection gets no message, because that would need a handshake first.
+	if _, plain := conn.(*net.TCPConn); plain {
 		_, _ = io.WriteString(conn, p.refusal)
 	}
 	conn.Close()

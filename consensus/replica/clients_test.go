@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// withoutFiles fails its first accepts, as in a process that has no file left.
+// withoutFiles is a listener whose first accepts fail, as in a process that has run out of file
+// descriptors.
 type withoutFiles struct {
 	net.Listener
 	failures int

@@ -15,21 +15,26 @@ import (
 	"exchange/rdmaio"
 )
 
-// Member is one replica's addresses, host:port.
+// Member describes one member of the cluster. Its addresses have the form host:port.
 type Member struct {
 	ID int `json:"id"`
-	// Replication is where the replica's memory is reached; the provider shm needs none.
+	// Replication is the address at which other replicas reach this member's memory. The transport
+	// shm does not need it.
 	Replication string `json:"replication,omitempty"`
-	// State is its HTTP address: other replicas ask there for its state, and forward clients to it.
-	// With https:// before it, they speak TLS (Config.StateTLS) and forward nobody.
+	// State is the member's HTTP address. Other replicas fetch its state there, and forward clients
+	// to it. If the address begins with https://, they use TLS (Config.StateTLS) and forward no
+	// clients.
 	State string `json:"state"`
-	// NonVoter: the member gets all entries, but never leads and counts for no majority (members_non_voters.go).
+	// NonVoter is set for a member that gets all entries, but never leads and does not count
+	// towards a majority (members_non_voters.go).
 	NonVoter bool `json:"non_voter,omitempty"`
-	// Details is the application's, and is stored with the member: its addresses for clients.
+	// Details is text that the application stores with the member, such as its addresses for
+	// clients.
 	Details string `json:"details,omitempty"`
 
-	// The cluster sets what follows. Joining: the member gets a vote when it has caught up. Since
-	// is the Membership.Version that added or moved it; 0: it is a founder.
+	// The cluster sets the following fields. Joining means that the member becomes a voter when it
+	// has caught up. Since is the Membership.Version that added or moved the member, and is 0 for a
+	// founder.
 	Joining bool   `json:"joining,omitempty"`
 	Since   uint64 `json:"since,omitempty"`
 }
@@ -37,172 +42,201 @@ type Member struct {
 // Config is the configuration of a replica. Cluster, Members and the sizes must be equal at all
 // members. A zero value means the default, except where a value is required.
 type Config struct {
-	Cluster string // name of the cluster; required
-	// StateTLS is what members ask each other's State with, where that begins with https://.
+	Cluster string // the name of the cluster; required
+	// StateTLS is the TLS configuration for requests to a Member.State address that begins with
+	// https://.
 	StateTLS *tls.Config
-	// Secrets guard State: requests between members show them, and the handlers of this package
-	// refuse a request that has none of them. Two allow a change, one member after another. They
-	// encrypt nothing. Empty: everybody who reaches State gets the state.
+	// Secrets protect the Member.State port. Members send the secrets with their requests, and the
+	// handlers of this package refuse a request that has none of them. With two secrets you can
+	// change the secret in a rolling restart. Secrets encrypt nothing. Without secrets, anybody who
+	// reaches the port can fetch the state.
 	Secrets []string
 	ID      int // this replica's id; required
-	// Members found the cluster. After the first change of members the stored list counts instead.
+	// Members lists the founders of the cluster. After the first change of members, the stored list
+	// is used instead.
 	Members []Member
-	// Join is the State of one member, for a host that is added: Members may be empty then. Open
-	// waits until the list of that member has this ID (AwaitMembers).
+	// Join is set on a host that is added to a running cluster. It is the State address of any
+	// member, and Members may then be empty. Open waits until that member's list contains this ID
+	// (see AwaitMembers).
 	Join string
-	// MembersChanged is called outside the loop with each new list, and at the start with a stored
-	// one.
+	// MembersChanged is called outside the loop with each new list of members. It is also called at
+	// the start if a list is stored.
 	MembersChanged func(Membership)
-	// Stored is for Embed, which has no files: the list that an earlier start knew.
+	// Stored is the list of members that an earlier start knew. It is for Embed, which has no
+	// files.
 	Stored *Membership
-	// Dir is the directory that keeps the count of this replica's starts. With the provider shm,
-	// the replicas of one host share it and find each other by it. Required.
+	// Dir is the directory in which this replica counts its starts. It is required. With the
+	// transport shm, all replicas share this directory and find each other through it.
 	Dir string
 
-	// Journal is the directory of this replica's journal. Empty: everything is only in memory.
+	// Journal is the directory of this replica's journal. If it is empty, the replica keeps
+	// everything in memory only.
 	Journal string
-	// LeftJournal is where this replica may have had a journal when its Durability was another one.
-	// Only DurabilityNone uses it: to note there that the journal is out of date.
+	// LeftJournal is the directory in which this replica may have kept a journal under an earlier
+	// Durability. It is used only with DurabilityNone, to mark that journal as out of date.
 	LeftJournal string
-	// Durability says which copies of an entry there are before anything that follows from it is
-	// sent: DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. The policy in
-	// force is lowered only when most voters have a weaker one. Empty: DurabilityMemory with a
-	// journal, otherwise DurabilityNone.
+	// Durability says which copies of an entry must exist before any answer to it is sent:
+	// DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. The default is
+	// DurabilityMemory with a journal, and DurabilityNone without one. The policy in effect is
+	// lowered only when a majority of the voters is configured with a weaker policy.
 	Durability string
-	// DurabilityFollows says that Durability is a copy of Replica.ClusterDurability, which no
-	// operator chose for this replica. It then neither raises nor lowers the policy in force.
+	// DurabilityFollows is set if no operator chose Durability for this replica, and it was copied
+	// from Replica.ClusterDurability. Such a value neither raises nor lowers the policy in effect.
 	DurabilityFollows bool
-	// InForce is called on the loop when another Durability has come into force.
+	// InForce is called on the loop when another durability policy has taken effect.
 	InForce func(durability string)
-	// MaxBehindEntries and MaxBehind are the bounds of DurabilityMemory.
+	// MaxBehindEntries and MaxBehind limit how far the disks may lag under DurabilityMemory, in
+	// entries and in time. Beyond either limit, answers wait.
 	MaxBehindEntries uint64
 	MaxBehind        time.Duration
 
-	// JournalDisk is the disk that the journal uses; nil: that of the operating system.
+	// JournalDisk is the disk that the journal uses. If it is nil, the journal uses the operating
+	// system's files.
 	JournalDisk journal.Disk
-	// A follower saves its state as a snapshot after SnapshotEntries entries, after SnapshotBytes
-	// of them and a pause of up to a minute, and after SnapshotEvery if there was an entry. The
-	// newest SnapshotsKept are kept, and all entries behind them.
+	// A follower saves a snapshot when one of three limits is reached since its last snapshot:
+	// SnapshotEntries entries; SnapshotBytes bytes of log, after a pause of up to a minute; or the
+	// time SnapshotEvery, if there was any entry. The journal keeps the newest SnapshotsKept
+	// snapshots, and all entries after the oldest of them.
 	SnapshotEntries uint64
 	SnapshotBytes   uint64
 	SnapshotEvery   time.Duration
 	SnapshotsKept   int
-	// AwayBytes is how much more the journal keeps for members that are away. One that needs older
-	// entries takes the whole state.
+	// AwayBytes is how many bytes of older entries the journal keeps for members that are down. A
+	// member that needs more has to fetch the whole state.
 	AwayBytes uint64
 	// Keeper, if not nil, gets the entries before they leave the journal.
 	Keeper Keeper
-	// SnapshotFailed is called when a snapshot could not be saved, or old files not be removed.
+	// SnapshotFailed is called when a snapshot could not be saved, or old files could not be
+	// removed.
 	SnapshotFailed func(error)
-	// Damaged is called when something in the journal was damaged. Its records were replaced by
-	// those of the replica from, which is this one if none was missing. 0: it was not repaired.
+	// Damaged is called when damage is found in the journal. from is the id of the replica whose
+	// records repaired it. That is this replica's own id if no record was missing, and 0 if the
+	// damage was not repaired.
 	Damaged func(why error, from int)
-	// SetAside is called when the replica has set entries aside, before they leave its journal.
+	// SetAside is called when the replica has saved entries that the cluster continues without,
+	// before it drops them from its journal.
 	SetAside func(journal.Aside)
-	// Orders, if not nil, counts the orders of such an entry. The first byte is not the
-	// application's.
+	// Orders, if not nil, returns the number of orders in an entry that is set aside. The entry's
+	// first byte belongs to this package, not to the application's payload.
 	Orders func(entry []byte) int
-	// EntryTime, if not nil, returns the time of such an entry, ns since the Unix epoch; 0: it has
-	// none. An operator then sees up to when each journal goes.
+	// EntryTime, if not nil, returns the time of an entry in ns since the Unix epoch, or 0 if the
+	// entry has no time. The entry is passed as for Orders. An operator can then see up to which
+	// time each journal goes.
 	EntryTime func(entry []byte) int64
-	// Amends says that the application's Staged is an Amender. A replica with a journal that has
-	// died twice at one entry then waits before it, until its command is set aside (poison.go).
+	// Amends is set if the application's Staged implements Amender. A replica with a journal that
+	// has crashed twice on the same entry then stops before that entry, and waits until an operator
+	// sets the command aside (poison.go).
 	Amends bool
-	// Volatile is called at the start if a killed process loses entries that are not synced.
+	// Volatile is called at the start if, on this host, the journal would lose its unsynced entries
+	// when the process is killed.
 	Volatile func(why string)
-	// Replayed is called while the journal is replayed at the start, every second and at the end.
+	// Replayed reports progress while the journal is replayed at the start. It is called every
+	// second, and at the end.
 	Replayed func(Replay)
 
 	Provider Provider
 
 	LogBytes, MaxPayload                     int
 	HeartbeatInterval, CommitPush, MaxLogPin time.Duration
-	// SuspectAfter is that of consensus.Config: how soon a stalled leader is replaced. Zero means
-	// DefaultSuspectAfter while a Streamer has a stream of its own, and SuspectNever otherwise.
+	// SuspectAfter is how soon a stalled leader is replaced, as in consensus.Config. Zero means
+	// DefaultSuspectAfter while this replica's application uses a stream of its own (see Streamer),
+	// and SuspectNever otherwise.
 	SuspectAfter time.Duration
 
-	// StreamSilence is for how long a member may be silent before the leader ends its stream (3 s),
-	// Leaderless for how long a member keeps its stream without a leader, or without room in its
-	// journal (5 s). See Streamer.
+	// StreamSilence is how long a member may be silent before the leader ends its stream. The
+	// default is 3 s. Leaderless is how long a member keeps its stream while it has no leader, gets
+	// no record committed, or has no room in its journal. The default is 5 s. See Streamer.
 	StreamSilence, Leaderless time.Duration
 
 	// Spin is how a leader waits for work: SpinAdaptive, SpinBusy or SpinPark.
 	Spin string
-	// FollowerNap is the longest sleep of a follower without work. It is 2 ms at least while
-	// clients come to a new leader.
+	// FollowerNap is how long an idle follower sleeps between two polls. The follower sleeps for at
+	// least 2 ms while clients reconnect to a new leader. It also sleeps longer while no client
+	// waits for it (see Occupied).
 	FollowerNap time.Duration
-	// EntriesPerTurn bounds how many entries one turn applies before consensus is polled again.
+	// EntriesPerTurn limits how many entries the loop applies in one go, so that it soon polls
+	// consensus again.
 	EntriesPerTurn int
-	// Realtime gives the loop real-time priority for 2 ms after another replica has died, where the
-	// system allows that.
+	// Realtime gives the loop real-time priority for 2 ms when another replica has died or an
+	// election begins, if the system allows that.
 	Realtime bool
 
 	// Found lets a replica with an empty directory begin a new cluster although not all members
-	// answer. Acknowledged entries are lost if there was one. Without a journal it also lets
-	// replicas that have run before begin a new cluster, if all voters answer and have Found.
+	// answer. If a cluster already existed, its acknowledged entries are lost. Without a journal,
+	// Found also lets replicas that have run before begin a new cluster, if all voters answer and
+	// all have Found.
 	Found bool
-	// Waits is called every 10 s while a replica with an empty directory waits for other members.
+	// Waits is called with the reason every 10 s while the replica waits for other members, for
+	// example because its directory is empty or its journal needs a repair.
 	Waits func(why string)
 	// Joined is called when the replica's memory is connected to the cluster, before the loop
 	// starts.
 	Joined func()
-	// Over is called when the replica was stopped. true: its state is complete, and the next start
-	// of these members begins a new cluster, as with an empty directory. nil: never. It is not
-	// called with a journal, since the next start then continues.
+	// Over is called after Stop, on a replica without a journal. It returns true if the application
+	// has finished with its state. The next start of these members then begins a new cluster, as
+	// with empty directories. A nil Over counts as false. A replica with a journal always continues
+	// from the journal.
 	Over func() bool
-	// Ready is called when the directory is locked, before this start is counted and the memory is
-	// connected: open ports here. Ended is called when the loop has ended, before the memory is
-	// disconnected: close them here.
+	// Ready is called when the directory is locked, before this start is counted and the transport
+	// is opened. Open the application's ports in Ready. Ended is called when the loop has ended,
+	// before the transport is closed. Close the ports in Ended.
 	Ready func() error
 	Ended func()
-	// Notice is called on the loop for each change that is worth a log line.
+	// Notice is called on the loop for each consensus event that is worth a line in the server log.
 	Notice func(consensus.Event)
-	// Connection is called for changes of connections to other replicas, by any goroutine.
+	// Connection is called when a connection to another replica changes. Any goroutine may call it.
 	Connection func(peer rdmaio.NodeID, what string)
-	// StateTaken is called outside the loop when a state was received, or with the reason why a
-	// source sent none.
+	// StateTaken is called outside the loop when this replica has received a state, or with the
+	// error if another replica did not send its state.
 	StateTaken func(Transfer, error)
 
-	epoch uint64 // of the cluster's memory; replicas of other epochs are not connected
+	// epoch is the Epoch.Memory of the current epoch. The transport connects only replicas that
+	// have the same value.
+	epoch uint64
 
-	clusterID func() string // of the replica that has this Config; nil: it is a tool's
+	// clusterID returns the cluster id of the replica that has this Config. It is nil in a tool's
+	// Config.
+	clusterID func() string
 
-	ringBytes int // of a stream, in tests; 0: defaultRingBytes
+	ringBytes int // the size of a stream's ring, for tests; 0 means defaultRingBytes
 
-	simulated *simulated // nil: the replica runs on a real host
+	simulated *simulated // nil if the replica runs on a real host
 }
 
-// simulated is what a replica takes from the simulation of operators in place of its host.
+// simulated replaces a replica's network, disk thread and loop in the simulation of operators
+// (operators_test.go).
 type simulated struct {
-	transport http.RoundTripper    // to the State of other members
-	journal   journal.Options      // sizes, and Manual
-	connect   func(*Replica) error // sets the provider and calls join
-	loop      func(*Replica)       // has Turn called until the replica stops or leaves
-	// deliver answers a message about epochs, or has byHTTP send it.
+	transport http.RoundTripper    // carries requests to other members' State ports
+	journal   journal.Options      // the journal's sizes, and Manual
+	connect   func(*Replica) error // sets the transport and calls join
+	loop      func(*Replica)       // calls Turn until the replica stops or leaves
+	// deliver returns the answers to a message about epochs. It either delivers the message itself,
+	// or calls byHTTP to send it.
 	deliver func(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message
 }
 
-// Provider says how replicas access each other's memory.
+// Provider configures the transport, through which replicas access each other's memory.
 type Provider struct {
-	// shm: processes of one host (Linux); tcp: any hosts; verbs: RDMA cards. Empty: shm where it
-	// works, else tcp
+	// Name is "shm" for processes on one Linux host, "tcp" for any hosts, or "verbs" for RDMA
+	// cards. The default is shm if this host supports it, and otherwise tcp.
 	Name        string
 	Unreachable time.Duration // how long a peer may be silent before writes to it fail
-	TLS         *tls.Config   // tcp: certificates on both sides; nil: none
-	Device      string        // verbs: the card
-	Port        int           // verbs
-	GIDIndex    int           // verbs
-	Window      int           // shm: as in shm.Config
+	TLS         *tls.Config   // for tcp: certificates of both ends; nil for no encryption
+	Device      string        // for verbs: the name of the RDMA card
+	Port        int           // for verbs: the card's port
+	GIDIndex    int           // for verbs: the index in the port's GID table
+	Window      int           // for shm: see shm.Config
 
-	TrafficClass, ServiceLevel, PartitionKey int // verbs: as in verbs.Config
+	TrafficClass, ServiceLevel, PartitionKey int // for verbs: see verbs.Config
 }
 
-// How a leader waits for work.
+// Values of Config.Spin, which says how a leader waits for work.
 const (
-	// it polls for a few round trips of a client, then sleeps until it is woken
+	// With SpinAdaptive, the leader polls for the time of a few round trips to a client, and then
+	// sleeps until it is woken.
 	SpinAdaptive = "adaptive"
-	SpinBusy     = "busy" // it never sleeps: it needs a processor of its own
-	SpinPark     = "park" // it sleeps at once
+	SpinBusy     = "busy" // the leader never sleeps, and needs a processor of its own
+	SpinPark     = "park" // the leader sleeps as soon as it has no work
 )
 
 func (c *Config) complete() error {
@@ -224,14 +258,15 @@ func (c *Config) complete() error {
 	return fmt.Errorf("replica: ID %d is not in Members", c.ID)
 }
 
-// path is this replica's own file in the directory.
+// path returns the path of one of this replica's files in Dir, which other replicas may share.
 func (c *Config) path(name string) string {
 	return filepath.Join(c.Dir, fmt.Sprintf("replica-%d.%s", c.ID, name))
 }
 
 func (c *Config) consensus(in incarnation) consensus.Config {
 	return consensus.Config{
-		Local: rdmaio.NodeID(c.ID), Members: c.ids(), Incarnation: in.number, Learner: in.learner, LogBytes: c.LogBytes, MaxPayload: c.MaxPayload,
+		Local: rdmaio.NodeID(c.ID), Members: c.ids(), Incarnation: in.number, Learner: in.learner,
+		LogBytes: c.LogBytes, MaxPayload: c.MaxPayload,
 		HeartbeatInterval: int64(c.HeartbeatInterval), CommitPush: int64(c.commitPush()), MaxLogPin: int64(c.MaxLogPin),
 		DiskCopies: c.diskCopies(), SuspectAfter: int64(max(c.SuspectAfter, 0)), NonVoters: c.nonVoters(),
 	}

@@ -8,13 +8,15 @@ import (
 	"syscall"
 )
 
-// advised adds to an error about a directory of the replica what to do about it.
+// advised adds advice for the operator to an error about one of the replica's directories.
 func advised(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%w; this process runs as user %d: give it the directory and all that is in it (chown -R)", err, os.Getuid())
+		return fmt.Errorf("%w; this process runs as user %d: "+
+			"give it the directory and all that is in it (chown -R)", err, os.Getuid())
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w; mount that disk for writing (with systemd, also name it in ReadWritePaths= of the unit), or choose another directory", err)
+		return fmt.Errorf("%w; mount that disk for writing "+
+			"(with systemd, also name it in ReadWritePaths= of the unit), or choose another directory", err)
 	}
 	return err
 }

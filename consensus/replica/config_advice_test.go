@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Errors of a directory that an operator can put right say how.
+// An error about a directory tells the operator how to fix it.
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for why, says := range map[syscall.Errno]string{syscall.EACCES: "chown", syscall.EROFS: "mount that disk for writing"} {
 		if text := advised(&fs.PathError{Op: "open", Path: "journal", Err: why}).Error(); !strings.Contains(text, says) {

@@ -7,16 +7,18 @@ import (
 	"exchange/internal/planted"
 )
 
-// A replica has two directories, Config.Dir and that of its journal. They may be on different
-// disks, and a change of Config.Durability takes the journal out of use, or into it.
+// A replica has two directories: Config.Dir and the journal's directory. They may be on different
+// disks, so they may not belong together. A change of Config.Durability can also take the journal
+// out of use, or put it into use.
 
-// checkDirectories refuses the journal of another cluster than that of Dir. A replica that started
-// with it would displace the member with its id there.
+// checkDirectories returns an error if the journal and Dir belong to different clusters. A replica
+// that started with such a journal would displace the member that has its id in the other cluster.
 func (c *Config) checkDirectories() error {
 	if c.Journal == "" || planted.Bug("the journal of another cluster is opened") {
 		return nil
 	}
-	f, _ := readEpochFile(c.Disk(), c.Journal) // lockStorage reports an error, and another owner
+	// lockStorage reports read errors, and a journal that belongs to another replica.
+	f, _ := readEpochFile(c.Disk(), c.Journal)
 	own, theirs := c.numberInDir(), f.Record.Begun.Founded
 	if f.Cluster != c.Cluster || f.ID != c.ID || f.Record.Log == 0 || own == 0 || theirs == 0 || own == theirs {
 		return nil
@@ -26,9 +28,10 @@ func (c *Config) checkDirectories() error {
 		c.Journal, ErrOtherCluster, idOf(theirs), c.Dir, idOf(own), c.path("id"))
 }
 
-// membersFile reads the file with the known list: that of the journal, or without a journal one in
-// Dir. After a change of Durability it reads the file that it used before: the member at Join may
-// be gone, and the addresses in Members may belong to another cluster by now.
+// membersFile reads the file that stores the list of members. That file is in the journal's
+// directory, or in Dir if there is no journal. After a change of Durability, membersFile may return
+// the file that was used before the change. The configuration is no safe fallback then: the member
+// at Join may be gone, and the addresses in Members may belong to another cluster.
 func (c *Config) membersFile() (epochFile, error) {
 	path, other := c.path("members"), epochPath(cmp.Or(c.Journal, c.LeftJournal))
 	if c.Journal != "" {
@@ -42,7 +45,8 @@ func (c *Config) membersFile() (epochFile, error) {
 	case err != nil || before.Members == nil:
 	case f.Members == nil && c.Join != "":
 		return before, nil
-	case c.Journal == "" && before.Members.Founded == c.numberInDir() && (f.Members == nil || before.Members.newer(*f.Members)):
+	case c.Journal == "" && before.Members.Founded == c.numberInDir() &&
+		(f.Members == nil || before.Members.newer(*f.Members)):
 		return before, nil
 	}
 	return f, nil

@@ -15,7 +15,8 @@ import (
 	"exchange/rdmaio/verbs"
 )
 
-// CanRun returns nil if this host can run the provider, and otherwise why not and what to do.
+// CanRun returns nil if this host supports the named transport. Otherwise the error says what is
+// missing.
 func CanRun(provider string) error {
 	switch provider {
 	case "shm":
@@ -34,8 +35,8 @@ func CanRun(provider string) error {
 	return nil
 }
 
-// BestProvider is shm where this host can run it, and otherwise tcp; why says what is missing for
-// shm.
+// BestProvider returns the transport "shm" if this host supports it. Otherwise it returns "tcp",
+// and why says what shm lacks.
 func BestProvider() (provider string, why error) {
 	if err := CanRun("shm"); err != nil {
 		return "tcp", err
@@ -43,8 +44,8 @@ func BestProvider() (provider string, why error) {
 	return "shm", nil
 }
 
-// OpenProvider connects a process's memory with that of the other members. watch, if not nil, is
-// notified of deaths by a provider that detects them at once.
+// OpenProvider opens the transport that connects this process's memory with the other members'
+// memory. If watch is not nil, the transport shm notifies it at once when another replica dies.
 func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Provider, err error) {
 	name := cfg.Provider.Name
 	if name == "" {
@@ -59,19 +60,23 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		if id := rdmaio.NodeID(m.ID); id == local {
 			self = m.Replication
 		} else {
-			addresses[id], peers = m.Replication, append(peers, id)
+			addresses[id] = m.Replication
+			peers = append(peers, id)
 		}
 	}
 	switch name {
 	case "tcp":
 		p, err = tcp.Open(tcp.Config{
-			Cluster: cfg.Cluster, ClusterID: cfg.clusterID, Epoch: cfg.epoch, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
+			Cluster: cfg.Cluster, ClusterID: cfg.clusterID, Epoch: cfg.epoch,
+			Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
 			Unreachable: cfg.Provider.Unreachable, TLS: cfg.Provider.TLS, Notice: cfg.Connection,
 		})
 	case "verbs":
 		p, err = verbs.Open(verbs.Config{
-			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
-			Device: cfg.Provider.Device, Port: cfg.Provider.Port, GIDIndex: cfg.Provider.GIDIndex, UnreachableAfter: cfg.Provider.Unreachable, Batch: true, Notice: cfg.Connection,
+			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID,
+			Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
+			Device: cfg.Provider.Device, Port: cfg.Provider.Port, GIDIndex: cfg.Provider.GIDIndex,
+			UnreachableAfter: cfg.Provider.Unreachable, Batch: true, Notice: cfg.Connection,
 			TrafficClass: cfg.Provider.TrafficClass, ServiceLevel: cfg.Provider.ServiceLevel,
 			PartitionKey: cfg.Provider.PartitionKey,
 		})
@@ -83,7 +88,10 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 				return nil, fmt.Errorf("transport %s: %w", name, err)
 			}
 		}
-		p, err = shm.Open(shm.Config{Dir: dir, Local: local, Peers: peers, Incarnation: incarnation, Window: cfg.Provider.Window, Watch: watch, Notice: cfg.Connection})
+		p, err = shm.Open(shm.Config{
+			Dir: dir, Local: local, Peers: peers, Incarnation: incarnation,
+			Window: cfg.Provider.Window, Watch: watch, Notice: cfg.Connection,
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("transport %s: %w", name, err)
@@ -91,8 +99,9 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 	return p, nil
 }
 
-// Card returns the RDMA device, port and GID that the provider verbs uses, and a sentence for each
-// of the card's present problems. Other providers have no card. Only the loop may call it.
+// Card describes the RDMA device, port and GID that the transport verbs uses, and returns one
+// sentence for each current problem of that card. It returns nothing for other transports. Only the
+// loop may call it.
 func (r *Replica) Card() (device string, problems []string) {
 	card, ok := r.provider.(interface {
 		Device() string
@@ -107,8 +116,8 @@ func (r *Replica) Card() (device string, problems []string) {
 	return card.Device(), problems
 }
 
-// memoryName names the cluster's memory in its present epoch: that of another epoch is never
-// connected.
+// memoryName returns the cluster's name together with the current epoch. The transport compares
+// this name, so it never connects replicas of different epochs.
 func (c *Config) memoryName() string {
 	if c.epoch > 1 {
 		return fmt.Sprintf("%s epoch %d", c.Cluster, c.epoch)
@@ -116,12 +125,13 @@ func (c *Config) memoryName() string {
 	return c.Cluster
 }
 
-// EpochPrefix begins the names of directories in Dir, by which processes with the provider shm find
-// each other in the second epoch and later ones. They are empty.
+// EpochPrefix begins the names of subdirectories of Config.Dir. From the second epoch on, replicas
+// with the transport shm find each other through the subdirectory of their epoch. These directories
+// are empty.
 const EpochPrefix = "epoch-"
 
-// removeEpochs removes the directories of earlier epochs. A process that still has one open is not
-// disturbed.
+// removeEpochs removes the subdirectories of earlier epochs. That does not disturb a process that
+// still has such a directory open.
 func (c *Config) removeEpochs() {
 	all, _ := os.ReadDir(c.Dir)
 	for _, d := range all {
@@ -132,8 +142,9 @@ func (c *Config) removeEpochs() {
 	}
 }
 
-// reservePort holds the provider's port from Open on. The provider is opened only when the epoch is
-// known, which may take hours, and a port that is in use has to end the start at once.
+// reservePort listens on the transport's port from Open on, so that the start fails at once if the
+// port is in use. The transport itself is opened only when the epoch is known, which may take
+// hours.
 func (r *Replica) reservePort() error {
 	self, _ := r.cfg.member(r.cfg.ID)
 	if r.cfg.Provider.Name == "shm" || r.cfg.simulated != nil {
@@ -141,10 +152,12 @@ func (r *Replica) reservePort() error {
 	}
 	l, err := names.Listen(self.Replication)
 	if err != nil {
-		return fmt.Errorf("transport %s: %w; stop what uses this port, or choose another one for replication", r.cfg.Provider.Name, err)
+		return fmt.Errorf("transport %s: %w; stop what uses this port, or choose another one for replication",
+			r.cfg.Provider.Name, err)
 	}
 	r.reserved = l
-	go func() { // other members try again, as after a refusal
+	// Close each connection at once. The other member then retries, as if it had been refused.
+	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			c.Close()
 		}

@@ -8,28 +8,30 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Policies of Config.Durability: which copies of an entry there are before what follows from it
-// leaves a replica (answers, reports, market data).
+// Values of Config.Durability. Each policy says which copies of an entry must exist before a
+// replica sends anything that results from the entry, such as answers, reports or market data.
 const (
-	// DurabilityNone: it is in the memory of a majority. There is no journal.
+	// DurabilityNone requires the entry to be in the memory of a majority. There is no journal.
 	DurabilityNone = "none"
-	// DurabilityMemory: it is in the memory of a majority, and the journal of at least one replica
-	// is at most Config.MaxBehindEntries and Config.MaxBehind behind. So much may be lost when all
-	// replicas lose their power.
+	// DurabilityMemory requires the entry to be in the memory of a majority. In addition, the disk
+	// of at least one replica must lag by no more than Config.MaxBehindEntries and
+	// Config.MaxBehind. That much may be lost if all replicas lose power.
 	DurabilityMemory = "memory"
-	// DurabilityOneDisk: it is in the memory of a majority and on the disk of one replica.
+	// DurabilityOneDisk requires the entry to be in the memory of a majority, and on the disk of
+	// one replica.
 	DurabilityOneDisk = "one-disk"
-	// DurabilityDisk: it is on the disks of a majority.
+	// DurabilityDisk requires the entry to be on the disks of a majority.
 	DurabilityDisk = "disk"
 )
 
-// Defaults of DurabilityMemory.
+// Defaults of Config.MaxBehindEntries and Config.MaxBehind.
 const (
 	DefaultMaxBehindEntries = 100_000
 	DefaultMaxBehind        = time.Second
 )
 
-// completeDurability sets the defaults of the policy and checks it.
+// completeDurability fills in the defaults of the durability settings, and checks that the policy
+// fits Config.Journal.
 func (c *Config) completeDurability() error {
 	if c.Durability == "" {
 		c.Durability = DurabilityNone
@@ -59,8 +61,9 @@ func (c *Config) completeDurability() error {
 	return nil
 }
 
-// syncEvery is the least time between two syncs of the journal. With DurabilityMemory nobody waits
-// for a sync, and each takes time of the processors from those who answer clients.
+// syncEvery returns the shortest time between two syncs of the journal. With DurabilityMemory,
+// syncs are spaced out: no answer waits for them, and each sync takes processor time away from
+// clients.
 func (c *Config) syncEvery() time.Duration {
 	if c.Durability == DurabilityMemory {
 		return c.MaxBehind / 20
@@ -68,16 +71,18 @@ func (c *Config) syncEvery() time.Duration {
 	return 0
 }
 
-// commitPush is CommitPush, or no time where answers wait for the followers' disks: a journal gets
-// an entry only when its replica knows that it is decided.
+// commitPush returns how long the leader may delay the news of a commit. With DurabilityDisk there
+// is no delay. Answers then wait for the followers' disks, and a follower writes an entry to its
+// journal only when it knows that the entry is committed.
 func (c *Config) commitPush() time.Duration {
 	if c.Durability == DurabilityDisk {
-		return time.Nanosecond // 0 would be the default
+		return time.Nanosecond // 0 would select the default
 	}
 	return c.CommitPush
 }
 
-// diskCopies is that of the configured policy; 0: this replica has no journal.
+// diskCopies returns how many disks the configured policy requires. It returns 0 for
+// DurabilityNone.
 func (c *Config) diskCopies() int {
 	if p := policyNamed(c.Durability); p > policyNone {
 		return p.diskCopies(c.Seats())
@@ -85,7 +90,8 @@ func (c *Config) diskCopies() int {
 	return 0
 }
 
-// Disk is JournalDisk, or else the disk of the operating system as the policy needs it.
+// Disk returns JournalDisk if that is set. Otherwise it returns the operating system's disk, in the
+// variant that suits the policy.
 func (c *Config) Disk() journal.Disk {
 	switch {
 	case c.JournalDisk != nil:

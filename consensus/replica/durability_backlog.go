@@ -1,28 +1,30 @@
 package replica
 
-// backlog says for how long entries have waited for the disks. It notes now and then how many were
-// applied, so it costs the same however many wait.
+// backlog measures for how long applied entries have waited for the disks. It stores no time for
+// each entry. It samples the applied index at intervals instead, so its cost does not depend on how
+// many entries wait.
 type backlog struct {
-	notes [backlogNotes]note // a ring, the oldest first
+	notes [backlogNotes]note // a ring buffer, whose oldest sample is at first
 	first int
 	count int
 }
 
-// note says that the entry with the index was the last one applied at that time.
+// note is one sample: the index of the last applied entry at a given time.
 type note struct {
 	index uint64
 	at    int64
 }
 
-// backlogNotes is the number of notes, backlogParts how many are made in the time that matters: the
-// error is one part.
+// backlogNotes is how many samples are kept. backlogParts is how many samples are taken within the
+// time limit, so the measured age is off by about 1/backlogParts of that limit.
 const (
 	backlogNotes = 32
 	backlogParts = 16
 )
 
-// age is for how long, at most, the oldest applied entry behind the index has waited. It is called
-// before entries are applied, at least as often as entries are; limit is the time that matters.
+// age returns an upper bound of how long the oldest applied entry after index has waited. It
+// returns 0 if no such entry exists. limit is the age that the caller compares the result with, and
+// determines the sampling interval. Call age each time before entries are applied.
 func (b *backlog) age(now int64, applied, index uint64, limit int64) int64 {
 	if applied <= index {
 		b.first, b.count = 0, 1

@@ -11,20 +11,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// The policy in force is decided in the log. The first byte of each entry names the policy that its
-// leader aims at (durability_voters.go), and all replicas release by the entries that they have
-// applied:
+// The log determines which durability policy is in effect. The first byte of each entry names the
+// policy that its leader wants (durability_voters.go). Each replica releases entries under the
+// policy that follows from the entries it has applied:
 //
-//   - A stronger policy holds from the first entry that names it.
-//   - A weaker one does not hold from an entryLead, but from the next entry of another kind. The
-//     leader proposes that entry when the entryLead is released, and so stored as the stronger
-//     policy demands. Then every set of journals that is enough for a restart under the stronger
-//     policy has an entry that names the weaker one (package epoch).
+//   - A stronger policy takes effect with the first entry that names it.
+//   - A weaker policy does not take effect with an entryLead, but with the next entry of another
+//     kind. The leader proposes that next entry only when the entryLead is released, and so is
+//     stored as the stronger policy requires. Then every set of journals that suffices for a
+//     restart under the stronger policy has an entry that names the weaker policy (package epoch).
 //
-// policyNone holds at once: the voters that ask for it have no journals to wait for.
+// For policyNone the leader does not wait for that release, because the voters that ask for it have
+// no journals.
 
-// policy is a Config.Durability; a higher one waits for more. 0: an entry of an earlier program,
-// which names none.
+// policy is a Config.Durability as a number. A higher value is a stronger policy. Entries from
+// earlier versions of the program name no policy, and have the value 0.
 type policy uint8
 
 const (
@@ -33,7 +34,7 @@ const (
 	policyOneDisk
 	policyDisk
 
-	policyShift = 4 // in the first byte of an entry
+	policyShift = 4 // the position of the policy in an entry's first byte
 	kindMask    = 1<<policyShift - 1
 )
 
@@ -45,14 +46,15 @@ func policyNamed(durability string) policy {
 
 func (p policy) String() string { return policyNames[p] }
 
-// policyOfEntry reads the first byte of an entry. A policy of a later program counts as the
-// strongest one.
+// policyOfEntry returns the policy that an entry's first byte names. An unknown policy, from a
+// later version of the program, counts as the strongest policy.
 func policyOfEntry(first byte) policy { return min(policy(first>>policyShift), policyDisk) }
 
-// firstByte begins an entry of a leader with this policy.
+// firstByte returns the first byte of an entry that has the given kind and names this policy.
 func (p policy) firstByte(kind byte) byte { return byte(p)<<policyShift | kind }
 
-// after returns the policy in force after an entry. own counts for entries that name none.
+// after returns the policy that is in effect after an entry with the given first byte. If the entry
+// names no policy, the configured policy own is used.
 func (p policy) after(first byte, own policy) policy {
 	named := policyOfEntry(first)
 	if named == 0 || planted.Bug("policy is local") {
@@ -64,23 +66,24 @@ func (p policy) after(first byte, own policy) policy {
 	return named
 }
 
-// loweredShownFor is for how long Status.LoweredFrom reports a weaker policy, ns.
+// loweredShownFor is for how many ns Status.LoweredFrom reports that the policy was lowered.
 const loweredShownFor = int64(24 * time.Hour)
 
-// policyState is what the applied entries say about the policy.
+// policyState is the durability policy as it follows from the applied entries.
 type policyState struct {
-	policy policy // in force
-	// logged is the policy of the cluster. It differs from policy only at the beginning of an
-	// epoch, whose first entry has to meet policyDisk.
+	policy policy // the policy in effect
+	// logged is the policy that the log names. It differs from the policy in effect only at the
+	// beginning of an epoch, whose first entry must meet policyDisk.
 	logged      policy
-	loweredFrom policy // the strongest earlier value of logged; 0: none was stronger
+	loweredFrom policy // the stronger value from which logged was lowered; 0 if there is none
 	loweredAt   int64
 }
 
-// after returns the state after an entry.
+// after returns the policyState after an entry with the given first byte.
 func (s policyState) after(first byte, own policy, now int64) policyState {
 	before := s.logged
-	s.policy, s.logged = s.policy.after(first, own), before.after(first, own)
+	s.policy = s.policy.after(first, own)
+	s.logged = before.after(first, own)
 	if s.logged < before {
 		s.loweredFrom, s.loweredAt = max(before, s.lowered(now)), now
 	} else if s.logged >= s.loweredFrom {
@@ -89,7 +92,8 @@ func (s policyState) after(first byte, own policy, now int64) policyState {
 	return s
 }
 
-// lowered returns the policy that was lowered not long ago; 0: none.
+// lowered returns the stronger policy that was replaced within the last 24 hours, or 0 if there is
+// none.
 func (s policyState) lowered(now int64) policy {
 	if now-s.loweredAt > loweredShownFor {
 		return 0
@@ -97,19 +101,23 @@ func (s policyState) lowered(now int64) policy {
 	return s.loweredFrom
 }
 
-// lastPolicy returns the policy that an epoch continues with, which begins at the journal's end.
+// lastPolicy returns the policy at the end of the journal. An epoch that begins there continues
+// with that policy.
 func (s *storage) lastPolicy() policy {
 	if p, _ := s.named.get(); p > policyNone {
 		return p
 	}
 	own := policyNamed(s.r.cfg.Durability)
-	if record := s.record(); record.Logged { // the journal begins with a snapshot
+	// The journal has only a snapshot, and no entry that names a policy. The epoch record has the
+	// policy instead.
+	if record := s.record(); record.Logged {
 		return max(own, policyNamed(record.Policy.String()))
 	}
 	return own
 }
 
-// diskCopies is on how many disks an entry must be to count as stored by the cluster.
+// diskCopies returns how many disks must have an entry before it counts as durable under this
+// policy.
 func (p policy) diskCopies(voters consensus.Seats) int {
 	if p == policyDisk {
 		return voters.Majority()
@@ -117,13 +125,14 @@ func (p policy) diskCopies(voters consensus.Seats) int {
 	return 1
 }
 
-// ofEpoch is the policy for a restart. After entries without disks, as after policyMemory, only the
-// complete journals of all members are enough.
+// ofEpoch returns the policy that package epoch applies at a restart. policyNone maps to
+// epoch.Memory: in both cases a restart needs the complete journals of all members.
 func (p policy) ofEpoch() epoch.Policy {
 	return [...]epoch.Policy{0, epoch.Memory, epoch.Memory, epoch.OneDisk, epoch.Disk}[p]
 }
 
-// namedPolicy is the policy that the last entries of the journal name, and the first of them.
+// namedPolicy holds the policy that the journal's last entry names, and the index since which the
+// entries have named it. Both are packed into one atomic word.
 type namedPolicy struct{ word atomic.Uint64 }
 
 func (n *namedPolicy) get() (p policy, since uint64) {
@@ -133,21 +142,23 @@ func (n *namedPolicy) get() (p policy, since uint64) {
 
 func (n *namedPolicy) set(p policy, since uint64) { n.word.Store(since<<8 | uint64(p)) }
 
-// note is called for each entry that is appended.
+// note records the policy of an entry that is appended to the journal.
 func (n *namedPolicy) note(p policy, index uint64) {
 	if last, since := n.get(); p != last || since == 0 {
 		n.set(p, index)
 	}
 }
 
-// tellPolicy lets the member know the policy of the last entry, once that is synced.
+// tellPolicy passes the policy of the journal's last entry to the epoch.Member, once an entry with
+// that policy is synced.
 func (s *storage) tellPolicy(m *epoch.Member) {
 	if p, since := s.named.get(); since != 0 && since <= s.journal.Stored() && !s.gap.Load() {
 		m.Logged(p.ofEpoch())
 	}
 }
 
-// tellEnd lets the member know where the journal ends, and the policy there. The loop does not run.
+// tellEnd passes the end of the journal to the epoch.Member, with the members and the policy at
+// that position. The loop must not be running.
 func (s *storage) tellEnd() {
 	s.findMembers()
 	s.named.set(0, 0)
@@ -163,28 +174,34 @@ func (s *storage) tellEnd() {
 	})
 }
 
-// putInForce makes the loop release by a policy.
+// putInForce puts a policy into effect, so that the loop releases entries under it.
 func (r *Replica) putInForce(next policyState) {
 	g, before := &r.gate, r.gate.policy
-	g.first, g.policyState = 0, next
+	g.first = 0
+	g.policyState = next
 	switch {
 	case g.policy == before || g.relies:
 	case r.waitsForDisks():
-		g.limit = r.node.Durable() // what the policy before allowed ahead of the disks
+		// The previous policy may have allowed releases ahead of the disks. Take that allowance
+		// back.
+		g.limit = r.node.Durable()
 	default:
 		g.limit, g.late = math.MaxUint64, false
 		r.node.SetDiskCopies(0, 0)
 	}
 }
 
-// waitsForDisks tells whether the replica follows what is durable. A replica without a journal
-// does so too while the policy in force has journals: its clients have the same promises.
+// waitsForDisks reports whether this replica releases entries according to what is on the disks. A
+// replica without a journal does so too while the policy in effect uses journals, so that its
+// clients get the same guarantees.
 func (r *Replica) waitsForDisks() bool {
 	g := &r.gate
-	return g.journal != nil || g.policy > policyNone && !r.embedded && !planted.Bug("a voter without a journal waits for no disk")
+	return g.journal != nil ||
+		g.policy > policyNone && !r.embedded && !planted.Bug("a voter without a journal waits for no disk")
 }
 
-// showPolicy reports a change of the policy that a current leader has brought about.
+// showPolicy calls Config.InForce if the policy has changed. It waits for an entryPayload, so that
+// it does not report the temporary policy at the beginning of an epoch.
 func (r *Replica) showPolicy() {
 	g := &r.gate
 	if r.cfg.InForce != nil && g.policy != r.shownPolicy && g.first&kindMask == entryPayload {

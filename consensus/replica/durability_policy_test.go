@@ -9,9 +9,11 @@ func TestThePolicyAfterAnEntry(t *testing.T) {
 		want          policy
 	}{
 		{policyMemory, policyDisk, entryLead, policyDisk},
-		{policyDisk, policyMemory, entryLead, policyDisk}, // not before that entry is on the disks
+		// The stronger policy stays in effect until the entryLead is on the disks.
+		{policyDisk, policyMemory, entryLead, policyDisk},
 		{policyDisk, policyMemory, entryPayload, policyMemory},
-		{policyDisk, 0, entryPayload, policyOneDisk}, // of an earlier program: the configured one
+		// An entry of an earlier program names no policy, so the configured policy applies.
+		{policyDisk, 0, entryPayload, policyOneDisk},
 	} {
 		if got := c.before.after(c.named.firstByte(c.kind), policyOneDisk); got != c.want {
 			t.Errorf("%+v: %v", c, got)

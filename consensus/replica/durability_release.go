@@ -13,91 +13,97 @@ import (
 	"exchange/rdmaio"
 )
 
-// How what a replica sends waits for disks:
+// An entry is released when the durability policy is met for it. Only then may a replica send
+// anything that results from the entry. The application does not wait for that: it applies the
+// entry at once, and only its output waits.
 //
-//  1. take: a decided entry goes to the journal, and then to the application. The journal copies it
-//     and never waits. While it has no room, nothing is applied.
-//  2. The journal's thread writes and syncs, and wakes the loop.
-//  3. look: the loop tells the cluster what is stored here, and gets to know what is durable
-//     (consensus, SetStored and Durable). From that follows the limit, by the policy.
-//  4. release: the application is notified when the released index rises, up to the limit.
+//  1. take passes a committed entry to the journal, before the application gets it. The journal
+//     copies the entry and never blocks. While the journal has no room, nothing is applied.
+//  2. The journal's thread writes and syncs the entry, and wakes the loop.
+//  3. The loop reports to the cluster what this disk has (Node.SetStored), and learns what is on
+//     enough disks (Node.Durable). From that and the policy it computes the limit, which is the
+//     highest index that may be released.
+//  4. release notifies the application when applied entries are within the limit.
 //
-// The application runs ahead; only what it sends waits. The same entries are released in the same
-// order on all replicas. The limit of a member without a vote is what the leader has released: then
-// the policy is met by voters, also that of DurabilityMemory, where a journal only has to take it.
+// All replicas release the same entries in the same order. The limit of a non-voter is the index
+// that the leader has released. So the voters alone meet the policy. That also matters for
+// DurabilityMemory, where it is enough that a journal has accepted the entry.
 
-// Releaser is implemented by an application that keeps back what it sends until the policy
+// Releaser is implemented by an application that holds back its output until the durability policy
 // (Config.Durability) is met.
 type Releaser interface {
-	// Released says that what follows from the entries up to the index may leave this replica. The
-	// index rises, also after a change of leader, and is never above that of the entry that is
-	// applied next: what may leave at once is released just before its Apply. It is called with
-	// every policy, also while a state is copied.
+	// Released says that the output of all entries up to index may be sent. The index only rises,
+	// even across a change of leader. It is never higher than the index of the next entry to apply:
+	// an entry that need not wait is released just before its Apply. Released is called under every
+	// policy, and also while the state is being copied.
 	//
-	// In Apply, Progress().Applied is the position behind the entry.
+	// During Apply, Progress().Applied.Index is the index of the entry being applied.
 	Released(index uint64)
 }
 
-// Versioned is implemented by an application whose rules change from one version of the program to
-// the next: the journal notes under which version each entry was applied, so that it can be applied
-// again in the same way.
+// Versioned is implemented by an application whose rules change between versions of the program.
+// The journal records the cluster version under which each entry was applied, so that a replay
+// gives the same result.
 type Versioned interface {
-	// BehaviourVersion is the version of the rules under which the next entry is applied. The loop
-	// calls it before each Apply if there is a journal.
+	// BehaviourVersion returns the cluster version under which the next entry will be applied. If
+	// there is a journal, the loop calls it before each Apply.
 	BehaviourVersion() uint32
 }
 
-// entryJournal is what the loop needs of a journal (package journal).
+// entryJournal is the part of a journal that the loop uses. storage implements it.
 type entryJournal interface {
 	Append(journal.Record) bool
-	// Stored is the index up to which this replica could restore its state from disk.
+	// Stored returns the index up to which this replica could restore its state from disk.
 	Stored() uint64
-	// Answerable tells whether entries may be released before a disk has them.
+	// Answerable reports whether entries may be released before a disk has them.
 	Answerable() bool
 	Err() error
 }
 
-// gate is what the loop knows of disks.
+// gate is the loop's state for writing entries to the journal, and for releasing them under the
+// durability policy.
 type gate struct {
-	journal entryJournal // nil: none
-	epoch   uint64       // of the records
-	app     Releaser     // nil: the application does not wait
-	rules   Versioned    // nil: they never change
+	journal entryJournal // nil without a journal
+	epoch   uint64       // the epoch number that is written into each record
+	app     Releaser     // nil if the application is no Releaser
+	rules   Versioned    // nil if the application is not Versioned
 
-	relies bool // see Replica.relies
+	relies bool // set if the leader's releases count instead of the disks: see Replica.relies
 
 	policyState
-	own   policy // that this replica's entries name when it leads
-	first byte   // of the last entry applied; 0: none since the policy was set otherwise
+	own   policy // the policy that this replica names in its entries as the leader
+	first byte   // the first byte of the last applied entry; reset to 0 by putInForce
 
 	aside    aside
-	next     consensus.Entry // the last one that was taken from the node
-	full     bool            // the journal had no room for it
-	fullAt   int64           // when that began; 0: there is room
-	limit    uint64          // what the policy allows at present
-	released uint64          // the application was notified up to here
+	next     consensus.Entry // the entry that was last taken from the node
+	full     bool            // set if the journal had no room for next
+	fullAt   int64           // since when the journal has been full; 0 if it has room
+	limit    uint64          // the highest index that the policy allows to be released
+	released uint64          // the highest index that has been released
 	backlog  backlog
-	late     bool  // the policy is not met
-	toldAt   int64 // when the cluster was last told what is stored here
+	late     bool  // set if entries have waited too long for the disks
+	toldAt   int64 // when Node.SetStored was last called
 }
 
 const (
 	// releaseNap is the longest sleep of a leader while entries wait for disks, and of a follower
-	// whose disk others wait for. A follower's word does not wake the leader.
+	// whose disk the leader waits for. It is short because a follower's report of a sync does not
+	// wake the leader.
 	releaseNap = 50 * time.Microsecond
-	// busyFor is how long after the last entry a follower expects the next.
+	// busyFor is for how many ns after an entry a replica expects another one, and keeps its sleeps
+	// short.
 	busyFor = int64(5 * time.Millisecond)
-	// lateAfter is for how long entries may wait for disks before the status says why.
+	// lateAfter is how long entries may wait for disks before Status.Held gives the reason, in ns.
 	lateAfter = int64(100 * time.Millisecond)
-	// tellEvery is how often the cluster is told what is stored here if nobody waits for it.
+	// tellEvery is how often a replica reports its synced index to the cluster while no answer
+	// waits for it, in ns.
 	tellEvery = int64(5 * time.Millisecond)
-	// stuckAfter is for how long the journal of a leader may have no room before another replica is
-	// to lead.
+	// stuckAfter is how long a leader's journal may be full before the leader hands over, in ns.
 	stuckAfter = int64(500 * time.Millisecond)
 )
 
-// beginRelease prepares the gate for a log that begins at the position: everything up to there is
-// released.
+// beginRelease resets the gate for a log that begins at the given position. All entries up to there
+// count as released.
 func (r *Replica) beginRelease(at consensus.Position) {
 	g := gate{journal: r.gate.journal, epoch: r.gate.epoch, limit: math.MaxUint64}
 	g.app, _ = r.app.(Releaser)
@@ -109,16 +115,17 @@ func (r *Replica) beginRelease(at consensus.Position) {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
-		// Journals that end at the base may name any policy, so the first entry of the epoch has to
-		// meet the strongest one.
+		// The journals that end at the epoch's base may name any policy, so the first entry of the
+		// epoch must meet the strongest policy.
 		g.policy, g.logged = policyDisk, r.storage.lastPolicy()
 	}
 	r.gate = g
 	r.release(r.now)
 }
 
-// relies tells whether this replica's journal and disk promise nothing, so that it releases what
-// the leader has released.
+// relies reports whether this replica releases only what the leader has released, because its own
+// journal does not count. That is so for a non-voter, and for a follower whose promotion to a voter
+// is not durable yet.
 func (r *Replica) relies() bool {
 	if !r.node.Seats().Has(r.cfg.ID) {
 		return !planted.Bug("non-voter releases by its own journal")
@@ -126,17 +133,21 @@ func (r *Replica) relies() bool {
 	return r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) && !r.node.Leading()
 }
 
-// chooseReliance follows a change of this replica's seat.
+// chooseReliance updates gate.relies after this replica has become a voter or a non-voter. If the
+// flag changes, the limit is computed afresh.
 func (r *Replica) chooseReliance() {
 	if g := &r.gate; g.relies != r.relies() {
-		g.relies, g.limit, g.late = !g.relies, g.released, false
+		g.relies = !g.relies
+		g.limit, g.late = g.released, false
 		if !r.waitsForDisks() && !g.relies {
 			g.limit = math.MaxUint64
 		}
 	}
 }
 
-// take returns the next entry to apply, or nil. It is valid until the next call.
+// take appends the next committed entry to the journal, and returns it for the application. It
+// returns nil if there is no entry, or if the journal is full. The entry is valid until the next
+// call.
 func (r *Replica) take() *consensus.Entry {
 	g, e := &r.gate, &r.gate.next
 	for !g.full || e.Index <= r.applied.Index {
@@ -145,7 +156,7 @@ func (r *Replica) take() *consensus.Entry {
 			return nil
 		}
 		if e.Index > r.applied.Index {
-			break // otherwise the installed state has it
+			break // earlier entries are skipped, because the installed state contains them
 		}
 	}
 	if g.journal != nil {
@@ -159,11 +170,12 @@ func (r *Replica) take() *consensus.Entry {
 	return e
 }
 
-// stuck tells whether the disk has taken nothing for so long that this replica should not lead: it
-// applies nothing, so no client gets an answer, while the disks of the others may work.
+// stuck reports whether the journal has been full for so long that this replica should hand over
+// the leadership. The replica applies nothing, so no client gets an answer, although the other
+// replicas' disks may work.
 func (g *gate) stuck(now int64) bool { return g.fullAt != 0 && now-g.fullAt > stuckAfter }
 
-// keep gives an entry to the journal; false: there is no room.
+// keep appends an entry to the journal. It returns false if the journal has no room.
 func (g *gate) keep(e *consensus.Entry) bool {
 	record := journal.Record{After: e.After(), Epoch: g.epoch, Payload: e.Payload}
 	if g.rules != nil {
@@ -172,7 +184,7 @@ func (g *gate) keep(e *consensus.Entry) bool {
 	return g.journal.Append(record)
 }
 
-// stored is the last entry on this replica's disk.
+// stored returns the index of the last entry on this replica's disk.
 func (g *gate) stored() uint64 {
 	if g.journal == nil {
 		return 0
@@ -180,7 +192,8 @@ func (g *gate) stored() uint64 {
 	return g.journal.Stored()
 }
 
-// look finds out how far the policy allows to release.
+// look reports this replica's synced index to the cluster, and updates gate.limit according to the
+// policy. It stops the replica if the journal has failed.
 func (r *Replica) look(now int64) {
 	g := &r.gate
 	if r.members.voting.Promoted != 0 {
@@ -209,14 +222,14 @@ func (r *Replica) look(now int64) {
 	if g.relies {
 		return
 	}
-	durable, patience := r.node.Durable(), lateAfter
+	durable, allowedLag := r.node.Durable(), lateAfter
 	if planted.Bug("published before it is durable") {
 		durable = r.applied.Index
 	}
 	if memory {
-		patience = int64(r.cfg.MaxBehind)
+		allowedLag = int64(r.cfg.MaxBehind)
 	}
-	g.late = g.backlog.age(now, r.applied.Index, durable, patience) > patience
+	g.late = g.backlog.age(now, r.applied.Index, durable, allowedLag) > allowedLag
 	g.limit = max(g.limit, durable)
 	if memory {
 		g.late = g.late || r.applied.Index >= durable+r.cfg.MaxBehindEntries
@@ -227,7 +240,7 @@ func (r *Replica) look(now int64) {
 	}
 }
 
-// permit notifies the application that an entry may leave at once, before it is applied.
+// permit releases the entries up to index and notifies the application, if the limit allows that.
 func (g *gate) permit(index uint64) {
 	if index <= g.limit && index > g.released {
 		g.released = index
@@ -237,7 +250,8 @@ func (g *gate) permit(index uint64) {
 	}
 }
 
-// release lets out what has waited, and makes a new leader current when its first entry is out.
+// release releases the applied entries that are within the limit. It also lets a new leader begin
+// to serve once its first entry is released.
 func (r *Replica) release(now int64) (worked bool) {
 	g := &r.gate
 	if to := min(r.applied.Index, g.limit); to > g.released {
@@ -251,15 +265,20 @@ func (r *Replica) release(now int64) (worked bool) {
 	return worked
 }
 
-// becomeCurrent takes the next step of a new leader whose own entry is applied.
+// becomeCurrent takes the next step for a new leader whose first entry is applied. When that entry
+// is released, the leader either calls Application.Lead, or first needs a second entry to lower the
+// policy.
 func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	g, l := &r.gate, &r.lead
-	if !l.applied { // earlier leaders may have raised the policy after this one chose its own
-		l.applied, g.own = true, max(g.own, r.firstPolicy())
+	// Entries of earlier leaders may have raised the policy after this leader chose its own.
+	if !l.applied {
+		l.applied = true
+		g.own = max(g.own, r.firstPolicy())
 	}
 	switch released := l.own.Index <= g.released || planted.Bug("leads before its entry is released"); {
 	case g.policy != g.own && (released || g.own == policyNone):
-		l.own, l.lowers = consensus.Position{}, true
+		l.own = consensus.Position{}
+		l.lowers = true
 		return true
 	case !released:
 		return false
@@ -269,15 +288,15 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 		r.streams.lead()
 	}
 	r.app.Lead()
-	r.turns.Calm() // the threads that accept clients are next
+	r.turns.Calm() // give up real-time priority, so that the threads that accept clients can run
 	if g.own != policyNamed(r.cfg.Durability) {
 		r.askVotersSoon()
 	}
 	return true
 }
 
-// nap is the longest sleep for the policy: others wait for what the journal has, or for what the
-// others' journals have.
+// nap returns how long the loop may sleep, which is at most longest. The sleep is shortened while
+// answers wait for this replica's disk, or for news of the other replicas' disks.
 func (r *Replica) nap(longest time.Duration) time.Duration {
 	g := &r.gate
 	if g.relies && g.released < r.applied.Index && !g.late {
@@ -292,8 +311,8 @@ func (r *Replica) nap(longest time.Duration) time.Duration {
 	return longest
 }
 
-// held says why entries are applied and not released; empty: they do not wait for longer than
-// usual.
+// held returns the reason why applied entries are not released. It returns "" unless they have
+// waited longer than usual.
 func (r *Replica) held() string {
 	g := &r.gate
 	if !g.late || g.released >= r.applied.Index && !g.full {
@@ -304,13 +323,14 @@ func (r *Replica) held() string {
 	}
 	durable := r.node.Durable()
 	if g.policy <= policyMemory {
-		return fmt.Sprintf("the journals are %d entries behind and may be %d entries or %v behind: the disks are too slow (%s)",
+		return fmt.Sprintf("the journals are %d entries behind and may be %d entries or %v behind: "+
+			"the disks are too slow (%s)",
 			r.applied.Index-min(durable, r.applied.Index), r.cfg.MaxBehindEntries, r.cfg.MaxBehind, r.disksText())
 	}
 	return fmt.Sprintf("entry %d must be on %d disks: %s", durable+1, g.policy.diskCopies(r.node.Seats()), r.disksText())
 }
 
-// disksText says what each replica has on disk, as far as this one knows.
+// disksText describes how far each replica's journal is synced, as far as this replica knows.
 func (r *Replica) disksText() string {
 	if !r.node.Leading() {
 		return fmt.Sprintf("this replica has entry %d; the leader knows of the others", r.gate.stored())
@@ -322,7 +342,7 @@ func (r *Replica) disksText() string {
 	return strings.Join(all, ", ")
 }
 
-// disks lists what the replicas have on disk, as far as this one knows.
+// disks lists how far each replica's journal is synced, as far as this replica knows.
 func (r *Replica) disks() (all []Disk) {
 	if !r.waitsForDisks() {
 		return nil

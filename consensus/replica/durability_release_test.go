@@ -14,15 +14,15 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// testJournal is a journal whose disk does what a test says.
+// testJournal is a journal for which the test decides when entries are synced.
 type testJournal struct {
 	t       *testing.T
-	last    uint64 // appended
+	last    uint64 // the index of the last appended record
 	stored  uint64
-	room    uint64 // records that may wait for the disk
+	room    uint64 // how many records may wait for the disk
 	failure error
 
-	versions []uint32 // of the records
+	versions []uint32 // the cluster version of each record
 }
 
 func (j *testJournal) Append(r journal.Record) bool {
@@ -41,7 +41,7 @@ func (j *testJournal) Stored() uint64   { return j.stored }
 func (j *testJournal) Answerable() bool { return true }
 func (j *testJournal) Err() error       { return j.failure }
 
-// gated is a world whose replicas have journals. disks says which of them work.
+// gated is a world whose replicas have journals. disks lists the replicas whose disks work.
 type gated struct {
 	*world
 	journals [4]*testJournal
@@ -74,7 +74,7 @@ func newGated(t *testing.T, cfg Config) *gated {
 	return w
 }
 
-// run is that of a world, while the disks that work sync now and then.
+// run advances the simulation like world.run, and syncs the working disks every 10 µs.
 func (w *gated) run(microseconds int) {
 	for range microseconds/10 + 1 {
 		for _, id := range w.disks {
@@ -84,7 +84,7 @@ func (w *gated) run(microseconds int) {
 	}
 }
 
-// begin runs until 1 leads, with all that it has applied on disk.
+// begin runs the simulation until replica 1 leads, and all its applied entries are on disk.
 func (w *gated) begin() {
 	w.t.Helper()
 	for range 100 {
@@ -96,7 +96,7 @@ func (w *gated) begin() {
 	w.t.Fatalf("replica 1 does not lead: %+v", w.status(1))
 }
 
-// status is that of now.
+// status publishes and returns the current status of a replica.
 func (w *gated) status(id int) Status {
 	w.services[id].replica.publish()
 	return w.services[id].replica.Status()
@@ -104,7 +104,8 @@ func (w *gated) status(id int) Status {
 
 func ended(c *call) bool { return len(c.done) > 0 }
 
-// A follower sleeps longer while clients come to a new leader, unless answers wait for its disk.
+// A follower sleeps longer while clients reconnect to a new leader, unless answers wait for its
+// disk.
 func TestFollowersMakeRoomForANewLeader(t *testing.T) {
 	const usual = 400 * time.Microsecond
 	for policy, want := range map[string]time.Duration{DurabilityMemory: crowdedNap, DurabilityDisk: releaseNap} {
@@ -160,7 +161,8 @@ func TestAFollowerThatNobodyWaitsForSleepsLonger(t *testing.T) {
 	}
 }
 
-// The room for a new leader ends with the next election, which waits for the followers.
+// The followers' longer sleeps end when the next election begins, because the election waits for
+// the followers.
 func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityMemory})
 	w.begin()
@@ -179,7 +181,7 @@ func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	}
 }
 
-// Which disks have to work for an answer.
+// Each policy needs certain disks to work before a command is answered.
 func TestAnswersWaitForDisks(t *testing.T) {
 	for _, c := range []struct {
 		policy   string
@@ -219,8 +221,8 @@ func TestAnswersWaitForDisks(t *testing.T) {
 	}
 }
 
-// With the policy memory the journal may be so many entries behind, or so long. Nothing is released
-// beyond that, and the status says why.
+// With the policy memory, the disks may lag by a limited number of entries and a limited time.
+// Beyond either limit nothing is released, and the status gives the reason.
 func TestTheJournalMayBeBehind(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"entries": {Durability: DurabilityMemory, MaxBehindEntries: 10, MaxBehind: time.Hour},
@@ -245,7 +247,7 @@ func TestTheJournalMayBeBehind(t *testing.T) {
 				t.Errorf("%+v", s)
 			}
 			w.disks = []int{2}
-			w.run(6000) // the cluster is told every 5 ms
+			w.run(6000) // replicas report their synced index every 5 ms
 			for i, c := range calls {
 				if !ended(c) || string(c.answer) != fmt.Sprint(i+1) {
 					t.Fatalf("command %d: %v %q", i, ended(c), c.answer)
@@ -258,8 +260,8 @@ func TestTheJournalMayBeBehind(t *testing.T) {
 	}
 }
 
-// Without a majority of disks nothing is released with the policy disk, and the status says which
-// disk is behind.
+// With the policy disk, nothing is released without a majority of disks, and the status says which
+// disk lags.
 func TestTheStatusSaysWhichDiskIsBehind(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()
@@ -284,7 +286,8 @@ func (w *gated) execute(command, answer string) {
 	}
 }
 
-// A journal without room stops its replica from applying, and nothing is left out of it.
+// A replica whose journal is full stops applying entries, and no entry is missing from the journal
+// afterwards.
 func TestAFullJournal(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityOneDisk})
 	w.begin()
@@ -310,8 +313,8 @@ func TestAFullJournal(t *testing.T) {
 	w.equal(20)
 }
 
-// A disk that takes nothing for long, and reports no error, stops only its own replica: another one
-// leads.
+// The leader's disk stalls without reporting an error. That stops only this replica, and another
+// replica becomes the leader.
 func TestALeaderWhoseDiskStandsStill(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityMemory})
 	w.begin()
@@ -332,7 +335,7 @@ func TestALeaderWhoseDiskStandsStill(t *testing.T) {
 	w.equal(11)
 }
 
-// A replica whose disk fails stops and says why. The others continue.
+// A replica whose disk fails stops and gives the reason. The other replicas continue.
 func TestADiskFails(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()
@@ -356,7 +359,8 @@ func TestADiskFails(t *testing.T) {
 	}
 }
 
-// A new leader takes commands when its own first entry is released: then its state is, too.
+// A new leader accepts commands only when its own first entry is released. By then, everything in
+// its state is released too.
 func TestANewLeaderWaitsForDisks(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()
@@ -384,7 +388,7 @@ func TestANewLeaderWaitsForDisks(t *testing.T) {
 	w.execute("behind", "2")
 }
 
-// releases notes what an application is notified of.
+// releases is an application that records the calls of Released.
 type releases struct {
 	*Service
 	t        *testing.T
@@ -405,7 +409,8 @@ func (a *releases) Released(index uint64) {
 	a.Service.Released(index)
 }
 
-// Every application is notified in order, and what may leave at once before it is applied.
+// Under every policy, Released is called with rising indexes. An entry that need not wait is
+// released before it is applied.
 func TestReleasedIsCalledInOrder(t *testing.T) {
 	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
 		w := newGated(t, Config{Durability: policy, MaxBehindEntries: 7})
@@ -442,7 +447,8 @@ func (a newRules) BehaviourVersion() uint32 {
 	return n + 1
 }
 
-// The journal notes the version under which an entry was applied, not the one that it brought.
+// The journal records the cluster version under which an entry was applied, not the version that
+// the entry introduced.
 func TestRecordsHaveTheVersionOfTheRules(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	for _, s := range w.services[1:] {
@@ -456,7 +462,7 @@ func TestRecordsHaveTheVersionOfTheRules(t *testing.T) {
 	}
 }
 
-// While one command after the other waits for the disks, those that were answered are forgotten.
+// The Service drops answered calls even if there is always another call waiting for the disks.
 func TestEndedCallsAreForgotten(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityDisk})
 	w.begin()

@@ -12,17 +12,17 @@ import (
 	"exchange/consensus/journal"
 )
 
-// store makes the directories of another format, when a format on disk has changed:
+// The flag store writes the directories of a new format. Use it when a format on disk has changed:
 //
 //	go test ./consensus/replica -run TestStoredFormats -store format-2
 //
-// Those that exist are never replaced: each build must read what earlier ones wrote.
+// Existing directories are never replaced, because each build must read what earlier builds wrote.
 var store = flag.String("store", "", "write a stored cluster to this new directory in testdata")
 
-// stateFile has the state that the replicas of a stored cluster had.
+// stateFile is the file with the state that the replicas of a stored cluster had.
 const stateFile = "state"
 
-// A cluster continues from directories that an earlier build wrote: journals, snapshots and epochs.
+// A cluster continues from the journals, snapshots and epoch files that an earlier build wrote.
 func TestStoredFormats(t *testing.T) {
 	if strings.HasPrefix(*store, "format-") {
 		storeCluster(t, filepath.Join("testdata", *store))
@@ -56,7 +56,7 @@ func TestStoredFormats(t *testing.T) {
 	}
 }
 
-// checkStored reads everything that a stored journal has.
+// checkStored checks that everything in a stored journal can be read.
 func checkStored(t *testing.T, dir string) {
 	t.Helper()
 	stands, err := Inspect(dir)
@@ -72,7 +72,8 @@ func checkStored(t *testing.T, dir string) {
 	}
 }
 
-// storeCluster writes the directories of a cluster that was stopped, with a snapshot in the middle.
+// storeCluster writes the directories of a stopped cluster. Its journals have a snapshot in the
+// middle.
 func storeCluster(t *testing.T, dir string) {
 	if _, err := os.Stat(dir); err == nil {
 		t.Fatalf("%s exists; choose another name", dir)
@@ -98,8 +99,9 @@ func storeCluster(t *testing.T, dir string) {
 	}
 }
 
-// The files of one replica whose members have changed, and its state as it is sent to another one.
-// A new format is stored with -run TestStoredMembers -store members-2.
+// This build must read two things that earlier builds wrote: the files of a replica whose members
+// have changed, and its state as it is sent to another replica. To store a new format, use -run
+// TestStoredMembers -store members-2.
 func TestStoredMembers(t *testing.T) {
 	alone := func() *growing {
 		g := newGrowing(t, "tcp", DurabilityDisk)

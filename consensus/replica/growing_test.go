@@ -12,11 +12,11 @@ import (
 	"exchange/testnet"
 )
 
-// growing is a trio whose further hosts know only one member's address.
+// growing is a trio to which hosts can be added. A new host knows the address of only one member.
 type growing struct {
 	*trio
-	through int         // the member that new hosts ask
-	ids     map[int]int // of hosts that do not have their own number as id
+	through int         // the member whose address new hosts use for Config.Join
+	ids     map[int]int // the member id of each host whose id differs from its host number
 }
 
 func newGrowing(t *testing.T, provider, policy string) *growing {
@@ -46,7 +46,7 @@ func (g *growing) elsewhere(id int) Member {
 	return Member{ID: id, Replication: testnet.Address(g.t, "127.0.0.1"), State: testnet.Address(g.t, "127.0.0.1")}
 }
 
-// try makes a change at whichever replica leads.
+// try makes a change of members at whichever replica leads, and returns its error.
 func (g *growing) try(kind ChangeKind, m Member) (err error) {
 	g.t.Helper()
 	again := false
@@ -73,7 +73,7 @@ func (g *growing) must(kind ChangeKind, m Member) {
 	}
 }
 
-// voters waits until all hosts that run count these voters.
+// voters waits until all running hosts have the given voters in their lists of members.
 func (g *growing) voters(want string) {
 	g.t.Helper()
 	g.wait("the voters "+want, func() bool {
@@ -89,7 +89,7 @@ func (g *growing) voters(want string) {
 	g.equal()
 }
 
-// leaves waits until a host ends by itself, because it is no member any more.
+// leaves waits until a host stops by itself, because it was removed from the members.
 func (g *growing) leaves(host int) {
 	g.t.Helper()
 	select {

@@ -17,52 +17,71 @@ import (
 	"exchange/rdmaio"
 )
 
-// storage is the journal of a replica, and the replica's part in the agreement on epochs.
+// A replica uses its journal in these steps (resume.go has the whole start):
+//
+//  1. lockStorage locks the directory, checks its owner, and inspects the journal read-only.
+//  2. When the state is loaded, open opens the journal for writing. It also creates the
+//     epoch.Member, which is this replica's part in the agreement on epochs.
+//  3. serve starts the goroutines that talk to other members, verify files and take snapshots.
+//  4. The loop calls Append for each committed entry, before it applies the entry.
+//  5. close syncs the journal and unlocks the directory.
+
+// storage holds a replica's journal, and the replica's part in the agreement on epochs.
 type storage struct {
 	r       *Replica
 	dir     string
 	options journal.Options
 	unlock  func() error
-	version func() uint32 // of the application's behaviour
+	version func() uint32 // returns the application's cluster version
 
-	// view is the journal until it is opened; nil: the directory has none, or it cannot be read
-	// without a repair. unread says why then.
+	// view gives read-only access to the journal until the journal is opened. It is nil if the
+	// directory has no journal, or if the journal needs a repair first. unread is the error that
+	// prevents reading.
 	view   *journal.View
 	unread error
-	// opened: journal and member exist. agrees: the member answers the others.
+	// opened is set once journal and member exist. agrees is set while member may answer the other
+	// members.
 	opened, agrees atomic.Bool
 	journal        *journal.Journal
 
-	mu     sync.Mutex // what follows
+	mu     sync.Mutex // guards member and file
 	member *epoch.Member
 	file   epochFile
 
-	event  chan struct{} // the member may want something of Run
+	event  chan struct{} // signals Run that member may have work for it
 	queues map[int]chan epoch.Message
-	// counts: what is synced counts for the cluster, since the journal belongs to the epoch.
+	// counts is set while this journal belongs to the running epoch. Only then do its synced
+	// entries count towards the durability policy.
 	counts atomic.Bool
-	runs   atomic.Uint64 // the epoch that the replica runs in
-	// founder: this process has promised to take part in a cluster's first epoch.
+	runs   atomic.Uint64 // the number of the epoch that the replica runs in; 0 if none
+	// founder is set if this process has promised to take part in a cluster's first epoch.
 	founder atomic.Bool
-	// gap: the application has a state that does not follow from the journal. The journal begins
-	// anew with the next snapshot, and until then takes no entries (snapshot_begin.go).
+	// gap is set while the application has a state that does not follow from the journal. The
+	// journal then takes no entries, until it restarts at the next snapshot (snapshot_begin.go).
 	gap    atomic.Bool
-	due    atomic.Bool // a snapshot is needed now
-	saving atomic.Bool // a snapshot is being saved
-	// uncopied: the state behind a gap is not copied yet, so clients would soon have to wait.
+	due    atomic.Bool // set if a snapshot is needed at once
+	saving atomic.Bool // set while a snapshot may be in progress
+	// uncopied is set while there is a gap and the state is not yet copied for the snapshot. The
+	// replica opens no stream meanwhile, because its clients would have to wait during the copy.
 	uncopied atomic.Bool
-	// A state is being copied from the journal; that has failed since the last snapshot.
+	// rebuilding is set while a second state is being built from the journal (state_rebuild.go).
+	// rebuildFailed is set if that has failed since the last snapshot.
 	rebuilding, rebuildFailed atomic.Bool
-	admitted                  atomic.Uint64 // as many entries were decided when the replica became a voter
+	admitted                  atomic.Uint64 // the commit index when the replica became a voter
 	named                     namedPolicy
-	members                   atomic.Pointer[Membership] // at the end of the journal; nil: not known
-	lent                      atomic.Pointer[memberSeen] // see lend; nil: nothing
-	marked                    string                     // see mark
-	history                   uint64                     // of the epoch that the replica ran in last; of the goroutine that runs it
+	// members is the list of members at the end of the journal, or nil if that list is not known.
+	members atomic.Pointer[Membership]
+	// lent is the position of a state that was sent to another member (see lend), or nil.
+	lent   atomic.Pointer[memberSeen]
+	marked string // the text that mark wrote last
+	// history is the Origin.History of the epoch that the replica last ran in. Only the goroutine
+	// of Run uses it.
+	history uint64
 
-	// Of the goroutine that appends: the loop, or the one that fetches a state.
-	at   consensus.Position // behind the last record appended
-	lost bool               // the journal has no snapshot to begin with
+	// The following fields belong to the goroutine that appends to the journal. That is the loop,
+	// or the goroutine that fetches a state.
+	at   consensus.Position // the position after the last appended record
+	lost bool               // set if the journal has no snapshot to start from
 
 	poison poisonWatch
 
@@ -71,14 +90,15 @@ type storage struct {
 	background sync.WaitGroup
 }
 
-// lockStorage makes the journal's directory this replica's own, if there is to be a journal. It
-// changes no journal.
+// lockStorage locks the journal's directory and checks that it belongs to this replica. It changes
+// no journal, and does nothing if none is configured.
 func (r *Replica) lockStorage() error {
 	if r.cfg.Journal == "" {
 		return nil
 	}
 	s := &storage{
-		r: r, dir: r.cfg.Journal, event: make(chan struct{}, 1), queues: map[int]chan epoch.Message{}, ended: make(chan struct{}),
+		r: r, dir: r.cfg.Journal,
+		event: make(chan struct{}, 1), queues: map[int]chan epoch.Message{}, ended: make(chan struct{}),
 		version: func() uint32 { return 0 },
 	}
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
@@ -91,8 +111,10 @@ func (r *Replica) lockStorage() error {
 		s.options = r.cfg.simulated.journal
 	}
 	verifying := &pacer{rest: s.rest, ratio: verifyRest}
-	s.options.Disk, s.options.Every = lockedDisk{r.cfg.Disk(), s.dir}, r.cfg.syncEvery()
-	s.options.Notify, s.options.Pause = r.park.Wake, func() { verifying.pause() }
+	s.options.Disk = lockedDisk{r.cfg.Disk(), s.dir}
+	s.options.Every = r.cfg.syncEvery()
+	s.options.Notify = r.park.Wake
+	s.options.Pause = func() { verifying.pause() }
 	var err error
 	s.unlock, err = r.cfg.Disk().Lock(s.dir)
 	if err != nil {
@@ -102,7 +124,7 @@ func (r *Replica) lockStorage() error {
 	return s.about(s.own())
 }
 
-// about says that an error is about the journal.
+// about adds the journal's directory, and any advice, to an error.
 func (s *storage) about(err error) error {
 	if err == nil || err == ErrStopping {
 		return err
@@ -110,7 +132,8 @@ func (s *storage) about(err error) error {
 	return fmt.Errorf("journal %s: %w", s.dir, advised(err))
 }
 
-// lockedDisk is a disk on which the storage holds the lock of the journal's directory already.
+// lockedDisk wraps a disk on which storage has already locked the journal's directory. A second
+// Lock of that directory does nothing.
 type lockedDisk struct {
 	journal.Disk
 	dir string
@@ -125,7 +148,8 @@ func (d lockedDisk) Lock(dir string) (func() error, error) {
 
 func (d lockedDisk) Link(from, to string) error { return journal.Link(d.Disk, from, to) }
 
-// own checks whose directory this is, and writes that into a new one.
+// own checks that the directory belongs to this replica and fits its configuration. In a new
+// directory, it records this replica as the owner.
 func (s *storage) own() (err error) {
 	cfg, f := &s.r.cfg, &s.file
 	*f, err = readEpochFile(s.options.Disk, s.dir)
@@ -135,7 +159,9 @@ func (s *storage) own() (err error) {
 	if f.Cluster != "" && (f.Cluster != cfg.Cluster || f.ID != cfg.ID) {
 		return fmt.Errorf("it belongs to replica %d of cluster %q; choose another directory", f.ID, f.Cluster)
 	}
-	if !s.r.known.changed.Load() { // otherwise the journals say who votes
+	// After a change of members, the journals name the voters, and the configuration is not
+	// checked.
+	if !s.r.known.changed.Load() {
 		if err := cfg.hasAll(&f.Record); err != nil {
 			return err
 		}
@@ -169,8 +195,9 @@ func (s *storage) inspect() {
 	}
 }
 
-// hasAll refuses a configuration without voters that the cluster has had. A majority of those that
-// are left may lack what a majority of all has: it would continue without it.
+// hasAll returns an error if the configuration omits one of the cluster's voters, or makes it a
+// non-voter. A majority of the remaining voters may lack entries that a majority of all voters has,
+// and would continue without those entries.
 func (c *Config) hasAll(r *epoch.Record) error {
 	var gone []string
 	for _, id := range slices.Sorted(maps.Keys(r.Others)) {
@@ -183,27 +210,34 @@ func (c *Config) hasAll(r *epoch.Record) error {
 	if len(gone) == 0 || r.Begun.Number == 0 {
 		return nil
 	}
-	return fmt.Errorf("the cluster also has replica %s, which the configuration leaves out, and others may lack orders that it has. "+
-		"Start with all members, and then remove one (member remove); if that is not possible, take a backup there (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
+	return fmt.Errorf("the cluster also has replica %s, which the configuration leaves out, "+
+		"and others may lack orders that it has. "+
+		"Start with all members, and then remove one (member remove); "+
+		"if that is not possible, take a backup there (exchange backup), "+
+		"and restore it on each replica of the new cluster (exchange restore)",
 		strings.Join(gone, " and "))
 }
 
-// errOtherSeat says that a member has gained or lost its vote since the journal was written.
+// errOtherSeat returns the error for a member that is a voter in the journal and a non-voter in the
+// configuration, or the reverse.
 func (c *Config) errOtherSeat(id int) error {
 	was, is := "votes", "a non-voter"
 	if c.Seats().Has(id) {
 		was, is = "is a non-voter", "a voter"
 	}
-	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: the new voters may lack orders that the old ones have. "+
-		"Set it back, and change the voters while the cluster runs (member promote, member demote); or take a backup (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
+	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: "+
+		"the new voters may lack orders that the old ones have. "+
+		"Set it back, and change the voters while the cluster runs (member promote, member demote); "+
+		"or take a backup (exchange backup), "+
+		"and restore it on each replica of the new cluster (exchange restore)",
 		id, was, is)
 }
 
-// open opens the journal for writing, and makes the member.
+// open opens the journal for writing, and creates the epoch.Member.
 func (s *storage) open() (err error) {
 	cfg, record := &s.r.cfg, &s.file.Record
-	// Open begins a new use of the journal, after which nobody can tell any more how the last one
-	// ended, or that its segments were gone. So both are stored before.
+	// journal.Open erases the evidence of how the previous process ended, and of whether segments
+	// were missing. So both facts are stored in the epoch file first.
 	record.Broken = record.Broken || s.view != nil && !s.view.Unbroken()
 	stale := s.view == nil || s.file.Incarnation != 0 && s.file.Incarnation < s.r.start.before || s.endsBeforeMark()
 	on := epoch.Config{
@@ -224,7 +258,8 @@ func (s *storage) open() (err error) {
 	if err != nil {
 		return err
 	}
-	s.view, s.at = nil, s.journal.Last()
+	s.view = nil
+	s.at = s.journal.Last()
 	if err = s.findBeginning(); err != nil {
 		return errors.Join(err, s.journal.Close())
 	}
@@ -232,15 +267,17 @@ func (s *storage) open() (err error) {
 		cfg.Volatile(why)
 	}
 	record.Broken = record.Broken || !s.journal.Unbroken()
-	on.Ran, on.Stale = on.Ran && record.Begun.Number == 0 && s.at.Index == 0, false
+	on.Ran = on.Ran && record.Begun.Number == 0 && s.at.Index == 0
+	on.Stale = false
 	s.member = epoch.New(on, *record, s.at)
 	s.member.Now(uint64(time.Now().UnixNano()))
 	s.opened.Store(true)
 	return nil
 }
 
-// findBeginning lets the journal begin at a snapshot behind its end. The process died between the
-// two steps of beginning anew, or the power failed before the snapshot's last entries were synced.
+// findBeginning restarts the journal at a snapshot that lies after the journal's end, if there is
+// such a snapshot. This happens if the process died in beginAnew after it had saved the snapshot,
+// or if the power failed before the entries up to a snapshot were synced.
 func (s *storage) findBeginning() error {
 	for _, snapshot := range s.journal.Snapshots() {
 		if snapshot.At.Index <= s.at.Index || snapshot.Verify() != nil {
@@ -260,7 +297,7 @@ func (s *storage) findBeginning() error {
 	return nil
 }
 
-// serve begins to talk to the other members, and the work in the background.
+// serve starts the goroutines that talk to the other members, verify the files and take snapshots.
 func (s *storage) serve() {
 	s.tellEnd()
 	if k := &s.r.known; k.changed.Load() {
@@ -275,7 +312,7 @@ func (s *storage) serve() {
 	s.background.Go(s.snapshots)
 }
 
-// errLoading is the answer to other members before the journal is open.
+// errLoading returns the error that other members get while the journal is not open yet.
 func (s *storage) errLoading() error {
 	if why := s.r.Waits(); why != "" {
 		return errors.New(why)
@@ -283,7 +320,8 @@ func (s *storage) errLoading() error {
 	return errors.New("this replica loads its journal")
 }
 
-// Append takes an entry before it is applied; false: there is no room at present.
+// Append adds an entry to the journal before the entry is applied. It returns false if the journal
+// has no room. While there is a gap, it skips the entry and returns true.
 func (s *storage) Append(r journal.Record) bool { return s.gap.Load() || s.appendRecord(r) }
 
 func (s *storage) appendRecord(r journal.Record) bool {
@@ -296,8 +334,9 @@ func (s *storage) appendRecord(r journal.Record) bool {
 	return true
 }
 
-// Stored is the index up to which this replica could restore the state of the cluster. The loop
-// calls it. A journal that does not lead to the state may be one of another history.
+// Stored returns the index up to which this replica could restore the cluster's state from its
+// disk. It returns 0 if the journal does not count or does not lead to the state, because such a
+// journal may belong to another history. The loop calls it.
 func (s *storage) Stored() uint64 {
 	if !s.counts.Load() || !s.r.haveState || s.gap.Load() {
 		return 0
@@ -305,14 +344,14 @@ func (s *storage) Stored() uint64 {
 	return s.journal.Stored()
 }
 
-// Answerable tells whether a restart would find the entries that are applied here, or know that
-// they are missing.
+// Answerable reports whether a restart would either find the entries that are applied here, or know
+// that they are missing. Only then may entries be released before they are synced.
 func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
 
-// Err says why the journal has stopped.
+// Err returns the error that has stopped the journal, or nil.
 func (s *storage) Err() error { return s.journal.Err() }
 
-// close ends the use of the journal. Everything appended is synced.
+// close stops the background goroutines, syncs and closes the journal, and unlocks its directory.
 func (s *storage) close() (err error) {
 	s.closing.Do(func() {
 		close(s.ended)
@@ -323,7 +362,9 @@ func (s *storage) close() (err error) {
 				s.mark()
 			}
 			s.mu.Lock()
-			s.agrees.Store(false) // no answer writes to the directory after it is unlocked
+			// No message from another member may cause a write to the directory after it is
+			// unlocked.
+			s.agrees.Store(false)
 			s.mu.Unlock()
 			err = errors.Join(s.noteEnd(), s.journal.Close())
 		}
@@ -338,7 +379,7 @@ func (s *storage) record() epoch.Record {
 	return s.member.Record()
 }
 
-// peer returns what another member said last; answers: not long ago.
+// peer returns what another member last reported about itself, and whether that report is recent.
 func (s *storage) peer(id int) (i epoch.Info, answers bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,13 +8,15 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// Journals of one epoch have the same entries, as far as they go. One that has others is of a
-// cluster that began anew while this replica was away (Config.Found). It would take this replica's
-// last entry for one of its own future, and nobody could lead.
+// All journals of one epoch have the same entries, as far as each journal goes. If another member's
+// journal has different entries, that member belongs to a cluster that was founded again while this
+// replica was down (Config.Found). This replica must not join it. That cluster would mistake this
+// replica's last entry for a future entry of its own, and no replica could lead.
 
-// History is when the cluster last continued from a state that may lack what clients have seen: a
-// member that an operator chose, or a backup. Zero: it never did. All replicas give the same time.
-// It is known when Config.Joined is called.
+// History returns when the cluster's current history began. A new history begins when the cluster
+// continues from a state that may lack what clients have seen, such as a backup or a member that an
+// operator chose. The result is the zero time if that never happened. All replicas return the same
+// time. It is known from the call of Config.Joined on.
 func (r *Replica) History() (began time.Time) {
 	if r.storage == nil {
 		return began
@@ -25,8 +27,9 @@ func (r *Replica) History() (began time.Time) {
 	return began
 }
 
-// StoredHistory returns when the latest history began that a replica's directories know, ns since
-// the Unix epoch; 0: it is the first one, or they cannot be read. cfg is used as by StoredMembers.
+// StoredHistory returns when the latest history began that a replica's directories record, in ns
+// since the Unix epoch. It returns 0 for the cluster's first history, and if the directories cannot
+// be read. cfg is used as in StoredMembers.
 func StoredHistory(cfg *Config) int64 {
 	f, err := cfg.membersFile()
 	if err != nil || f.Cluster != cfg.Cluster || f.ID != cfg.ID {
@@ -36,15 +39,17 @@ func StoredHistory(cfg *Config) int64 {
 	return int64(max(f.Record.Begun.History, list.TookOver))
 }
 
-// HistoryIsTagged tells whether a history began without a member of an earlier program. Otherwise
-// an application has to make its ids from History as that program does.
+// HistoryIsTagged reports whether no member ran an early program (version 0 in package epoch) when
+// the history began. If one did, an application must derive its ids from History in the same way as
+// that program.
 func HistoryIsTagged(history time.Time) bool {
 	return epoch.Origin{History: uint64(history.UnixNano())}.Tagged()
 }
 
-// compareJournals compares this journal with those of the members of an epoch, before the replica
-// joins them. shared: one of them has all entries of this journal. What cannot be compared is no
-// error.
+// compareJournals compares this journal with the journal of a member of the epoch, before this
+// replica joins the epoch. shared is true if that member has all entries of this journal. It
+// returns an error if both journals belong to the epoch and differ. A member whose journal cannot
+// be compared is skipped.
 func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	for _, m := range s.r.others() {
 		i, answers := s.peer(m.ID)
@@ -53,11 +58,11 @@ func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 		}
 		index := min(i.Last.Index, s.at.Index)
 		own, known := s.positionAt(index)
-		other, told := i.Last, true
+		other, otherKnown := i.Last, true
 		if index < i.Last.Index {
-			other, told = s.positionOf(m, index)
+			other, otherKnown = s.positionOf(m, index)
 		}
-		if !known || !told {
+		if !known || !otherKnown {
 			continue
 		}
 		if own != other && s.record().Log == in.Number {
@@ -68,12 +73,12 @@ func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	return false, nil
 }
 
-// hasEntriesOf tells whether a member's journal counts in an epoch, and is not empty.
+// hasEntriesOf reports whether a member's journal counts in the epoch, and is not empty.
 func hasEntriesOf(i epoch.Info, in epoch.Epoch) bool {
 	return i.Begun == in && i.Log == in.Number && i.Counts && i.Last.Index > 0
 }
 
-// memberHas tells whether a position is one of another member's journal.
+// memberHas reports whether another member's journal contains the position.
 func (s *storage) memberHas(m Member, at consensus.Position) bool {
 	if i, _ := s.peer(m.ID); i.Last == at && (i.Counts || at.Index > 0) {
 		return true
@@ -81,16 +86,19 @@ func (s *storage) memberHas(m Member, at consensus.Position) bool {
 	if at.Index == 0 {
 		return false
 	}
-	other, told := s.positionOf(m, at.Index)
-	return told && other == at
+	other, known := s.positionOf(m, at.Index)
+	return known && other == at
 }
 
 func (s *storage) beganAnew(why string) error {
 	return fmt.Errorf("%s the journal %s: a new cluster was started without this replica. "+
-		"To join it, move this journal away. To go back to the orders in it, move those of the others away instead, while all are stopped, and see exchange recover", why, s.dir)
+		"To join it, move this journal away. "+
+		"To go back to the orders in it, move those of the others away instead, "+
+		"while all are stopped, and see exchange recover", why, s.dir)
 }
 
-// positionAt is the position behind an entry of this journal.
+// positionAt returns the position after the entry with the given index in this journal. It returns
+// false if it cannot read that entry.
 func (s *storage) positionAt(index uint64) (consensus.Position, bool) {
 	if index == s.at.Index {
 		return s.at, true
@@ -102,7 +110,8 @@ func (s *storage) positionAt(index uint64) (consensus.Position, bool) {
 	return record.After, err == nil
 }
 
-// positionOf is the same of another member.
+// positionOf asks another member for the position after the entry with the given index in that
+// member's journal.
 func (s *storage) positionOf(m Member, index uint64) (consensus.Position, bool) {
 	life, end := s.untilStopped()
 	defer end()

@@ -11,18 +11,19 @@ import (
 // Keeper keeps entries for longer than the journal does, for example as hard links to its segments.
 // Its methods may wait for a disk. They are called one at a time, and never by a running loop.
 type Keeper interface {
-	// Keep is called after each new snapshot, when all entries before it are synced. With prune the
-	// journal then drops its old snapshots, and the entries that neither it nor another member
-	// needs, but none behind needed.
+	// Keep is called after each new snapshot, once all entries up to the snapshot are synced. If it
+	// returns prune, the journal drops its old snapshots, and the entries that neither this replica
+	// nor another member needs. The journal always keeps the entries after the index needed.
 	Keep(j *journal.Journal) (needed uint64, prune bool)
-	// Cut is called before the journal drops the entries behind last, because the cluster continues
-	// without them. After an error the journal stays as it is.
+	// Cut is called before the journal drops the entries after the index last, because the cluster
+	// continues without them. If Cut fails, the journal stays unchanged.
 	Cut(last uint64) error
-	// Leave is Cut before the journal drops all its entries, to begin anew with another state.
+	// Leave is called before the journal drops all its entries, to restart from another state. As
+	// in Cut, only the entries up to last remain part of the cluster's history.
 	Leave(j *journal.Journal, last uint64) error
 }
 
-// keep calls Keeper.Keep after the snapshot of an entry.
+// keep waits until the entries up to the snapshot's index are synced, and then calls Keeper.Keep.
 func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 	if s.r.cfg.Keeper == nil {
 		return math.MaxUint64, true
@@ -35,8 +36,9 @@ func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 	return s.r.cfg.Keeper.Keep(s.journal)
 }
 
-// handOver gives the Keeper the entries up to an index, before the journal begins anew. A journal
-// of an earlier epoch may go on behind the base of the present one: the cluster gave that up.
+// handOver passes the entries up to the index until to the Keeper, before the journal restarts. A
+// journal of an earlier epoch may have entries after the base of the current epoch. The cluster has
+// given those entries up, so the Keeper must not keep them.
 func (s *storage) handOver(until uint64, r epoch.Record) error {
 	if s.r.cfg.Keeper == nil {
 		return nil

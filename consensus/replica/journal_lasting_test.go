@@ -8,7 +8,7 @@ import (
 	"exchange/consensus/journal"
 )
 
-// stalledDisk syncs no file while its lock is held.
+// stalledDisk is a disk whose syncs block while the test holds the lock stall.
 type stalledDisk struct {
 	journal.Disk
 	stall *sync.RWMutex
@@ -35,7 +35,8 @@ func (f stalledFile) Sync() error {
 	return f.File.Sync()
 }
 
-// With DurabilityMemory a command is answered before a disk has it. It is not lasting until then.
+// With DurabilityMemory, a command is answered before a disk has it. Lasting includes the command
+// only once it is on disk.
 func TestReleasedEntriesAreLastingOnlyOnDisk(t *testing.T) {
 	var stall sync.RWMutex
 	c := newTrio(t, func(cfg *Config) {

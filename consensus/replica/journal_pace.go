@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// Long work on the disk's files comes to all replicas at about the same time. Done in one go it
-// keeps processors for which commands wait, so it is done in slices, with pauses between them.
+// All replicas do long work on their files, such as saving a snapshot, at about the same time.
+// Without pauses, that work would occupy processors that commands need. So it is done in short
+// slices, with a pause after each slice.
 const (
-	paceSlice = 300 * time.Microsecond // of work, at least
-	// paceCounted is how much of a slice counts at most: for longer it has waited, not worked.
+	paceSlice = 300 * time.Microsecond // the shortest time of work between two pauses
+	// paceCounted is the most that a slice counts as work. A longer slice has spent the rest of its
+	// time waiting.
 	paceCounted = 2 * time.Millisecond
-	pacePiece   = 64 << 10 // bytes that are written without a look at the clock
+	pacePiece   = 64 << 10 // how many bytes are written between two readings of the clock
 )
 
-// pacer paces the work of one goroutine.
+// pacer inserts pauses into the work of one goroutine.
 type pacer struct {
-	rest  func(time.Duration) bool // false: the replica ends
-	ratio time.Duration            // of pauses to work
-	since time.Time                // the end of the last pause
+	rest  func(time.Duration) bool // sleeps; returns false if the work must stop
+	ratio time.Duration            // the ratio of pauses to work
+	since time.Time                // when the last pause ended
 }
 
-// pause rests if a slice is over.
+// pause sleeps if the goroutine has worked for a whole slice. It returns false if the work must
+// stop.
 func (p *pacer) pause() (goOn bool) {
 	worked := time.Since(p.since)
 	if worked < paceSlice {
@@ -32,8 +35,8 @@ func (p *pacer) pause() (goOn bool) {
 	return goOn
 }
 
-// pacedState is a state that is written with pauses, except while that is urgent. Once it is late,
-// the pauses are only as long as the work.
+// pacedState writes a state with pauses. It makes no pauses while urgent returns true. Once late
+// has returned true, the pauses are only as long as the work.
 type pacedState struct {
 	pacer
 	state        io.WriterTo
@@ -53,7 +56,7 @@ func (p *pacedState) WriteTo(w io.Writer) (int64, error) {
 	return p.state.WriteTo(p)
 }
 
-// Pause paces the journal when it reads the state back.
+// Pause lets the journal make the same pauses while it reads the saved state back.
 func (p *pacedState) Pause() { _ = p.urgent() || p.pause() }
 
 func (p *pacedState) Write(b []byte) (n int, err error) {

@@ -14,30 +14,33 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Damaged records of a journal are replaced by those of another member:
+// A replica replaces damaged records in its journal with the records of another member. It does so
+// at two times:
 //
-//   - at its end and where it is replayed, before it is opened. Meanwhile the replica gives its own
-//     sound records to others, so replicas that all have damage repair each other;
-//   - anywhere else while the replica runs: all segments and snapshots are read at each start, and
-//     then once a day.
+//   - Before the journal is opened, it repairs the journal's end and the part that it replays.
+//     Meanwhile it serves its own intact records to others, so replicas that all have damage can
+//     repair each other.
+//   - While it runs, it repairs all other parts. It reads all segments and snapshots shortly after
+//     each start, and then once a day.
 //
-// The checksums of the records around them show that they are the same ones.
+// The checksums of the neighbouring records prove that the copies are the right records.
 
 const (
-	// repairPatience is how long a replica asks for records. At its start it waits longer, for as
-	// long as a member does not answer.
+	// repairPatience is how long a replica keeps asking other members for records. Before its
+	// journal is open, it waits longer, for as long as any member does not answer.
 	repairPatience = 30 * time.Second
-	// repairsAtOnce bounds the places that are repaired before a journal counts as lost.
+	// repairsAtOnce is how many damaged places are repaired in a row before the replica gives up.
 	repairsAtOnce = 1000
 
-	verifyFirst = 10 * time.Second // after the start
+	verifyFirst = 10 * time.Second // the time from the start to the first verification
 	verifyEvery = 24 * time.Hour
-	verifyAgain = time.Minute // if something could not be repaired
-	// verifyRest is how much longer than it reads the verification rests.
+	verifyAgain = time.Minute // the time until the next attempt after a failed repair
+	// verifyRest is the ratio of pauses to reading during a verification.
 	verifyRest = 20
 )
 
-// repairable returns the damage that an error is about, if records of others can mend it.
+// repairable returns the damage that err describes, if a repair can fix it. Otherwise it returns
+// nil.
 func repairable(err error) *journal.Damage {
 	if d := (*journal.Damage)(nil); errors.As(err, &d) && d.First != 0 {
 		return d
@@ -45,7 +48,7 @@ func repairable(err error) *journal.Damage {
 	return nil
 }
 
-// repairView repairs what keeps the journal from being read.
+// repairView repairs the damage that prevents reading the journal, before the journal is opened.
 func (s *storage) repairView() error {
 	for tries := 0; tries < repairsAtOnce && repairable(s.unread) != nil; tries++ {
 		if err := s.repairClosed(repairable(s.unread)); err != nil {
@@ -55,16 +58,20 @@ func (s *storage) repairView() error {
 	return s.unread
 }
 
-// repairClosed repairs a journal that is not open, and reads it again.
+// repairClosed repairs one damaged place in a journal that is not open, and then inspects the
+// journal again.
 func (s *storage) repairClosed(d *journal.Damage) error {
-	err := s.repair(d, repairPatience, func(from journal.Source) error { return journal.Repair(s.dir, s.options, d, from) })
+	err := s.repair(d, repairPatience, func(from journal.Source) error {
+		return journal.Repair(s.dir, s.options, d, from)
+	})
 	if err == nil {
 		s.inspect()
 	}
 	return err
 }
 
-// read returns a reader of the records behind an index. What is damaged before them is repaired.
+// read returns a reader of the records after an index. It repairs any damage that prevents it from
+// finding the first of these records.
 func (s *storage) read(after uint64) (*journal.Reader, error) {
 	for tries := 0; ; tries++ {
 		records, err := s.files().Read(after)
@@ -77,8 +84,9 @@ func (s *storage) read(after uint64) (*journal.Reader, error) {
 	}
 }
 
-// mend repairs the damage that an error is about. It returns errors about anything else.
-func (s *storage) mend(err error, patience time.Duration) error {
+// mend repairs the damage that err describes. If err is not about repairable damage, mend returns
+// it unchanged.
+func (s *storage) mend(err error, timeout time.Duration) error {
 	d := repairable(err)
 	if d == nil {
 		return err
@@ -91,12 +99,14 @@ func (s *storage) mend(err error, patience time.Duration) error {
 		s.view = cmp.Or(s.view, before)
 		return err
 	}
-	return s.repair(d, patience, func(from journal.Source) error { return s.journal.Repair(d, from) })
+	return s.repair(d, timeout, func(from journal.Source) error { return s.journal.Repair(d, from) })
 }
 
-// repair asks one member after the other for the damaged records.
-func (s *storage) repair(d *journal.Damage, patience time.Duration, repair func(journal.Source) error) error {
-	if d.Last < d.First { // only a header or a mark
+// repair asks the other members in turn for the damaged records, and repeats that until a repair
+// succeeds or the timeout has passed.
+func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(journal.Source) error) error {
+	// No record is missing. Only a header or a mark is damaged, which needs no other member.
+	if d.Last < d.First {
 		err := repair(nil)
 		if err == nil {
 			s.damaged(d, s.r.cfg.ID)
@@ -125,8 +135,9 @@ func (s *storage) repair(d *journal.Damage, patience time.Duration, repair func(
 		if s.r.stopping.Load() || life.Err() != nil {
 			return ErrStopping
 		}
-		if time.Since(began) >= patience && !(away && s.journal == nil) || failed == nil {
-			return errors.Join(fmt.Errorf("%w. No other replica has sent the records. If the others run, move this journal away, and this replica takes their state; "+
+		if time.Since(began) >= timeout && !(away && s.journal == nil) || failed == nil {
+			return errors.Join(fmt.Errorf("%w. No other replica has sent the records. "+
+				"If the others run, move this journal away, and this replica takes their state; "+
 				"otherwise see exchange recover", d), failed)
 		}
 		why := fmt.Sprintf("%v. This replica waits for another one that has the records: %v", d, failed)
@@ -140,14 +151,15 @@ func (s *storage) repair(d *journal.Damage, patience time.Duration, repair func(
 	}
 }
 
-// damaged reports what was damaged; from is that of Config.Damaged.
+// damaged calls Config.Damaged, unless why is nil.
 func (s *storage) damaged(why error, from int) {
 	if s.r.cfg.Damaged != nil && why != nil {
 		s.r.cfg.Damaged(why, from)
 	}
 }
 
-// verify reads everything on disk, slowly, and repairs what is damaged, until the replica ends.
+// verify regularly reads all segments and snapshots, with pauses, until the replica stops. It
+// repairs damaged segments, and drops damaged snapshots.
 func (s *storage) verify() {
 	for next := verifyFirst; s.rest(next); {
 		next = verifyEvery
@@ -171,7 +183,7 @@ func (s *storage) verify() {
 	}
 }
 
-// rest waits; false: the replica ends.
+// rest sleeps for d. It returns false at once if the storage is closed.
 func (s *storage) rest(d time.Duration) bool {
 	select {
 	case <-s.ended:
@@ -189,14 +201,15 @@ func (s *storage) verifySegment(file string) error {
 	return err
 }
 
-// otherRecords returns the records of another member's journal.
+// otherRecords reads the records of another member's journal over HTTP.
 type otherRecords struct {
 	life   context.Context
 	client *http.Client
 	member Member
 	after  uint64
-	one    bool   // no further record is needed; an earlier program sends some MiB anyway
-	rest   []byte // of the last answer
+	// one asks for a single record. Earlier versions of the program send several MiB anyway.
+	one  bool
+	rest []byte // the unread part of the last answer
 }
 
 func (o *otherRecords) Next() (e journal.Record, err error) {
@@ -230,9 +243,9 @@ func (o *otherRecords) ask() error {
 	return err
 }
 
-// In an answer of records, each has the form
+// recordsMagic begins an answer that contains records. Each record has the form
 //
-//	position behind it, u64 epoch, u32 version, u32 length, payload
+//	position after the record, u64 epoch, u32 version, u32 length, payload
 const recordsMagic = "RPRECRD1"
 
 func appendRecord(dst []byte, e *journal.Record) []byte {

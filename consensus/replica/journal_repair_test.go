@@ -10,8 +10,8 @@ import (
 	"exchange/consensus/journal"
 )
 
-// flip changes one bit of a command in a segment. Marks stand among the commands, and a damaged
-// mark needs no other replica.
+// flip changes one bit of a command in a segment. It searches for a command, because the segment
+// also contains marks, and a damaged mark is repaired without another replica.
 func flip(t *testing.T, dir string, segment int) (file string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "*.segment"))
@@ -22,7 +22,7 @@ func flip(t *testing.T, dir string, segment int) (file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const begin = 8192 + 500 // the records begin behind two pages
+	const begin = 8192 + 500 // the records begin after the first two pages
 	place := bytes.Index(b[min(begin, len(b)):], []byte("command"))
 	if place < 0 {
 		t.Fatalf("%s has %d bytes, and no command behind byte %d", names[segment], len(b), begin)
@@ -34,8 +34,8 @@ func flip(t *testing.T, dir string, segment int) (file string) {
 	return filepath.Base(names[segment])
 }
 
-// Changed bits in the journal are repaired with the records of another replica: at its end, where
-// it is replayed, and in a segment that nobody reads.
+// Flipped bits in the journal are repaired with the records of another replica. The test damages
+// the journal's end, the part that is replayed, and a segment that is not replayed.
 func TestDamageIsRepaired(t *testing.T) {
 	var mu sync.Mutex
 	from := []int{}
@@ -89,7 +89,7 @@ func TestDamageIsRepaired(t *testing.T) {
 	sameRecords(t, own, other)
 }
 
-// sameRecords compares all that two journals have in common.
+// sameRecords checks that two journals agree on all the records that both have.
 func sameRecords(t *testing.T, a, b *journal.View) {
 	t.Helper()
 	one, err1 := a.Read(0)
@@ -112,7 +112,7 @@ func sameRecords(t *testing.T, a, b *journal.View) {
 	}
 }
 
-// All replicas start at once, and one of them needs records of the others before it can open its
+// All replicas start at once, and one of them needs records from the others before it can open its
 // journal.
 func TestDamageIsRepairedWhenAllStart(t *testing.T) {
 	repaired := make(chan int, 10)

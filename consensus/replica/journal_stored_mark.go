@@ -11,19 +11,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// A journal that was cut short, or set back to a copy from the same run, looks like one after a
-// power cut. So Config.Dir notes how far the journal was synced. That file is not synced itself: it
-// is a lower bound, and without it only the other members can tell.
+// A journal that was cut short, or rolled back to a copy from the same run, looks like a journal
+// after a power cut. To tell them apart, a file in Config.Dir, the mark, records how far the
+// journal was synced. The mark itself is not synced, so it is only a lower bound. Without the mark,
+// only the other members can detect the missing entries.
 
-// markEvery is the least time between two notes while the replica runs.
+// markEvery is the shortest time between two writes of the mark while the replica runs.
 const markEvery = time.Second
 
-// markOf is the text of the file. Within one epoch a journal only grows.
+// markOf returns the text of the mark. The text names the epoch, because a journal is certain to
+// grow only within one epoch.
 func markOf(cluster string, in epoch.Epoch, index uint64) string {
 	return fmt.Sprintf("%s %020d\n%020d %020d\n", cluster, index, in.Founded, in.Memory())
 }
 
-// mark notes how far the journal is synced. Only one goroutine at a time calls it.
+// mark records how far the journal is synced. Only one goroutine at a time may call it.
 func (s *storage) mark() {
 	in, counts, index := s.record().Begun, s.counts.Load(), s.journal.Stored()
 	text := markOf(s.r.cfg.Cluster, in, index)
@@ -38,8 +40,9 @@ func (s *storage) mark() {
 	}
 }
 
-// endsBeforeMark tells whether the journal lacks entries that it has had. One that accepted the
-// base of the next epoch may have been replaced for that.
+// endsBeforeMark reports whether the journal lacks entries that it once had. It returns false if
+// this member has accepted the base of the next epoch, because the journal may have been replaced
+// to reach that base.
 func (s *storage) endsBeforeMark() bool {
 	text, _ := os.ReadFile(s.r.cfg.path("stored"))
 	cluster, record, index := s.r.cfg.Cluster, &s.file.Record, uint64(0)

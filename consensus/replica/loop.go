@@ -9,43 +9,53 @@ import (
 	"exchange/internal/planted"
 )
 
-// The loop of a replica: it turns, and waits when there is no work.
+// The loop runs consensus and the application on one thread. It calls Turn again and again, and the
+// comment of Turn lists the steps of one pass. When a turn finds no work, the loop first polls for
+// a short time (spinTime), and then sleeps (wait). A nap is such a sleep. Naps are short, because
+// most WRITEs of other replicas do not wake the loop.
 
 const (
-	// SpinFor is how long an adaptive leader polls without work before it sleeps, ns: a few round
-	// trips of a client that waits for each answer.
-	SpinFor   = 200_000
-	syncSpin  = 1_000_000              // the same while its answers wait for disks: a sync of a fast one
+	// SpinFor is how long a leader with SpinAdaptive polls without work before it sleeps, in ns.
+	// That covers a few round trips of a client that waits for each answer.
+	SpinFor = 200_000
+	// syncSpin replaces SpinFor while the leader's answers wait for disks. It is about the time in
+	// which a fast disk syncs, in ns.
+	syncSpin  = 1_000_000
 	leaderNap = 500 * time.Microsecond // the longest sleep of a leader
-	// crowdedNap bounds what a sleep is longer than usual while the loop gets a processor so much
-	// too late: on a crowded machine it would take the time of those whom it waits for.
+	// crowdedNap is the sleep of a loop on a busy host. If the loop's sleeps overrun because it
+	// gets a processor late, it lengthens its sleeps to the overrun, up to crowdedNap. Otherwise it
+	// would take processor time from the processes that it waits for.
 	crowdedNap = 2 * time.Millisecond
-	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: without
-	// streams all clients come to it at once, and nobody waits for a follower.
+	// crowdedFor is for how many ns after a new leader's first entry followers sleep for
+	// crowdedNap. Without streams, all clients connect to the new leader at once, and no client
+	// waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
-	// A follower for which no client waits sleeps 5/2 as long as FollowerNap, up to unattendedNap.
+	// A follower that no client waits for sleeps 2.5 times as long as Config.FollowerNap, up to
+	// unattendedNap.
 	unattendedNap = time.Millisecond
-	// No WRITE of an election wakes a loop, so it sleeps only electionNap for electionFor ns. It
-	// must not poll instead: the Go scheduler interrupts a loop every 10 ms, and an ordinary thread
-	// has to resume it, which gets no processor from a real-time loop that polls.
+	// The WRITEs of an election do not wake the loop, so the loop sleeps for only electionNap at a
+	// time, during electionFor ns. It must not poll instead. The Go scheduler interrupts the loop
+	// every 10 ms, and an ordinary thread then has to resume it. That thread would get no processor
+	// while a loop with real-time priority polls.
 	electionNap = 50 * time.Microsecond
 	electionFor = int64(5 * time.Millisecond)
-	// A loop that polls yields after so long without work, ns: a client that its answer woke on
-	// this processor waits for that.
+	// yieldEvery is after how many ns without work a polling loop yields its processor. An answer
+	// may have woken a client on the same processor, and that client cannot run until then.
 	yieldEvery    = 3_000
 	publishEvery  = int64(5 * time.Millisecond)
 	handoverEvery = int64(100 * time.Millisecond)
-	// A turn applies entries for so long at most; it looks at the clock before every fourth one.
+	// applyFor limits how long a turn applies entries. The loop reads the clock only once in
+	// clockEntries entries.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
 )
 
-// loop turns until the replica stops, on a thread of its own.
+// loop runs turns on a thread of its own, until the replica stops or leaves its epoch.
 func (r *Replica) loop() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	processors := runtime.GOMAXPROCS(0)
-	runtime.GOMAXPROCS(max(processors, 2) + 1) // the loop occupies one
+	runtime.GOMAXPROCS(max(processors, 2) + 1) // the loop occupies one processor
 	defer runtime.GOMAXPROCS(processors)
 	r.turns.Begin(r.cfg.Realtime)
 	var worked, yielded int64
@@ -74,10 +84,13 @@ func (r *Replica) loop() {
 	}
 }
 
-// spinTime is how long an adaptive loop polls without work before it waits, ns. Nobody waits for a
-// follower, so it sleeps at once. It then has unused processor time when it has to lead, and the
-// scheduler runs it as soon as it wakes. With DurabilityDisk answers do wait for the followers, and
-// a disk's word wakes nobody. A follower whose own clients are sending polls like a leader.
+// spinTime returns how long a loop with SpinAdaptive polls without work before it sleeps, in ns.
+//
+// Usually no client waits for a follower, so a follower sleeps at once. It then has unused
+// processor time when it becomes the leader, and the scheduler runs it as soon as it wakes. A
+// follower does poll in two cases. With DurabilityDisk, answers wait for the followers' disks, and
+// the news that a disk has synced wakes no other replica. And a follower whose own clients are
+// sending polls like a leader.
 func (r *Replica) spinTime() int64 {
 	disks := r.gate.policy == policyDisk && r.waitsForDisks()
 	switch {
@@ -89,7 +102,7 @@ func (r *Replica) spinTime() int64 {
 	return 0
 }
 
-// wait sleeps until Wake is called, or until the nap is over.
+// wait sleeps until Wake is called, or for at most one nap.
 func (r *Replica) wait() {
 	r.park.Prepare()
 	if !r.app.Rest() || len(r.requests) > 0 || r.stopping.Load() || r.leaving.Load() {
@@ -106,7 +119,7 @@ func (r *Replica) wait() {
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
 }
 
-// longestNap is how long the loop may sleep in its role.
+// longestNap returns how long the loop may sleep in its current role.
 func (r *Replica) longestNap() time.Duration {
 	switch {
 	case r.node.Leading():
@@ -119,19 +132,20 @@ func (r *Replica) longestNap() time.Duration {
 	return r.cfg.FollowerNap
 }
 
-// unattended tells whether nobody waits for this follower: no client of its own, no answer for its
-// disk, and no election.
+// unattended reports whether nothing waits for this follower: it has no clients, no answer waits
+// for its disk, and it has seen no election or stream activity for a second.
 func (r *Replica) unattended() bool {
 	app, knows := r.app.(Occupied)
 	return knows && r.haveState && r.gate.policy <= policyMemory && !r.node.Standing() &&
 		r.now-r.streams.activeAt > streamNapsFor && r.now-r.electionUntil > streamNapsFor && !app.HasClients()
 }
 
-// The low bits of an entry's first byte say what it is. The others name a policy (durability_policy.go).
+// The low bits of an entry's first byte are the kind of the entry. The high bits name a durability
+// policy (durability_policy.go).
 const (
 	// entryLead is a new leader's first entry, which has no payload. When it is applied, everything
-	// that earlier leaders decided has been applied. While a leader lowers the policy, its payloads
-	// have this kind too.
+	// that earlier leaders committed has been applied too. A leader that is lowering the durability
+	// policy also uses this kind for entries with payloads.
 	entryLead = 1
 	// entryPayload is followed by a payload of the application.
 	entryPayload = 2
@@ -141,29 +155,32 @@ const (
 
 // lead is the state of this replica's own leadership.
 type lead struct {
-	active bool // the node leads
-	// its own first entry is released: the application was notified (Lead)
-	current  bool
-	own      consensus.Position // after that entry; zero: not proposed yet
-	applied  bool               // the first entry is applied
-	change   policyChange
-	lowers   bool   // that entry is released; own is the second one, which lowers the policy
-	proposed uint64 // the index of its last entry with a payload
-	since    int64  // when the node became leader
-	first    int64  // when it became current
-	handover int64  // when it last began to hand over because its state is missing
+	active bool // the consensus node is the leader
+	// current is set when the leader's first entry is released, and Application.Lead has been
+	// called.
+	current bool
+	own     consensus.Position // the position after the first entry; zero until it is proposed
+	applied bool               // the first entry is applied
+	change  policyChange
+	// lowers is set if the leader needs a second entry to lower the durability policy. own is then
+	// the position after that second entry.
+	lowers   bool
+	proposed uint64 // the index of this leader's last entry with a payload
+	since    int64  // when the node became the leader
+	first    int64  // when current was set
+	handover int64  // when giveUpLead last began a handover
 }
 
-// Turn is one turn of the loop; worked: there was something to do.
+// Turn runs one pass of the loop, and reports whether there was any work.
 //
-//  1. The leader of a Prompt application serves the commands that have come (loop_prompt.go). The other
-//     steps are the chores, which may then wait for a later turn.
-//  2. Consensus: completions, elections, what others wrote into this replica's log.
-//  3. Decided entries go to the journal and to the application. What is on enough disks is
-//     released.
-//  4. A leader asks the application for the next payload and proposes it.
-//  5. It runs a function of Do, then the application's own Turn.
-//  6. What the application has sent to its stream is written to the leader.
+//  1. If the application is Prompt, the leader first serves the commands that have arrived
+//     (loop_prompt.go). The other steps, called the chores, may then wait for a later turn.
+//  2. Consensus handles completed WRITEs, elections, and what the leader wrote into this log.
+//  3. Committed entries go to the journal and to the application. Entries that meet the durability
+//     policy are released, so that their answers may be sent.
+//  4. A leader asks the application for the next payload, and proposes it.
+//  5. The loop runs one function that was passed to Do, and then the application's Turn.
+//  6. The new records in this replica's stream are written to the leader.
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.now = now
 	served := r.serveFirst(now)
@@ -175,7 +192,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	r.poll(now)
 	worked = r.apply(now) || served
 	if r.lead.active && !served && r.propose(now) {
-		r.apply(now) // over shared memory it is decided already
+		r.apply(now) // over shared memory, the entry is already committed
 		r.poll(now)
 		r.apply(now)
 		worked = true
@@ -183,7 +200,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	select {
 	case q := <-r.requests:
 		q.run()
-		thread.PassOn() // its caller
+		thread.PassOn() // lets the caller of Do run at once
 		worked = true
 	default:
 	}
@@ -202,7 +219,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	return worked
 }
 
-// poll runs one turn of consensus and handles its events.
+// poll lets the consensus node make progress, and handles its events.
 func (r *Replica) poll(now int64) {
 	r.node.Poll(now)
 	r.followMembers()
@@ -216,7 +233,7 @@ func (r *Replica) poll(now int64) {
 		}
 		switch e.Kind {
 		case consensus.LeaderStalled, consensus.PeerSilent, consensus.PeerDied, consensus.RoleChanged:
-			r.crowdedUntil = 0 // a candidate may wait for this replica
+			r.crowdedUntil = 0 // a candidate may be waiting for this replica
 			if !r.lead.current || !r.node.Leading() {
 				r.turns.Hurry(now)
 				r.electionUntil = now + electionFor
@@ -239,7 +256,8 @@ func (r *Replica) poll(now int64) {
 	}
 }
 
-// endLead drops what was not proposed. What was proposed may still be decided.
+// endLead ends this replica's leadership, and drops the entry that was not proposed yet. Entries
+// that were proposed may still be committed.
 func (r *Replica) endLead() {
 	current := r.lead.current
 	r.lead = lead{}
@@ -252,7 +270,8 @@ func (r *Replica) endLead() {
 	}
 }
 
-// apply hands decided entries to the application, and releases what may leave.
+// apply passes committed entries to the application, and releases those that meet the durability
+// policy.
 func (r *Replica) apply(now int64) (worked bool) {
 	r.streams.push()
 	r.look(now)
@@ -287,18 +306,19 @@ func (r *Replica) apply(now int64) (worked bool) {
 	return r.release(now) || worked
 }
 
-// propose proposes the next payload of the application.
+// propose proposes the leader's next entry, and reports whether it did. A new leader first proposes
+// an entry without a payload. After that, the payloads come from the application.
 func (r *Replica) propose(now int64) bool {
 	if !r.haveState {
 		r.giveUpLead(now)
 		return false
 	}
 	if r.gate.stuck(now) {
-		r.giveUpLead(now) // without a successor it goes on
+		r.giveUpLead(now) // the replica keeps leading until a successor takes over
 	}
 	if !r.lead.current {
 		if r.lead.own.Index != 0 {
-			return false // not applied yet
+			return false // the first entry is proposed, but not yet applied and released
 		}
 		kind := byte(entryLead)
 		if r.lead.lowers {
@@ -323,20 +343,21 @@ func (r *Replica) propose(now int64) bool {
 	r.batch[0] = r.gate.own.firstByte(kind)
 	after, err := r.node.Propose(r.batch)
 	if err == consensus.ErrBusy {
-		return false // the log is full of undecided or unread entries
+		return false // the log is full of uncommitted or unread entries
 	}
 	if err == nil {
 		r.lead.proposed = after.Index
 		r.streams.proposed(after.Index)
 		r.lead.change.proposed(kind, after.Index)
 	}
-	// proposed, or this is no longer the leader and the sender repeats it to the next one
+	// Either the entry is proposed, or this replica has lost the leadership. In that case the
+	// senders repeat their commands to the next leader.
 	r.batch = r.batch[:0]
 	return err == nil
 }
 
-// giveUpLead hands over, and repeats it until another replica leads: a leader without a state, or
-// with a disk that stands still, cannot answer clients.
+// giveUpLead begins a handover, and repeats it at intervals until another replica leads. A leader
+// cannot answer clients if it has no state, or if its disk has stalled.
 func (r *Replica) giveUpLead(now int64) {
 	if now-r.lead.handover >= handoverEvery {
 		r.lead.handover = now

@@ -6,8 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clockBase and clockStart make CLOCK_MONOTONIC, which all processes of a host share, out of Go's
-// clock, which is the same and is read without a system call.
+// clockBase and clockStart are CLOCK_MONOTONIC and Go's time at the same moment. Go's monotonic
+// time runs on the same clock and needs no system call, so Now adds the elapsed Go time to
+// clockBase.
 var clockBase, clockStart = clockNow(), time.Now()
 
 func clockNow() int64 {
@@ -18,6 +19,6 @@ func clockNow() int64 {
 	return ts.Nano()
 }
 
-// Now is CLOCK_MONOTONIC in ns: what a replica's loop is driven by, and comparable between
+// Now returns CLOCK_MONOTONIC in ns. It is the clock of a replica's loop, and is the same in all
 // processes of one host.
 func Now() int64 { return clockBase + int64(time.Since(clockStart)) }

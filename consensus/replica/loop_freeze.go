@@ -1,15 +1,16 @@
 package replica
 
-// Others read the application's state while the loop applies nothing. A leader's clients wait
-// meanwhile, so whoever can begin again reads only as long as nobody needs the state.
+// Another goroutine may read the application's state between Freeze and Thaw, while the loop
+// applies no entries. A leader's clients wait meanwhile. So a reader that can start again later
+// should check Needed, and stop reading when the loop needs the state.
 
-// neededPart is which part of the log a follower may have before it, unapplied, until it needs its
-// state: a full log stops the leader.
+// A frozen follower needs its state back when its unapplied entries fill more than 1/neededPart of
+// the log, because a full log would stop the leader.
 const neededPart = 4
 
 // Freeze stops the loop from applying entries until Thaw, so that other goroutines can read the
-// state; consensus continues. Only a function that Do runs may call it. An error says why it is not
-// possible at present.
+// state. Consensus continues. Freeze fails if the replica has no state, or is already frozen. Only
+// a function that Do runs may call it.
 func (r *Replica) Freeze() error {
 	switch {
 	case !r.haveState:
@@ -22,8 +23,9 @@ func (r *Replica) Freeze() error {
 	return nil
 }
 
-// Needed tells whether the loop waits for a Thaw: a leader has an entry to apply, or a follower so
-// many that the log becomes full, or a record of its own stream. Any goroutine may call it.
+// Needed reports whether the loop is waiting for Thaw. A leader waits if it has any entry to apply.
+// A follower waits if its unapplied entries begin to fill the log, or if its own stream has
+// unapplied records. Any goroutine may call it.
 func (r *Replica) Needed() bool { return r.needed.Load() }
 
 // Thaw ends a Freeze. Any goroutine may call it.
@@ -34,7 +36,7 @@ func (r *Replica) Thaw() {
 	}
 }
 
-// waitForThaw notes whether there is something to apply that cannot wait.
+// waitForThaw updates Needed while the loop can apply no entries. It does not block.
 func (r *Replica) waitForThaw() {
 	decided := r.node.Decided()
 	if r.node.Leading() {
@@ -46,12 +48,13 @@ func (r *Replica) waitForThaw() {
 	}
 }
 
-// Hold lets the application take no entries until it is called with false, and leaves them in the
-// log: an application that is slow, as a simulation needs it. The loop calls it.
+// Hold simulates a slow application. After Hold(true) the application gets no entries, and they
+// stay in the log until Hold(false). Only the loop may call it.
 func (r *Replica) Hold(held bool) {
 	r.slow = held
 	if held {
-		_ = r.Freeze() // one without a state takes none anyway
+		// The error does not matter: a replica without a state applies no entries anyway.
+		_ = r.Freeze()
 	} else {
 		r.Thaw()
 	}

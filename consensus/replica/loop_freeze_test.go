@@ -2,7 +2,7 @@ package replica
 
 import "testing"
 
-// Whoever reads the state of a leader is told when a client waits for it, and not before.
+// On a frozen leader, Needed becomes true when a client's command is waiting, and not earlier.
 func TestFrozenLeaderNeedsItsState(t *testing.T) {
 	w := newWorld(t)
 	w.execute("one", "1")

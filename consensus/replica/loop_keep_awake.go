@@ -2,38 +2,39 @@ package replica
 
 import "exchange/consensus/replica/thread"
 
-// KeepAwake keeps the processors of this host awake while clients wait for each answer before they
-// send their next request. Such a client sleeps for some µs at a time, and so does an idle
-// processor. In a virtual machine that takes some 20 µs to wake up by an interrupt, which is longer
-// than a request takes. A processor that is kept awake polls instead, which costs power. So this is
-// requested only while requests arrive one after another, and for keepAwakeFor after the last one.
-// The loop calls it; without Open it does nothing.
+// KeepAwake keeps this host's processors awake while clients wait for each answer before they send
+// their next request. Such a client sleeps for a few µs at a time, and so does its idle processor.
+// In a virtual machine, a sleeping processor needs about 20 µs to wake up, which is longer than a
+// request takes. A processor that is kept awake polls instead, which costs power. So KeepAwake is
+// active only while requests arrive in quick succession, and for keepAwakeFor after the last one.
+// The loop calls its methods. They have no effect until Open has succeeded.
 //
-// The loop is neither bound to its client's processor nor kept off it. Bound, the two chase each
-// other between processors; kept off, a request takes 75 to 170 µs where others use the rest of the
-// machine.
+// The loop is neither pinned to its client's processor nor kept away from it. If it is pinned, the
+// loop and the client follow each other from processor to processor. If it is kept away, a request
+// takes 75 to 170 µs when other programs use the rest of the machine.
 type KeepAwake struct {
 	awake thread.Awake
 	keeps bool
-	// turns in a row in which requests arrived, none later than SpinFor behind the one before
+	// turns counts the consecutive turns that received requests, each at most SpinFor after the
+	// previous one.
 	turns int
-	last  int64 // the last of them, monotonic ns
+	last  int64 // the time of the last such turn, in monotonic ns
 }
 
 const (
-	// keepAwakeAfter so many such turns the processors are kept awake, until none arrived for
-	// keepAwakeFor, ns.
+	// The processors are kept awake after keepAwakeAfter turns with requests in quick succession.
+	// They may sleep again when no request has arrived for keepAwakeFor ns.
 	keepAwakeAfter = 8
 	keepAwakeFor   = int64(10_000_000)
 )
 
-// Open needs root, or write permission for /dev/cpu_dma_latency.
+// Open opens /dev/cpu_dma_latency, which needs root or write permission for that file.
 func (w *KeepAwake) Open() error { return w.awake.Open() }
 
-// Close is called when the loop has ended.
+// Close lets the processors sleep again. Call it when the loop has ended.
 func (w *KeepAwake) Close() { w.awake.Close() }
 
-// Received notes a turn in which the loop read requests.
+// Received records that the loop has read requests in this turn.
 func (w *KeepAwake) Received(now int64) {
 	if now-w.last > SpinFor {
 		w.turns = 0
@@ -44,14 +45,14 @@ func (w *KeepAwake) Received(now int64) {
 	}
 }
 
-// Expects keeps them awake from now on, as after requests: all clients are about to connect.
+// Expects keeps the processors awake as if requests had just arrived. Call it when many clients are
+// about to connect.
 func (w *KeepAwake) Expects(now int64) {
 	w.last = now
 	w.keep(true)
 }
 
-// Tend lets the processors sleep again when no more requests come. It is called every 10 ms at
-// least.
+// Tend lets the processors sleep again when requests have stopped. Call it at least every 10 ms.
 func (w *KeepAwake) Tend(now int64) {
 	if now-w.last > keepAwakeFor {
 		w.keep(false)

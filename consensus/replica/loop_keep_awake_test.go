@@ -15,7 +15,9 @@ func TestKeepAwake(t *testing.T) {
 		t.Error("orders that the loop has rested between keep the processors awake")
 	}
 	orders(keepAwakeAfter-2, 20_000)
-	if w.keeps { // with the last of those before
+	// Together with the last order of the previous batch, that is one order less than
+	// keepAwakeAfter.
+	if w.keeps {
 		t.Error("a few orders keep them awake")
 	}
 	orders(1, 20_000)

@@ -2,33 +2,34 @@ package replica
 
 import "time"
 
-// A lone command waits for nothing but its own way: it is read, proposed, applied and answered in
-// one go. A turn's chores take about a third as long, so they come after the answer.
+// This file is the fast path for a Prompt application. The leader reads, proposes, applies and
+// answers a single command in one go. The other steps of a turn are called the chores. They take
+// about a third as long as the command, so they come after the answer.
 //
-// Nothing here depends on the chores for being right. A leader that has lost its permission learns
-// it from the proposal itself, which is then not decided.
+// The fast path is correct without the chores. If the leader has lost its write permission, its
+// proposal fails and is not committed.
 
 const (
-	// choresWithin bounds for how long commands put the chores off, ns. That is a hundredth of the
-	// time after which other replicas suspect a silent leader by default.
+	// choresWithin is the longest time for which commands may postpone the chores, in ns. It is a
+	// hundredth of DefaultSuspectAfter, so the other replicas do not suspect the leader.
 	choresWithin = int64(50 * time.Microsecond)
-	// nextCommandWithin is how long the chores wait for a client's next command, ns. A client over
-	// shared memory has answered by then.
+	// nextCommandWithin is how long the loop polls for a client's next command before it does the
+	// chores, in ns. A client on shared memory sends its next command within that time.
 	nextCommandWithin = int64(2 * time.Microsecond)
 )
 
-// serveFirst is step 1 of Turn. It tells whether it has proposed an entry.
+// serveFirst is step 1 of Turn. It reports whether it has proposed an entry.
 func (r *Replica) serveFirst(now int64) bool {
 	if r.prompt == nil || !r.lead.current || !r.prompt.Receive(now) || !r.propose(now) {
 		return false
 	}
-	r.apply(now) // over shared memory the entry is decided already
+	r.apply(now) // over shared memory, the entry is already committed
 	r.nextSoon = r.prompt.Answer(now)
 	return true
 }
 
-// putChoresOff ends a turn after step 1 if no client waits for the chores, and they have not waited
-// too long.
+// putChoresOff reports whether the turn may end after step 1. It may if all proposed commands are
+// answered, and the chores have waited for less than choresWithin.
 func (r *Replica) putChoresOff(now int64) bool {
 	if !r.choresWait {
 		r.choresWait, r.choresSince = true, now
@@ -37,7 +38,7 @@ func (r *Replica) putChoresOff(now int64) bool {
 	return answered && now-r.choresSince < choresWithin
 }
 
-// awaitNextCommand polls for a moment after a turn that has put the chores off.
+// awaitNextCommand polls briefly for the next command, after a turn that has postponed its chores.
 func (r *Replica) awaitNextCommand() {
 	if !r.choresWait || !r.nextSoon {
 		return

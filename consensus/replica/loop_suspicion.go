@@ -4,14 +4,16 @@ import "time"
 
 // Values of Config.SuspectAfter.
 const (
-	// DefaultSuspectAfter is longer than a thread waits for a processor on a host that is not
-	// overloaded: one tick of the scheduler is 4 ms.
+	// DefaultSuspectAfter is longer than a thread usually waits for a processor. On a host that is
+	// not overloaded, that wait is at most one scheduler tick of 4 ms.
 	DefaultSuspectAfter = 5 * time.Millisecond
-	// SuspectNever leaves a leader in place until it is silent, after 14 heartbeats.
+	// SuspectNever keeps a slow leader in place. The leader is replaced only after it has missed 14
+	// heartbeats.
 	SuspectNever time.Duration = -1
 )
 
-// streaming tells whether this replica's clients outlast a change of leader.
+// streaming reports whether this replica passes its clients' commands through a stream, so that the
+// clients stay connected when the leader changes.
 func (r *Replica) streaming() bool {
 	if r.streams.app == nil || !r.haveState {
 		return false
@@ -20,8 +22,8 @@ func (r *Replica) streaming() bool {
 	return inForce && own
 }
 
-// chooseSuspicion applies the default of Config.SuspectAfter. Without streams a false alarm would
-// disconnect every client.
+// chooseSuspicion sets the default of Config.SuspectAfter. The leader is suspected early only if
+// this replica uses a stream. Without streams, a false alarm would disconnect every client.
 func (r *Replica) chooseSuspicion() {
 	if r.cfg.SuspectAfter != 0 {
 		return

@@ -2,33 +2,34 @@ package replica
 
 import "exchange/consensus/replica/thread"
 
-// TurnBounds are the upper bounds, in ns, of the classes in which turns of the loop are counted; a
-// last class has the longer ones.
+// TurnBounds are the upper bounds, in ns, of the histogram buckets in TurnTimes.Counts. One more
+// bucket counts the longer turns.
 var TurnBounds = [...]int64{100_000, 250_000, 500_000, 1_000_000, 2_500_000, 10_000_000, 100_000_000}
 
-// TurnTimes says how long turns of the loop took that had something to do. Nothing else happens
-// during a turn: whoever sends a command waits for its end, and the other replicas for a sign of
-// life.
+// TurnTimes measures the duration of those turns of the loop that had work. A long turn delays new
+// commands, and also the heartbeat that the other replicas watch.
 type TurnTimes struct {
 	Counts [len(TurnBounds) + 1]uint64 `json:"counts"`
 	Sum    int64                       `json:"sum_ns"`
-	// Longest is that of the last 10 to 20 seconds. On a busy machine it includes the time in which
-	// the loop's thread waited for a processor; LongestAlone is that of turns in which it did not.
+	// Longest is the longest turn of the last 10 to 20 seconds. On a busy machine it includes time
+	// in which the loop's thread waited for a processor. LongestAlone leaves out the long turns in
+	// which the thread may have been preempted.
 	Longest      int64 `json:"longest_ns"`
 	LongestAlone int64 `json:"longest_alone_ns"`
 
-	before, beforeAlone int64 // the same of the window before
-	since               int64 // when the present one began
-	preempted           int64 // how often the thread had been when a long turn ended last
+	before, beforeAlone int64 // Longest and LongestAlone of the previous window
+	since               int64 // when the current window began
+	preempted           int64 // thread.Preempted at the end of the last long turn
 }
 
 const (
 	turnWindow = int64(10e9)
-	// longTurn is from when on it is asked whether a turn was interrupted, which is a system call.
+	// longTurn is the duration from which add checks whether the thread was preempted. The check
+	// costs a system call.
 	longTurn = int64(200_000)
 )
 
-// add counts a turn that ended at now.
+// add records a turn that lasted took ns and ended at now.
 func (t *TurnTimes) add(took, now int64) {
 	class := 0
 	for class < len(TurnBounds) && took > TurnBounds[class] {
@@ -37,7 +38,9 @@ func (t *TurnTimes) add(took, now int64) {
 	t.Counts[class]++
 	t.Sum += took
 	if now-t.since >= turnWindow {
-		t.before, t.beforeAlone, t.Longest, t.LongestAlone, t.since = t.Longest, t.LongestAlone, 0, 0, now
+		t.before, t.beforeAlone = t.Longest, t.LongestAlone
+		t.Longest, t.LongestAlone = 0, 0
+		t.since = now
 	}
 	t.Longest = max(t.Longest, took)
 	if took < longTurn {
@@ -51,7 +54,7 @@ func (t *TurnTimes) add(took, now int64) {
 	}
 }
 
-// recent gives what a status says.
+// recent returns the figures for Status, whose maxima cover the current and the previous window.
 func (t *TurnTimes) recent() TurnTimes {
 	r := *t
 	r.Longest, r.LongestAlone = max(r.Longest, r.before), max(r.LongestAlone, r.beforeAlone)

@@ -2,8 +2,8 @@ package replica
 
 import "testing"
 
-// Turns are counted by how long they took, and the longest one is forgotten when others have gone
-// on for two windows.
+// Turns are counted by their duration. The longest turn is forgotten after two windows of shorter
+// turns.
 func TestTurnTimes(t *testing.T) {
 	var times TurnTimes
 	for _, turn := range []struct{ took, at, longest int64 }{

@@ -13,15 +13,15 @@ import (
 	"exchange/internal/names"
 )
 
-// No test of this package reaches a name server.
+// init replaces the resolver, so that no test of this package contacts a name server.
 func init() {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("the name servers are down")
 	}}
 }
 
-// The replicas know each other's addresses only from their last start. They agree on an epoch,
-// connect their memory, and transfer a state.
+// The name servers are down, so the replicas have only the addresses that they saved at their last
+// start. They still agree on an epoch, connect their memory, and transfer a state.
 func TestAClusterStartsWithoutNameServers(t *testing.T) {
 	c := newTrio(t, nil)
 	for i := range c.members {

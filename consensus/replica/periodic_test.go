@@ -12,8 +12,9 @@ import (
 	"exchange/consensus/journal"
 )
 
-// The checks of the journal and the snapshots by time, at the default sizes and times. A power cut
-// leaves MiB of zeros behind the records, and a bit changes while the replica runs.
+// This test runs the journal's verification and the timed snapshots with the default sizes and
+// intervals. A power cut leaves several MiB of zeros after the records, and a bit flips while the
+// replica runs.
 func TestPeriodicWorkAtDefaultSizes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t.TempDir(), 1, 3, DurabilityDisk)

@@ -11,14 +11,15 @@ import (
 	"exchange/internal/planted"
 )
 
-// plantedFor is the bug that a process of TestPlantedBugsAreFound has.
+// plantedFor names the environment variable that tells a child process of TestPlantedBugsAreFound
+// which bug to plant.
 const plantedFor = "REPLICA_PLANTED_BUG"
 
 func init() {
 	planted.Plant(os.Getenv(plantedFor))
 }
 
-// Each bug is put in, and the test that is there for it has to fail.
+// Each bug is planted in turn, and the test that guards against it must fail.
 func TestPlantedBugsAreFound(t *testing.T) {
 	if os.Getenv(plantedFor) != "" {
 		t.Skip("this process has a bug")
@@ -57,7 +58,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// Each of these faults of recovery is put in, and the simulation of operators has to find it.
+// Each of these recovery bugs is planted in turn, and the simulation of operators must find it.
 func TestPlantedRecoveryFaultsAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{
@@ -81,7 +82,8 @@ func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
 	for bug, c := range rareCases {
 		planted.Plant(bug)
 		o := c.run(t)
-		for tries := 1; o == nil && tries < 20; tries++ { // goroutines run in another order each time
+		// Retry, because the goroutines run in a different order each time.
+		for tries := 1; o == nil && tries < 20; tries++ {
 			o = c.run(t)
 		}
 		if o == nil {

@@ -11,7 +11,8 @@ import (
 	"exchange/consensus/journal"
 )
 
-// story runs fixed steps at a simulated site of three hosts, which has begun and is whole.
+// story starts a simulated site of three hosts, waits until its cluster is healthy, and then runs
+// the given steps.
 func story(t *testing.T, change func(*Config), steps func(o *operator, await func(what string))) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t.TempDir(), 1, 3, DurabilityDisk)
@@ -53,13 +54,14 @@ func TestReplicasRepairEachOther(t *testing.T) {
 	})
 }
 
-// The others have the entries behind the chosen replica's last one, and no snapshot before it.
+// The operator continues from a replica that is far behind. The other replicas have the entries
+// after its last entry, but no snapshot from before that entry.
 func TestContinueFromAReplicaFarBehind(t *testing.T) {
 	story(t, func(cfg *Config) { cfg.SnapshotEntries = 10 }, func(o *operator, await func(string)) {
 		trade := func() {
 			for range 8 {
 				o.enter(20)
-				o.run(1200*time.Millisecond, nil) // for a snapshot, also of the leader
+				o.run(1200*time.Millisecond, nil) // long enough for a snapshot, also at the leader
 			}
 		}
 		trade()

@@ -19,115 +19,152 @@ import (
 	"exchange/rdmaio"
 )
 
-// Replica is one replica of an application: a loop over a consensus node and the application.
+// The life of a replica has these steps:
+//
+//  1. Open locks the directories and reserves the transport's port.
+//  2. Run calls begin, which asks the other members whether a cluster exists, counts this start,
+//     opens the transport and creates the consensus node. With a journal, begin first loads the
+//     state and agrees on an epoch with the other members (resume.go).
+//  3. The loop runs consensus and the application on one thread (loop.go). One pass of the loop is
+//     a turn. Other goroutines call Do to run a function on the loop.
+//  4. If the cluster loses its majority, the replica may leave its epoch. Run then goes back to
+//     step 2.
+//  5. After Stop or Fail, Run closes the transport and the journal, and returns.
+
+// Replica is one replica of an application. Its loop runs a consensus node, and passes the
+// committed entries to the application.
 type Replica struct {
 	cfg      Config
 	app      Application
-	paced    Paced  // nil: the application always has room
-	prompt   Prompt // nil: each turn begins with consensus
+	paced    Paced  // nil if the application is not Paced
+	prompt   Prompt // nil if the application is not Prompt
 	start    incarnation
-	shown    atomic.Pointer[incarnation] // what other goroutines see of it
+	shown    atomic.Pointer[incarnation] // a copy of start for other goroutines
 	provider rdmaio.Provider
 	opened   time.Time
 	known    knownMembers
 	identity identity
 	rivals   rivals
-	// firstState is the sum of a Machine's state before its first entry; 0: it is not compared.
+	// firstState is the checksum of a Machine's state before its first entry. The founders of a
+	// cluster compare it. It is 0 for other applications, which skip that comparison.
 	firstState uint64
-	reserved   net.Listener // holds the provider's port until the provider is opened
+	reserved   net.Listener // holds the transport's port until the transport is opened
 
-	// Of the loop alone.
+	// Only the loop uses the following fields.
 	node      *consensus.Node
 	lead      lead
-	batch     []byte // the entry being proposed, kept while consensus is busy
+	batch     []byte // the entry to propose, kept for a retry while consensus is busy
 	notices   []consensus.Event
-	applied   consensus.Position // of the application's state
-	appliedAt int64              // when that changed last
-	haveState bool               // the state is that position's
-	atNode    bool               // the node needs the position of the next installed state
-	tail      entryTail
-	gate      gate
-	streams   Streams
-	members   loopMembers
-	// shownPolicy is the last one that Config.InForce got, at first the configured one.
+	applied   consensus.Position // the position after the last applied entry
+	appliedAt int64              // when the last entry was applied
+	haveState bool               // false while the replica waits for another replica's state
+	// atNode is set while the consensus node waits for a state. The node must then be given the
+	// position of the next state that is installed.
+	atNode  bool
+	tail    entryTail
+	gate    gate
+	streams Streams
+	members loopMembers
+	// shownPolicy is the policy that was last passed to Config.InForce. It starts as the configured
+	// policy.
 	shownPolicy policy
-	// the application's state is that of applied, whatever haveState says
+	// intact is set if the application's state matches the position applied. That can be so even
+	// while haveState is false, and the replica then needs only the missing entries.
 	intact bool
-	// where the log of this epoch began, if this replica voted from the beginning
+	// base is the position at which the log of this epoch began. It is set only if this replica has
+	// been a voter since the start of the epoch.
 	base      consensus.Position
 	turns     thread.Turns
-	times     TurnTimes // of the loop
-	now       int64     // of the present turn
+	times     TurnTimes // how long the loop's turns have taken
+	now       int64     // the time at which the current turn began
 	published int64
-	// choresWait: the turns since choresSince have ended with their answers (loop_prompt.go).
+	// choresWait is set while turns end right after their answers, and postpone their other work
+	// (loop_prompt.go). choresSince is when the first of these turns began.
 	choresWait  bool
 	choresSince int64
-	nextSoon    bool // what the last Prompt.Answer has said
-	// numberedIn is the lead.since of the leadership that has proposed the cluster's number.
+	nextSoon    bool // the result of the last call of Prompt.Answer
+	// numberedIn is the lead.since of the leadership in which this replica proposed the cluster id.
+	// It prevents a second proposal in the same leadership.
 	numberedIn int64
-	// crowdedUntil is until when clients are on their way to a new leader.
+	// crowdedUntil is the end of the period in which clients reconnect to a new leader. Until then
+	// a follower sleeps longer, to leave the processors to the leader and its clients.
 	crowdedUntil int64
-	// electionUntil is until when other replicas may wait for this one in an election.
+	// electionUntil is the end of the period in which a candidate may be waiting for this replica.
+	// Until then the loop sleeps only briefly.
 	electionUntil int64
 
-	// Shared.
+	// Other goroutines use most of the following fields too.
 	park      thread.Parker
-	slow      bool          // the application is held: see Hold
-	overslept time.Duration // how much longer than asked for the loop slept, on average
+	slow      bool          // set while Hold keeps entries from the application
+	overslept time.Duration // by how much the loop's sleeps overrun, as a moving average
 	requests  chan request
-	frozen    atomic.Bool // somebody reads the state: entries are not applied (loop_freeze.go)
-	needed    atomic.Bool // of the state that is read: the loop waits for it
-	// frozenLeads: this replica has led since it was frozen.
+	// frozen is set while another goroutine reads the application's state. The loop applies no
+	// entries meanwhile (loop_freeze.go).
+	frozen atomic.Bool
+	needed atomic.Bool // set if the loop needs the frozen state back: see Needed
+	// frozenLeads is set if this replica has been the leader at any time since the last Freeze.
 	frozenLeads atomic.Bool
-	// copyAgain is when a leader may copy its state for another replica again, by Now.
+	// copyAgain is the earliest time, by Now, at which a leader may again copy its state for
+	// another replica.
 	copyAgain atomic.Int64
-	// firstEntryAt is when the state first had an entry, by Now; 0: it has none yet.
+	// firstEntryAt is the time, by Now, at which the state first contained an entry. It is 0 until
+	// then.
 	firstEntryAt atomic.Int64
 	fetching     atomic.Bool
-	fetches      atomic.Uint64 // how often a state was asked for
-	fetched      atomic.Int64  // bytes
+	fetches      atomic.Uint64 // how often the replica has begun to fetch a state
+	fetched      atomic.Int64  // bytes of states and entries received from other replicas
 	forwarded    forwarded
 	status       atomic.Pointer[Status]
-	running      atomic.Bool // the loop turns
+	running      atomic.Bool // set while the loop runs
 	waits        atomic.Pointer[string]
 	stopping     atomic.Bool
-	leaving      atomic.Bool // the replica leaves its epoch (resume.go)
-	restored     atomic.Bool // the journal is a backup
-	stopped      chan struct{}
-	failure      atomic.Pointer[error]
-	ended        sync.Once
-	embedded     bool // whoever calls Turn is the only goroutine there is
-	fetch        func()
+	leaving      atomic.Bool // set while the replica leaves its epoch (resume.go)
+	// restored is set if the journal is a restored backup, and no epoch has begun with it yet.
+	restored atomic.Bool
+	stopped  chan struct{}
+	failure  atomic.Pointer[error]
+	ended    sync.Once
+	embedded bool // set by Embed: the caller of Turn is the only goroutine
+	fetch    func()
 
-	releaseNames func()                      // nil: the directory is not locked
-	foundsAgain  bool                        // see offerToFound
-	askVotersNow chan struct{}               // wakes followVoters
-	adopted      atomic.Pointer[epoch.Epoch] // see epoch_without_journal.go
+	// releaseNames stops saving resolved host names in the directory. It is nil until the directory
+	// is locked.
+	releaseNames func()
+	foundsAgain  bool          // see offerToFound
+	askVotersNow chan struct{} // wakes followVoters
+	// adopted is the epoch that a replica without a journal has learned from the voters
+	// (epoch_without_journal.go).
+	adopted atomic.Pointer[epoch.Epoch]
 
-	// With a journal.
+	// The journal and the state loaded from it. storage is nil without a journal.
 	storage *storage
-	loaded  *loaded                         // nil: the application has its state, or none
-	life    atomic.Pointer[context.Context] // of the present loop
+	// loaded is a state that was read from disk and is not installed yet. It is nil if there is no
+	// such state.
+	loaded *loaded
+	// life is a context that ends when the replica leaves its epoch or stops.
+	life    atomic.Pointer[context.Context]
 	endLife context.CancelFunc
 }
 
 const (
-	// queuedRequests bounds the functions that wait to be run by the loop.
+	// queuedRequests is how many calls of Do can be queued for the loop.
 	queuedRequests        = 64
 	defaultEntriesPerTurn = 256
 	defaultFollowerNap    = 400 * time.Microsecond
 )
 
-// ErrStopping: the replica has stopped, or is about to.
+// ErrStopping means that the replica has stopped, or is about to stop.
 var ErrStopping = errors.New("replica: stopping")
 
-// Open locks the directory and opens the ports. The replica joins its cluster in Run.
+// Open locks the replica's directories, reserves the transport's port and calls Config.Ready. The
+// replica does not join its cluster until Run is called.
 func Open(cfg Config, app Application) (*Replica, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
 	}
 	r := newReplica(cfg, app)
-	r.fetch, r.opened = func() { go r.fetchState() }, time.Now()
+	r.fetch = func() { go r.fetchState() }
+	r.opened = time.Now()
 	if err := r.open(); err != nil {
 		r.close()
 		return nil, err
@@ -166,8 +203,8 @@ func (r *Replica) canRun() error {
 	return CanRun(r.cfg.Provider.Name)
 }
 
-// begin joins the cluster: it finds out how, counts this start, opens the provider and registers
-// the memory.
+// begin joins the cluster. It finds out whether this replica starts as a voter or has to catch up,
+// counts this start, opens the transport and creates the consensus node.
 func (r *Replica) begin() (err error) {
 	r.beginLife()
 	if err := r.awaitSeats(); err != nil {
@@ -196,10 +233,13 @@ func (r *Replica) begin() (err error) {
 	return nil
 }
 
-// findPlace asks whether there is a cluster, and counts this start.
+// findPlace prepares the start of a replica without a journal. It asks the other members whether a
+// cluster exists, and then counts this start.
 func (r *Replica) findPlace() (err error) {
 	joins, seen := uint64(0), uint64(0)
-	for asked := false; !asked || r.unlisted(r.Members()) != nil; asked = true { // answers may bring a newer list
+	// The answers may bring a newer list of members. If that list lacks this replica, the loop
+	// waits until the replica is added, and asks again.
+	for asked := false; !asked || r.unlisted(r.Members()) != nil; asked = true {
 		if err = r.awaitListed(); err != nil {
 			return err
 		}
@@ -227,7 +267,8 @@ func (r *Replica) findPlace() (err error) {
 	}
 	r.showStart()
 	if err == nil && !r.start.learner {
-		last := r.Members() // the members of the last cluster found the next one
+		// A new cluster is founded by the members that the previous cluster had last.
+		last := r.Members()
 		r.members.state = Membership{Version: last.Version, Members: last.Members}
 		r.known.foundWith(r.members.state)
 		r.changeNumber(r.identity.number.Load(), 0)
@@ -236,7 +277,8 @@ func (r *Replica) findPlace() (err error) {
 	return err
 }
 
-// showStart lets other goroutines see r.start, which belongs to the one that runs the replica.
+// showStart publishes a copy of r.start for other goroutines. Only the goroutine that runs the
+// replica may use r.start itself.
 func (r *Replica) showStart() {
 	start := r.start
 	r.shown.Store(&start)
@@ -248,18 +290,23 @@ func (r *Replica) beginLife() {
 	r.endLife = end
 }
 
-// Embed makes a replica for simulations: the caller has the provider and calls Turn. It has no
-// goroutine, file or clock of its own. It calls fetch when it needs a state; the caller then calls
-// TakeState.
-func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation uint64, learner bool, fetch func()) (*Replica, error) {
+// Embed creates a replica for a simulation. The replica has no goroutine, file or clock of its own:
+// the caller supplies the transport and calls Turn. When the replica needs the state of another
+// replica, it calls fetch. The caller must then call TakeState.
+func Embed(cfg Config, app Application, provider rdmaio.Provider,
+	incarnation uint64, learner bool, fetch func()) (*Replica, error) {
 	if err := cfg.completeDurability(); err != nil {
 		return nil, err
 	}
-	// A simulation starts many replicas, and with a small log it wants rings that wrap too.
+	// The streams' rings shrink with the log. That saves memory in a simulation with many replicas,
+	// and makes the rings wrap around as a small log does.
 	cfg.ringBytes = cmp.Or(cfg.ringBytes, min(cfg.LogBytes/16, defaultRingBytes))
 	r := newReplica(cfg, app)
 	r.beginLife()
-	r.start.number, r.start.learner, r.provider, r.fetch, r.embedded = incarnation, learner, provider, fetch, true
+	r.start.number, r.start.learner = incarnation, learner
+	r.provider = provider
+	r.fetch = fetch
+	r.embedded = true
 	r.showStart()
 	if err := r.unlisted(r.Members()); err != nil && planted.Bug("a removed member begins again") {
 		r.start.learner = false
@@ -276,18 +323,23 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 func newReplica(cfg Config, app Application) *Replica {
 	cfg.EntriesPerTurn = cmp.Or(cfg.EntriesPerTurn, defaultEntriesPerTurn)
 	r := &Replica{cfg: cfg, app: app, requests: make(chan request, queuedRequests), stopped: make(chan struct{})}
-	r.known.keep, r.known.turn = make(chan struct{}, 1), make(chan struct{}, 1)
-	r.known.compare, r.identity.earlier = make(chan struct{}, 1), map[int]bool{}
+	r.known.keep = make(chan struct{}, 1)
+	r.known.turn = make(chan struct{}, 1)
+	r.known.compare = make(chan struct{}, 1)
+	r.identity.earlier = map[int]bool{}
 	r.identity.makesNoCall = map[int]bool{}
-	r.identity.answers, r.identity.claims = map[int]sighting{}, map[string]time.Time{}
+	r.identity.answers = map[int]sighting{}
+	r.identity.claims = map[string]time.Time{}
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	if _, isMachine := app.(*Service); isMachine {
-		first, _ := r.ownFirstState() // an error shows again when a snapshot is needed
+		// The error is ignored here, because the first snapshot reports it again.
+		first, _ := r.ownFirstState()
 		r.firstState, _ = sumOf(first)
 	}
 	r.paced, _ = app.(Paced)
 	r.prompt, _ = app.(Prompt)
-	r.streams.r, r.askVotersNow = r, make(chan struct{}, 1)
+	r.streams.r = r
+	r.askVotersNow = make(chan struct{}, 1)
 	r.streams.app, _ = app.(Streamer)
 	r.shownPolicy = policyNamed(cfg.Durability)
 	return r
@@ -300,14 +352,14 @@ func (r *Replica) join() (err error) {
 		list = r.takeMembers(r.members.state)
 	}
 	if _, is := list.Member(r.cfg.ID); !is {
-		return r.unlisted(list) // the news of its removal has come just now
+		return r.unlisted(list) // the replica has only just learned that it was removed
 	}
 	listed := r.cfg
 	listed.Members = list.Members
 	on := listed.consensus(r.start)
 	on.Start, on.Version = r.base, list.Version
 	if r.gate.journal == nil {
-		on.DiskCopies = 0 // an embedded replica has none, whatever its Durability
+		on.DiskCopies = 0 // an embedded replica has no journal, whatever its Durability is
 	}
 	if err := r.tellProvider(list); err != nil {
 		return err
@@ -322,12 +374,14 @@ func (r *Replica) join() (err error) {
 	return nil
 }
 
-// StartError says why a replica could not join its cluster. Nothing has run.
+// StartError is the error that Run returns if the replica could not join its cluster. The loop has
+// never run in that case.
 type StartError struct{ error }
 
 func (e StartError) Unwrap() error { return e.error }
 
-// Run joins the cluster and serves until Stop, or until the replica cannot go on.
+// Run joins the cluster and runs the loop. It returns after Stop, or with an error if the replica
+// cannot continue.
 func (r *Replica) Run() error {
 	defer close(r.stopped)
 	defer r.close()
@@ -335,7 +389,9 @@ func (r *Replica) Run() error {
 	go r.followVoters()
 	if r.storage == nil {
 		r.rivals.mu.Lock()
-		r.rivals.asked = true // it has nothing to set aside, and starts no history
+		// Without a journal the replica has no entries to set aside and begins no history, so it
+		// need not ask the other members about takeovers.
+		r.rivals.asked = true
 		r.rivals.mu.Unlock()
 		go r.stopIfOutlived()
 	}
@@ -378,8 +434,8 @@ func (r *Replica) Run() error {
 	return r.Err()
 }
 
-// Err is the reason why the replica ended or is about to; nil: it runs, or Stop ended it. Any
-// goroutine may call it.
+// Err returns the error with which the replica has stopped or is stopping. It returns nil while the
+// replica runs, and after a plain Stop. Any goroutine may call it.
 func (r *Replica) Err() error {
 	if f := r.failure.Load(); f != nil {
 		return *f
@@ -387,14 +443,16 @@ func (r *Replica) Err() error {
 	return nil
 }
 
-// stopOnPanic ends the replica when an invariant is violated: the others continue without it.
+// stopOnPanic turns a panic in the loop, which means that an invariant is violated, into a failure
+// of this replica. The other replicas continue without it.
 func (r *Replica) stopOnPanic() {
 	if p := recover(); p != nil {
 		r.Fail(fmt.Errorf("replica %d: invariant violated: %v\n%s", r.cfg.ID, p, debug.Stack()))
 	}
 }
 
-// Fail ends the replica with the error. Any goroutine may call it.
+// Fail stops the replica, and makes Run return err. The first error is kept. Any goroutine may call
+// it.
 func (r *Replica) Fail(err error) {
 	r.failure.CompareAndSwap(nil, &err)
 	r.Stop()
@@ -435,7 +493,8 @@ func (r *Replica) close() {
 	})
 }
 
-// awaitRefusing waits for goroutines that may call Do, after the loop has ended.
+// awaitRefusing waits for the goroutines to end, after the loop has ended. It refuses their calls
+// of Do meanwhile, which would otherwise block.
 func (r *Replica) awaitRefusing(goroutines *sync.WaitGroup) {
 	idle := make(chan struct{})
 	go func() {
@@ -452,13 +511,14 @@ func (r *Replica) awaitRefusing(goroutines *sync.WaitGroup) {
 	}
 }
 
-// Wake ends the loop's sleep: there is work for the application's Propose or Turn.
+// Wake wakes the loop if it sleeps. Call it after adding work for the application's Propose or
+// Turn.
 func (r *Replica) Wake() { r.park.Wake() }
 
 // request is a call of Do that waits for the loop.
 //
-// Invariant: a request runs only while the provider is open. Its function may use the node, whose
-// memory is unmapped after that.
+// Invariant: a request runs only while the transport is open. Its function may use the consensus
+// node, whose memory is unmapped when the transport is closed.
 type request struct {
 	f   func()
 	ran chan bool
@@ -470,8 +530,8 @@ func (q request) run() {
 }
 func (q request) refuse() { q.ran <- false }
 
-// Do runs f on the loop, between two turns, and waits for it; false: the replica is not running,
-// and f was not called.
+// Do runs f on the loop, where it may use the application's state, and waits until f has returned.
+// If the replica is not running, Do returns false and does not call f.
 func (r *Replica) Do(f func()) bool {
 	if r.embedded {
 		f()
@@ -495,13 +555,13 @@ func (r *Replica) Do(f func()) bool {
 	}
 }
 
-// Node is the replica's consensus node: for its status, and to hand over. Only functions that Do
-// runs, and the application's methods, may use it.
+// Node returns the replica's consensus node, for example to read its status or to hand over the
+// leadership. Only the application's methods, and functions that Do runs, may use the node.
 func (r *Replica) Node() *consensus.Node { return r.node }
 
-// HandOver offers the lead to the first of the members that can take it. It does nothing if none
-// can, or if this replica does not lead. Only functions that Do runs, and the application's
-// methods, may call it.
+// HandOver begins to hand the leadership to the first of the given members that can take it. It
+// does nothing if none of them can, or if this replica is not the leader. Only the application's
+// methods, and functions that Do runs, may call it.
 func (r *Replica) HandOver(to ...int) {
 	for _, id := range to {
 		if r.node.HandOver(rdmaio.NodeID(id)) == nil {
@@ -510,8 +570,9 @@ func (r *Replica) HandOver(to ...int) {
 	}
 }
 
-// Incarnation is the number of this start of the replica, from 1; learner: it began without the
-// memory of an earlier start. Any goroutine may call it.
+// Incarnation returns the number of this start of the replica. It is 0 until the start is counted,
+// and rises with each start. learner is true if the replica had to catch up before it could vote.
+// Any goroutine may call it.
 func (r *Replica) Incarnation() (number uint64, learner bool) {
 	if start := r.shown.Load(); start != nil {
 		return start.number, start.learner
@@ -519,40 +580,47 @@ func (r *Replica) Incarnation() (number uint64, learner bool) {
 	return 0, false
 }
 
-// Stopping tells whether the replica is stopping or has stopped. Any goroutine may call it.
+// Stopping reports whether the replica is stopping or has stopped. Any goroutine may call it.
 func (r *Replica) Stopping() bool { return r.stopping.Load() }
 
-// Progress is how far the loop is. Only functions that Do runs, and the application's methods, may
-// call it.
+// Progress describes how far the loop has applied the log, and since when the replica leads.
 type Progress struct {
-	Applied   consensus.Position // of the application's state
-	AppliedAt int64              // when that changed last, by Now; 0: never
-	HaveState bool               // false: the replica waits for the state of another one
-	// Since is when this replica became the leader, First when its first entry after that was
-	// applied; 0: not yet, or it is not the leader.
+	Applied   consensus.Position // the position after the last applied entry
+	AppliedAt int64              // when Applied last changed, by Now; 0 if it never did
+	HaveState bool               // false while the replica waits for another replica's state
+	// Since is when this replica became the leader. First is when it could begin to answer clients,
+	// because its first entry was applied and released. Each is 0 until that happens, and on a
+	// replica that is not the leader.
 	Since, First int64
 }
 
-// Progress says how far the loop is.
+// Progress returns the loop's progress. Only the application's methods, and functions that Do runs,
+// may call it.
 func (r *Replica) Progress() Progress {
-	return Progress{Applied: r.applied, AppliedAt: r.appliedAt, HaveState: r.haveState, Since: r.lead.since, First: r.lead.first}
+	return Progress{
+		Applied: r.applied, AppliedAt: r.appliedAt, HaveState: r.haveState,
+		Since: r.lead.since, First: r.lead.first,
+	}
 }
 
-// Refetch makes this replica fetch the state of another one, because the application found that its
-// own has something that was never decided. Nothing is applied until that state is installed. Only
-// a function that Do runs, and the application's Turn, may call it, and not on a leader.
+// Refetch makes this replica fetch the state of another replica. An application calls it when its
+// state contains changes that were never committed. No entry is applied until the new state is
+// installed. Only the application's Turn, and functions that Do runs, may call it, and never on a
+// leader.
 func (r *Replica) Refetch() {
 	r.haveState, r.intact = false, false
 	r.fetch()
 }
 
-// Fencing describes in a few words how the provider stops writers that have lost their permission.
+// Fencing describes in a few words how the transport stops writers that have lost their write
+// permission.
 func (r *Replica) Fencing() string {
 	if f, ok := r.provider.(interface{ Fencing() string }); ok {
 		return f.Fencing()
 	}
-	return map[string]string{"tcp": "grant checked by the receiver", "verbs": "queue pair access flags"}[r.cfg.Provider.Name]
+	byTransport := map[string]string{"tcp": "grant checked by the receiver", "verbs": "queue pair access flags"}
+	return byTransport[r.cfg.Provider.Name]
 }
 
-// Stopped is closed when Run has returned.
+// Stopped returns a channel that is closed when Run returns.
 func (r *Replica) Stopped() <-chan struct{} { return r.stopped }

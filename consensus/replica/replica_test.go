@@ -13,7 +13,7 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// history is a machine that remembers what it applied: a hash over all commands, and their number.
+// history is a Machine whose state is the number of applied commands, and a hash over all of them.
 type history struct{ text string }
 
 func (h *history) Apply(command []byte) []byte {
@@ -36,14 +36,14 @@ func (h *history) Restore(r io.Reader) error {
 	return err
 }
 
-// world is three replicas on simulated memory, in virtual time.
+// world runs three replicas on simulated memory, in virtual time.
 type world struct {
 	t        *testing.T
 	net      *sim.Network
 	starts   [4]uint64
 	services [4]*Service
 	machines [4]*history
-	wants    [4]bool // it waits for a state
+	wants    [4]bool // indexed by id; true if the replica waits for a state
 }
 
 func newWorld(t *testing.T) *world {
@@ -91,7 +91,7 @@ func (w *world) run(microseconds int) {
 	}
 }
 
-// leader runs until one leads, and is current.
+// leader runs the simulation until a leader is ready to serve, and returns that leader.
 func (w *world) leader() (int, *Service) {
 	w.t.Helper()
 	for range 1000 {
@@ -106,7 +106,7 @@ func (w *world) leader() (int, *Service) {
 	return 0, nil
 }
 
-// submit lets a command wait at the leader.
+// submit queues a command at the leader, and does not wait for its answer.
 func (w *world) submit(command string) *call {
 	w.t.Helper()
 	_, s := w.leader()
@@ -117,7 +117,7 @@ func (w *world) submit(command string) *call {
 	return c
 }
 
-// execute runs until the command has its answer.
+// execute submits a command, runs the simulation until the answer arrives, and checks the answer.
 func (w *world) execute(command, answer string) {
 	w.t.Helper()
 	c := w.submit(command)
@@ -135,7 +135,8 @@ func (w *world) execute(command, answer string) {
 	w.t.Fatalf("%.20s: no answer", command)
 }
 
-// equal runs until all living replicas have applied the same.
+// equal runs the simulation briefly. It then checks that all running replicas have the same state,
+// with the given number of commands.
 func (w *world) equal(commands int) {
 	w.t.Helper()
 	w.run(200)
@@ -158,7 +159,7 @@ func (w *world) any() int {
 	return 0
 }
 
-// ask is how replica id is asked by another.
+// ask returns the function with which another replica sends requests to the replica id.
 func (w *world) ask(id int) Ask {
 	return func(request string) (io.ReadCloser, error) {
 		a, err := w.services[id].replica.Answer(request)
@@ -226,8 +227,8 @@ func TestCommandsOfALeadThatEnds(t *testing.T) {
 	if s.put(&call{}) {
 		t.Error("a follower takes a command")
 	}
-	// What was proposed may be decided yet, a part of the long one too; the next leader's commands
-	// are whole.
+	// The proposed entries may still be committed, including a part of the long command. The next
+	// leader's commands must not be mixed with that part.
 	w.net.HealAll()
 	w.run(1000)
 	var before int
@@ -246,8 +247,8 @@ func TestCommandsOfALeadThatEnds(t *testing.T) {
 	}
 }
 
-// A replica that comes back takes a state in the middle of a command that goes through the log in
-// parts.
+// A returning replica fetches a state that was copied in the middle of a command which is split
+// over several entries.
 func TestStateInTheMiddleOfACommand(t *testing.T) {
 	w := newWorld(t)
 	w.execute("before", "1")
@@ -277,7 +278,7 @@ func TestStateInTheMiddleOfACommand(t *testing.T) {
 	taken = w.services[dead].replica.TakeState(func(request string) (io.ReadCloser, error) {
 		asked++
 		if asked > 1 {
-			w.run(30) // the others go on
+			w.run(30) // the other replicas continue meanwhile
 		}
 		return ask(request)
 	})
@@ -296,8 +297,9 @@ func TestStateInTheMiddleOfACommand(t *testing.T) {
 	}
 }
 
-// A replica that takes a newer state while it serves its own has not applied the entries in
-// between: what it kept before does not lead to what it applies behind them.
+// A replica installs a newer state while another replica is fetching its older state. It has
+// skipped the entries in between, so it must not send its earlier and later entries as one
+// sequence.
 func TestSourceThatTakesAStateItself(t *testing.T) {
 	w := newWorld(t)
 	w.execute("before", "1")
@@ -379,8 +381,8 @@ func TestDamagedStateIsRefused(t *testing.T) {
 	}
 }
 
-// While a follower's state is copied the others go on, however much more is decided than the log
-// holds. The follower applies it behind the copy.
+// While a follower's state is being copied, the other replicas continue, even if they commit more
+// than the log holds. The follower applies those entries after the copy.
 func TestACopiedStateHoldsUpNobody(t *testing.T) {
 	w := newWorld(t)
 	w.execute("first", "1")
@@ -389,7 +391,7 @@ func TestACopiedStateHoldsUpNobody(t *testing.T) {
 	if err := follower.Freeze(); err != nil {
 		t.Fatal(err)
 	}
-	const commands = 300 // of 900 bytes, four times the log
+	const commands = 300 // at 900 bytes each, four times the size of the log
 	for i := range commands {
 		w.execute(strings.Repeat("x", 900), fmt.Sprint(i+2))
 	}

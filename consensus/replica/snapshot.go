@@ -14,11 +14,18 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// Snapshots of the state are taken while the replica runs, by a follower: a replica applies nothing
-// while it copies its state, or executes its journal again (state_rebuild.go). A leader does so
-// only if no other replica can; otherwise it copies theirs (snapshot_copy.go).
+// Snapshots are taken while the cluster runs, normally by followers. To take one, a replica either
+// stops applying entries while it copies its state, or builds a second state from its journal
+// (state_rebuild.go). The leader takes a snapshot itself only if no other replica can. Otherwise it
+// copies a follower's snapshot (snapshot_copy.go).
+//
+// The goroutine storage.snapshots takes these steps every 100 ms:
+//
+//  1. If the journal does not lead to the state, it restarts the journal (snapshot_begin.go).
+//  2. Otherwise it checks whether a snapshot is due, and then saves or copies one.
+//  3. After a new snapshot, it removes the old snapshots and entries that nobody needs.
 
-// Defaults of the snapshots.
+// Defaults of the snapshot settings in Config.
 const (
 	DefaultSnapshotEntries = 5_000_000
 	DefaultSnapshotBytes   = 128 << 20
@@ -27,11 +34,12 @@ const (
 	DefaultAwayBytes       = 8 << 30
 
 	snapshotLook = 100 * time.Millisecond
-	// A snapshot that only SnapshotBytes asks for waits snapshotRest times as long as the last one
-	// took, or snapshotPause: under full load, a large state would be saved all the time.
+	// A snapshot that is due only because of SnapshotBytes must wait. It waits snapshotRest times
+	// as long as the last snapshot took, but at most snapshotPause. Otherwise a replica with a
+	// large state would save snapshots all the time under full load.
 	snapshotRest  = 5
 	snapshotPause = time.Minute
-	// savingRest is how much longer than it writes the saving of a snapshot rests.
+	// savingRest is the ratio of pauses to work while a snapshot is saved.
 	savingRest = 9
 	// awayFor is how long the journal keeps entries for a member that does not answer.
 	awayFor = time.Hour
@@ -55,16 +63,17 @@ func (c *Config) completeSnapshots() {
 	}
 }
 
-// snapshots takes a snapshot whenever one is due, until the replica ends.
+// snapshots takes a snapshot whenever one is due, until the replica stops.
 func (s *storage) snapshots() {
 	last, taken, asked := consensus.Position{}, time.Now(), time.Time{}
 	if all := s.journal.Snapshots(); len(all) > 0 {
 		last = all[0].At
 	}
-	var took time.Duration // to save the last one; 0: it was copied
-	from := last.Offset    // where the journal ended when the last one was begun
+	var took time.Duration // how long the last snapshot took to save; 0 if it was copied
+	from := last.Offset    // the journal's end when the last snapshot was begun
 	seen := map[int]memberSeen{}
-	for _, m := range s.r.others() { // what one that is away has is not known
+	// Until a member answers, assume that it needs all entries.
+	for _, m := range s.r.others() {
 		seen[m.ID] = memberSeen{at: taken}
 	}
 	for every := time.NewTicker(snapshotLook); ; s.saving.Store(false) {
@@ -75,7 +84,9 @@ func (s *storage) snapshots() {
 		case <-every.C:
 		}
 		s.look(seen)
-		s.saving.Store(true) // before the look at running: a replica that leaves waits for it
+		// saving must be set before running is read, because a replica that leaves its epoch clears
+		// running and then waits for saving.
+		s.saving.Store(true)
 		status := s.r.Status()
 		if !s.r.running.Load() || !status.State || s.journal.Err() != nil {
 			continue
@@ -83,7 +94,7 @@ func (s *storage) snapshots() {
 		if s.gap.Load() {
 			if at, err := s.beginAnew(); err == nil {
 				last, from, taken = at, at.Offset, time.Now()
-				s.keep(at.Index) // so that the Keeper notes its gap at once
+				s.keep(at.Index) // lets the Keeper record the gap in its entries at once
 			} else if !errors.Is(err, errCopying) && !errors.Is(err, ErrStopping) {
 				s.failed(err)
 			}
@@ -102,62 +113,67 @@ func (s *storage) snapshots() {
 			took = time.Since(began)
 		} else if time.Since(asked) >= copyEvery {
 			at, err = s.copySnapshot(last)
-			asked, took = time.Now(), 0
+			asked = time.Now()
+			took = 0
 		} else {
 			continue
 		}
-		if errors.Is(err, errCopying) || errors.Is(err, ErrStopping) || errors.Is(err, ErrGone) || errors.Is(err, context.Canceled) {
+		tryLater := errors.Is(err, errCopying) || errors.Is(err, ErrStopping) ||
+			errors.Is(err, ErrGone) || errors.Is(err, context.Canceled)
+		if tryLater {
 			continue
 		}
 		taken = time.Now()
 		s.due.Store(false)
 		if err == nil {
 			last, from = at, end.Offset
-			s.rebuildFailed.Store(false) // the next copy begins here
+			s.rebuildFailed.Store(false) // the next rebuild can start from the new snapshot
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
 			}
 		} else {
-			took = snapshotPause // a disk that is full is not tried again at once
+			took = snapshotPause // after a failure, such as a full disk, do not retry at once
 		}
 		s.failed(err)
 	}
 }
 
-// snapshotDue tells whether the entries behind the last snapshot are worth a new one.
-func (c *Config) snapshotDue(last, now consensus.Position, since, took time.Duration) bool {
-	if now.Index <= last.Index {
+// snapshotDue reports whether enough entries, bytes or time have passed since the last snapshot.
+func (c *Config) snapshotDue(last, end consensus.Position, since, took time.Duration) bool {
+	if end.Index <= last.Index {
 		return false
 	}
-	return now.Index-last.Index >= c.SnapshotEntries || since >= c.SnapshotEvery ||
-		now.Offset-last.Offset >= c.SnapshotBytes && since >= min(snapshotRest*took, snapshotPause)
+	return end.Index-last.Index >= c.SnapshotEntries || since >= c.SnapshotEvery ||
+		end.Offset-last.Offset >= c.SnapshotBytes && since >= min(snapshotRest*took, snapshotPause)
 }
 
-// turnHasCome tells whether a snapshot is taken early, so that the members take theirs at different
-// moments. Each member has its own phase in the periods of SnapshotBytes and of SnapshotEvery. All
-// count the same offsets and have about the same time, so they need not ask each other.
-func (c *Config) turnHasCome(members []Member, last, now consensus.Position, taken, clock time.Time, took time.Duration) bool {
+// turnHasCome reports whether this member should take its snapshot early, so that the members take
+// their snapshots at different moments. Each member has its own phase within the periods
+// SnapshotBytes and SnapshotEvery. All members count the same log offsets and have about the same
+// time, so they need no messages for this.
+func (c *Config) turnHasCome(members []Member, last, end consensus.Position,
+	taken, now time.Time, took time.Duration) bool {
 	place := slices.IndexFunc(members, func(m Member) bool { return m.ID == c.ID })
 	passed := func(from, to, period uint64) bool {
 		phase := period / uint64(len(members)) * uint64(place)
 		return to >= from && to-from >= period/2 && (from+phase)/period != (to+phase)/period
 	}
-	if len(members) < 2 || place < 0 || now.Index <= last.Index {
+	if len(members) < 2 || place < 0 || end.Index <= last.Index {
 		return false
 	}
-	return passed(uint64(taken.UnixNano()), uint64(clock.UnixNano()), uint64(c.SnapshotEvery)) ||
-		passed(last.Offset, now.Offset, c.SnapshotBytes) && clock.Sub(taken) >= min(snapshotRest*took, snapshotPause)
+	return passed(uint64(taken.UnixNano()), uint64(now.UnixNano()), uint64(c.SnapshotEvery)) ||
+		passed(last.Offset, end.Offset, c.SnapshotBytes) && now.Sub(taken) >= min(snapshotRest*took, snapshotPause)
 }
 
-// failed passes on why there is no new snapshot. The replica continues: its journal has the
-// entries.
+// failed reports a failed snapshot to Config.SnapshotFailed. The replica continues, because its
+// journal still has the entries.
 func (s *storage) failed(err error) {
 	if err != nil && s.r.cfg.SnapshotFailed != nil {
 		s.r.cfg.SnapshotFailed(err)
 	}
 }
 
-// followed tells whether another member runs and can take snapshots.
+// followed reports whether another member is running and can take snapshots.
 func (s *storage) followed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,12 +185,15 @@ func (s *storage) followed() bool {
 	return false
 }
 
-// memberSeen is what a member's journal had, and when that was known.
+// memberSeen holds the end of a member's journal, and the time at which this replica learned it.
 type memberSeen struct {
 	last consensus.Position
 	at   time.Time
 }
 
+// look updates seen with the journal ends that the other members have reported. It also adds the
+// state that was sent to another member (see lend), until all members' journals have reached that
+// state.
 func (s *storage) look(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -198,24 +217,28 @@ func (s *storage) look(seen map[int]memberSeen) {
 	}
 }
 
-// borrower stands for the members that take a state from here. No member has this id.
+// borrower is a pseudo member id. It stands for the members that are fetching a state from this
+// replica.
 const borrower = 0
 
-// lend has the journal keep what follows a state that another member takes, as it does for a member
-// that is away: over a far link, the transfer may outlast several snapshots.
+// lend makes the journal keep the entries after a state that another member is fetching, as it does
+// for a member that is down. Over a slow link, the transfer may last longer than several snapshot
+// intervals.
 func (s *storage) lend(state consensus.Position) {
 	if old := s.lent.Load(); old == nil || !old.awaited(state, s.r.cfg.AwayBytes) {
 		s.lent.Store(&memberSeen{state, time.Now()})
 	}
 }
 
-// awaited tells whether a journal that reaches last keeps its entries for the member.
+// awaited reports whether a journal that has reached the position last still keeps entries for this
+// member. It does if the member was seen within awayFor, and lacks at most atMost bytes.
 func (m memberSeen) awaited(last consensus.Position, atMost uint64) bool {
 	return time.Since(m.at) < awayFor && last.Offset-min(m.last.Offset, last.Offset) <= atMost
 }
 
-// needed is the last entry that no other member needs from this journal. One that has been away for
-// too long, or lacks too much, takes the whole state.
+// needed returns the index after which other members still need this journal's entries. It ignores
+// a member that has been down for too long or lacks too much, because that member will fetch the
+// whole state.
 func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uint64 {
 	index := last.Index
 	for _, m := range seen {
@@ -226,14 +249,16 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 	return index
 }
 
-// snapshot saves the state. then, if not nil, is called on the loop at the moment that the state
-// belongs to. With asFollower, a replica that leads or comes to lead gives up with errCopying.
+// snapshot saves the state, and returns its position. If then is not nil, it is called on the loop
+// at the moment when the state is captured. If asFollower is set, snapshot gives up with errCopying
+// when this replica is the leader, or becomes the leader during an interruptible copy.
 func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position, err error) {
 	r := s.r
 	var c capture
 	err = ErrStopping
 	r.Do(func() {
-		if asFollower && r.node.Leading() { // the status may not show it yet
+		// The published status may not show yet that this replica leads.
+		if asFollower && r.node.Leading() {
 			err = errCopying
 			return
 		}
@@ -254,9 +279,10 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 	return c.at, s.journal.SaveSnapshotAs(about, s.pacedFrom(c.at, c.state))
 }
 
-// pacedFrom paces the saving of the state at a position. That ends when the journal needs the
-// snapshot. It is late when the journal has grown so much that a restart would take longer. A
-// replica that leaves its epoch gives up any other snapshot, because a takeover would wait for it.
+// pacedFrom wraps the state at a position, so that it is written with pauses. The pauses stop if
+// the journal urgently needs the snapshot. They get shorter if the journal has grown so much
+// meanwhile that a restart would take longer. A replica that leaves its epoch abandons a snapshot
+// that is not urgent, because a takeover would have to wait for it.
 func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
 	rest := func(d time.Duration) bool { return !s.r.leaving.Load() && s.rest(d) }
 	return &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: state,
@@ -264,8 +290,8 @@ func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterT
 		late:   func() bool { return s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4 }}
 }
 
-// firstSnapshot saves the state that the first entry follows: a later start may come with another
-// configuration. The loop does not run.
+// firstSnapshot saves the state from before the first entry. A later start could not recreate that
+// state, because it may have another configuration. The loop must not be running.
 func (s *storage) firstSnapshot(base consensus.Position) error {
 	if base.Index > 0 || len(s.journal.Snapshots()) > 0 {
 		return nil
@@ -280,8 +306,9 @@ func (s *storage) firstSnapshot(base consensus.Position) error {
 	return err
 }
 
-// join makes the journal count for the cluster, once it has everything that was decided when the
-// replica became a voter. Before that, it might lack entries that only its predecessor had on disk.
+// join makes this journal count for the cluster. It does so once the journal has synced everything
+// that was committed when the replica became a voter. Before that, the journal might lack entries
+// that this member had on disk before it lost its state.
 func (s *storage) join(m *epoch.Member, status *Status) {
 	record := m.Record()
 	admitted := status.Voter || status.NonVoter && status.Role == consensus.Follower.String()
@@ -296,9 +323,10 @@ func (s *storage) join(m *epoch.Member, status *Status) {
 	}
 }
 
-// savedState returns a snapshot from disk, the newest one up to the entry until, for a member that
-// needs a state while no replica runs, or a newer one than it has. after is "" or the entry of that
-// one.
+// savedState returns the newest snapshot on disk that does not go beyond the entry until. Another
+// member asks for it when it needs a state while no replica runs, or when it wants a newer snapshot
+// than its own. after is "", or the index of that member's own snapshot, which the result must
+// exceed.
 func (s *storage) savedState(until uint64, after string) (io.WriterTo, error) {
 	has, _ := strconv.ParseUint(after, 10, 64)
 	for _, snapshot := range s.journal.Snapshots() {

@@ -10,18 +10,23 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// A replica that received the whole state of another one has a journal that does not lead to it. It
-// saves a snapshot of its own, and the journal begins there. Until then the old journal stays, and
-// the entries that follow the snapshot are kept in memory.
+// A replica that has received the whole state of another replica has a gap: its journal does not
+// lead to that state. The replica closes the gap in these steps:
+//
+//  1. It saves a snapshot of its state. Meanwhile the old journal stays on disk, and the entries
+//     after the snapshot are kept in memory.
+//  2. It restarts the journal at the snapshot.
+//  3. It appends the entries from memory. From then on the loop appends entries again.
 
-// lacks says that entries will be applied that the journal does not have.
+// lacks records that there is a gap: the replica will apply entries that the journal does not have.
 func (s *storage) lacks() {
 	s.with((*epoch.Member).Lacks)
 	s.uncopied.Store(true)
 	s.gap.Store(true)
 }
 
-// beginAnew lets the journal begin at the present state.
+// beginAnew saves a snapshot of the current state, restarts the journal there, and returns the
+// snapshot's position.
 func (s *storage) beginAnew() (consensus.Position, error) {
 	r := s.r
 	if err := errors.Join(s.awaitSync(), s.setAllAside(s.at.Index)); err != nil {
@@ -31,7 +36,8 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	var inForce policy
 	var members Membership
 	at, err := s.snapshot(false, func() {
-		s.uncopied.Store(false) // a stream opens only after the thaw
+		// This is early enough, because no stream opens until the state is copied and thawed.
+		s.uncopied.Store(false)
 		inForce, members = r.gate.policy, r.members.state
 		r.tail.begin(r.applied.Index, r.now)
 		r.tail.held = true
@@ -53,7 +59,8 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 				if err = s.journal.Begin(at); err != nil {
 					return
 				}
-				begun, s.at, s.lost = true, at, false
+				begun = true
+				s.at, s.lost = at, false
 				s.named.set(inForce, at.Index)
 				s.members.Store(&members)
 			}
@@ -63,14 +70,15 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 			return at, err
 		}
 		if s.gap.Load() {
-			time.Sleep(time.Millisecond) // for the disk
+			time.Sleep(time.Millisecond) // wait for the disk to make room
 		}
 	}
 	return at, nil
 }
 
-// catchUp appends the entries that were kept, as far as there is room. When none is left, the loop
-// appends again.
+// catchUp appends the entries that were kept in memory, as far as the journal has room, and returns
+// the position that it reached. When no entry is left, it closes the gap, and the loop appends
+// entries again.
 func (s *storage) catchUp(at consensus.Position) (consensus.Position, error) {
 	r := s.r
 	chunks, err := r.tail.after(at.Index, r.now)

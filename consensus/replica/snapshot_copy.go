@@ -11,35 +11,35 @@ import (
 	"exchange/consensus/journal"
 )
 
-// A leader does not save its own state while others run, since its clients would have to wait. It
-// copies the snapshots that a follower has saved, so that its journal does not grow for as long as
-// it leads.
+// A leader does not save its own state while other members run, because its clients would have to
+// wait. It copies a follower's snapshots instead. Without snapshots, its journal would grow for as
+// long as it leads.
 
 const (
-	copyEvery = time.Second           // how often it asks
-	copyPart  = 1 << 20               // copied without a pause
-	copyPause = 10 * time.Millisecond // the pause, which leaves the network to the log
+	copyEvery = time.Second           // how often the leader asks for a snapshot that is due
+	copyPart  = 1 << 20               // how many bytes are copied between two pauses
+	copyPause = 10 * time.Millisecond // the pause, which leaves the network free for the log
 )
 
-// copySnapshot saves a snapshot of another member that is newer than the last one here. ErrGone:
-// there is none yet.
+// copySnapshot fetches and saves another member's snapshot that is newer than the position last. It
+// returns ErrGone if no member has such a snapshot yet.
 func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, err error) {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	gone := false
 	for _, m := range s.r.others() {
-		at, from := last, s.r.answers(m)
-		if from == nil {
-			at, from = s.copySnapshotFrom(client, m, last)
+		at, failed := last, s.r.answers(m)
+		if failed == nil {
+			at, failed = s.copySnapshotFrom(client, m, last)
 		}
-		if from == nil {
+		if failed == nil {
 			return at, nil
 		}
-		if errors.Is(from, ErrGone) {
-			gone = true // it will have one
+		if errors.Is(failed, ErrGone) {
+			gone = true // this member will have a newer snapshot later
 			continue
 		}
-		err = errors.Join(err, fmt.Errorf("copy a snapshot of replica %d: %w", m.ID, from))
+		err = errors.Join(err, fmt.Errorf("copy a snapshot of replica %d: %w", m.ID, failed))
 	}
 	if gone || err == nil {
 		err = ErrGone
@@ -47,9 +47,11 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 	return last, err
 }
 
-func (s *storage) copySnapshotFrom(client *http.Client, m Member, last consensus.Position) (at consensus.Position, err error) {
+func (s *storage) copySnapshotFrom(client *http.Client, m Member,
+	last consensus.Position) (at consensus.Position, err error) {
 	life := *s.r.life.Load()
-	body, err := httpGet(life, client, m.State, fmt.Sprintf("/v1/state?saved=%d&after=%d", s.journal.Last().Index, last.Index))
+	request := fmt.Sprintf("/v1/state?saved=%d&after=%d", s.journal.Last().Index, last.Index)
+	body, err := httpGet(life, client, m.State, request)
 	if err != nil {
 		return at, err
 	}
@@ -72,7 +74,7 @@ func (s *storage) copySnapshotFrom(client *http.Client, m Member, last consensus
 	return at, s.journal.SaveSnapshotAs(about, s.pacedFrom(at, stream{&paced{s: s, r: state}}))
 }
 
-// recordAt reads one record.
+// recordAt reads the journal's record with the given index.
 func (s *storage) recordAt(index uint64) (journal.Record, error) {
 	records, err := s.read(index - 1)
 	if err != nil {
@@ -82,11 +84,12 @@ func (s *storage) recordAt(index uint64) (journal.Record, error) {
 	return records.Next()
 }
 
-// paced reads with pauses, also while the snapshot is urgent, and ends with the replica.
+// paced is a reader that pauses after every copyPart bytes, even if the snapshot is urgent. It
+// fails with ErrStopping when the replica stops.
 type paced struct {
 	s    *storage
 	r    io.Reader
-	read int // since the last pause
+	read int // bytes read since the last pause
 }
 
 func (p *paced) Read(b []byte) (int, error) {

@@ -31,10 +31,11 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 	}
 }
 
-// Three members begin with the same snapshot. Whether the bytes or the time ask for the next ones,
-// no two come close together, and none comes later than the settings say.
+// Three members begin with the same snapshot. Their next snapshots are due either by bytes or by
+// time. In both cases, no two snapshots are taken close together, and none is later than the
+// settings allow.
 func TestMembersTakeTheirSnapshotsInTurn(t *testing.T) {
-	const steps, period = 2000, 120 // a period of either setting has so many steps
+	const steps, period = 2000, 120 // each setting's interval lasts period steps
 	members := []Member{{ID: 1}, {ID: 2}, {ID: 5}}
 	for about, step := range map[string]struct {
 		bytes uint64
@@ -64,7 +65,7 @@ func TestMembersTakeTheirSnapshotsInTurn(t *testing.T) {
 	}
 }
 
-// endlessCopy is an application whose copy of the state ends only when it is stopped.
+// endlessCopy is an application that copies its state until the copy is cancelled.
 type endlessCopy struct {
 	*Service
 	begun chan struct{}
@@ -88,7 +89,7 @@ func (e endlessState) CopyUnless(stop func() bool) bool {
 	return false
 }
 
-// A follower that is elected in the middle of a snapshot leads at once, and has one later.
+// A follower that is elected in the middle of a snapshot leads at once, and gets a snapshot later.
 func TestASnapshotGivesWayToALeadership(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -113,7 +114,8 @@ func TestASnapshotGivesWayToALeadership(t *testing.T) {
 	c.wait("its snapshot", func() bool { return r.storage.journal.Snapshots()[0].At.Index > 0 })
 }
 
-// Entries are kept for members that are away, but neither for ever nor as many as there are.
+// The journal keeps entries for members that are down, but only for a limited time and up to a
+// limited size.
 func TestWhatOtherMembersNeed(t *testing.T) {
 	at := func(index uint64) consensus.Position { return consensus.Position{Index: index, Offset: index * 100} }
 	now := time.Now()
@@ -134,7 +136,8 @@ func TestWhatOtherMembersNeed(t *testing.T) {
 	}
 }
 
-// The entries after a state stay until every member's journal has that state.
+// When a state was sent to another member, the journal keeps the entries after that state until
+// every member's journal has reached it.
 func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -151,7 +154,7 @@ func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	seen := map[int]memberSeen{}
 	r.storage.look(seen)
 	for id := 1; id <= 3; id++ {
-		delete(seen, id) // the members' own needs end after an hour
+		delete(seen, id) // as after an hour, when entries are no longer kept for a member
 	}
 	if got := needed(seen, r.storage.journal.Last(), DefaultAwayBytes); got != sent.Index {
 		t.Errorf("the journal keeps the entries after %d, want those after %d", got, sent.Index)

@@ -6,50 +6,56 @@ import (
 	"exchange/rdmaio"
 )
 
-// Status is the status of a replica, at most some ms old. GET /v1/replica returns it as JSON.
+// Status is the status of a replica. The loop publishes it about every 5 ms. GET /v1/replica
+// returns it as JSON.
 type Status struct {
 	ID          int    `json:"id"`
 	Incarnation uint64 `json:"incarnation"`
-	Role        string `json:"role"`   // leader, candidate, follower, learner
-	Leader      int    `json:"leader"` // as far as this replica knows; 0: none
-	// it is the leader and has applied everything that earlier leaders decided
+	// Role is "starting", "leader", "candidate", "follower" or "learner". A learner is a replica
+	// that is catching up.
+	Role   string `json:"role"`
+	Leader int    `json:"leader"` // the leader's id; 0 if this replica knows of no leader
+	// Current is true if this replica is the leader, and has applied everything that earlier
+	// leaders committed.
 	Current  bool   `json:"current"`
 	Voter    bool   `json:"voter"`
-	NonVoter bool   `json:"non_voter,omitempty"` // it has no seat, so Voter stays false
-	State    bool   `json:"state"`               // false: it waits for the state of another replica
-	Majority bool   `json:"majority"`            // a majority of the voters is reachable
+	NonVoter bool   `json:"non_voter,omitempty"` // true for a non-voter, whose Voter stays false
+	State    bool   `json:"state"`               // false while it waits for another replica's state
+	Majority bool   `json:"majority"`            // true if a majority of the voters is reachable
 	Decided  uint64 `json:"decided_index"`
 	Applied  uint64 `json:"applied_index"`
 	Reason   string `json:"reason"`
 
-	// Durability is the policy of Config. Stored is the last entry on this replica's disk, Released
-	// the last one whose effects may leave this replica, and Held says why later ones may not;
-	// empty: they do not wait for longer than usual.
+	// Durability is the configured policy. Stored is the last entry on this replica's disk.
+	// Released is the last entry whose answers this replica may send. Held says why the answers of
+	// later entries have to wait. It is empty unless they wait longer than usual.
 	Durability string `json:"durability"`
 	Stored     uint64 `json:"stored_index"`
 	Released   uint64 `json:"released_index"`
 	Held       string `json:"held"`
-	// Durable is the last entry on the disks of as many voters as the policy needs, at least one.
+	// Durable is the last entry that is on as many voters' disks as the policy requires, and on at
+	// least one.
 	Durable uint64 `json:"durable_index"`
-	// InForce is the policy that the log has decided. LoweredFrom is a stronger one that was in
-	// force within the last 24 hours, as far as the running replicas know.
+	// InForce is the durability policy in effect, as recorded in the log. LoweredFrom is a stronger
+	// policy that was in effect within the last 24 hours, as far as the running replicas know.
 	InForce     string `json:"durability_in_force"`
 	LoweredFrom string `json:"durability_lowered_from,omitempty"`
-	// Disks is what each replica has on disk: the leader knows all, others only themselves.
+	// Disks lists how far each replica's journal is synced. The leader knows this of all replicas,
+	// and the others only of themselves.
 	Disks []Disk `json:"disks,omitempty"`
 
-	// MembersVersion is the Version of the list in force here.
+	// MembersVersion is the Version of the list of members that is in effect at this replica.
 	MembersVersion uint64 `json:"members_version,omitempty"`
 
-	// ClusterID is that of Replica.ClusterID. Foreign has a sentence for each member's address at
-	// which another cluster answers.
+	// ClusterID is the result of Replica.ClusterID. Foreign has one sentence for each member's
+	// address at which another cluster answers.
 	ClusterID string   `json:"cluster_id,omitempty"`
 	Foreign   []string `json:"foreign,omitempty"`
 
 	Turns TurnTimes `json:"turns"`
 }
 
-// Disk is what one replica has on disk.
+// Disk names the last entry that one replica has synced to its disk.
 type Disk struct {
 	ID     int    `json:"id"`
 	Stored uint64 `json:"stored_index"`
@@ -63,17 +69,20 @@ func (r *Replica) Status() Status {
 		return status
 	}
 	number, _ := r.Incarnation()
-	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits(), ClusterID: r.ClusterID(), Foreign: r.foreign()}
+	return Status{
+		ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits(),
+		ClusterID: r.ClusterID(), Foreign: r.foreign(),
+	}
 }
 
-// publish runs on the loop.
+// publish stores a new Status for other goroutines to read. It runs on the loop.
 func (r *Replica) publish() {
 	n := r.node.Status()
 	if r.applied.Index > 0 {
 		r.firstEntryAt.CompareAndSwap(0, r.now)
 	}
 	if err := r.unlisted(r.Members()); err != nil {
-		n.Reason = err.Error() // it waits to be added
+		n.Reason = err.Error() // this replica waits until it is added to the members
 	}
 	var inStep consensus.Seats
 	for _, p := range n.Peers {
@@ -84,11 +93,13 @@ func (r *Replica) publish() {
 	}
 	r.known.inStep.Store(uint32(inStep))
 	r.status.Store(&Status{
-		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader), Current: r.lead.current, Voter: n.Voter,
+		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader),
+		Current: r.lead.current, Voter: n.Voter,
 		State: r.haveState, Majority: n.Majority, Decided: n.FUO.Index, Applied: r.applied.Index, Reason: n.Reason,
-		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)), Released: min(r.gate.released, r.applied.Index),
-		Durable: r.node.Durable(), LoweredFrom: r.gate.lowered(r.now).String(),
-		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
+		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)),
+		Released: min(r.gate.released, r.applied.Index), Durable: r.node.Durable(),
+		LoweredFrom: r.gate.lowered(r.now).String(),
+		InForce:     r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
 		NonVoter: !r.node.Seats().Has(r.cfg.ID), MembersVersion: r.members.voting.Version,
 	})
 }

@@ -8,104 +8,112 @@ import (
 	"exchange/rdmaio"
 )
 
-// Streams let every member take clients' commands. A stream is the sequence of records that one
-// member passes to whichever replica leads:
+// Streams let every member accept clients' commands. A stream is the sequence of records that one
+// member passes to the leader, whichever replica that is:
 //
-//  1. stream_send.go  A member asks for a stream with a number that it has never used. When that
-//     stream has begun in its own state, it takes records from the application, keeps them in a
-//     ring, and WRITEs them to the same place of its ring in the leader's memory (stream_ring.go).
-//  2. stream_take.go  The leader's application takes the records of all members in turn, and
-//     proposes each together with the offset behind it. That offset is part of the application's
-//     state, so snapshots and journals have it.
-//  3. A member frees a record when its own state has passed it, and writes all others to each new
-//     leader. A new leader reads on from the offsets of its state, once it has applied everything
-//     that earlier leaders decided. So each record is applied once, and in order.
-//  4. stream_wake.go  The WRITE wakes the leader. The leader pushes the decision to the member at
-//     once, and wakes that.
-//  5. stream_beat.go  The leader ends the stream of a member whose WRITEs do not arrive.
+//  1. A member asks for a stream, with a stream number that it has never used (stream_send.go).
+//     When it has applied the beginning of that stream, it accepts records from the application. It
+//     keeps them in a local ring buffer, and WRITEs them to the same offset of its ring in the
+//     leader's memory (stream_ring.go).
+//  2. The leader's application takes the records of all members in turn (stream_take.go). It
+//     proposes each record together with the stream's offset after that record. The offset is part
+//     of the application's state, so snapshots and journals contain it.
+//  3. A member frees a record when it has applied that record. It writes all other records again to
+//     each new leader. A new leader first applies everything that earlier leaders committed, and
+//     then continues to read from the offsets in its state. So each record is applied once, and in
+//     order.
+//  4. A member's WRITE wakes the leader. When the record is committed, the leader notifies and
+//     wakes that member at once (stream_wake.go).
+//  5. The leader ends the stream of a member whose WRITEs do not arrive (stream_beat.go).
 //
-// A stream ends in the log: by a RecordEnd, or by the RecordBegin of the member's next stream. Of
-// the records that were not applied when a member closed its stream, the first ones may still be
-// applied before that end, and none after it.
+// A stream ends in the log, either with a RecordEnd or with the RecordBegin of the member's next
+// stream. A member may close its stream while it has unapplied records. The first of these records
+// may still be applied before the stream ends in the log, but none is applied after that.
 
-// Streamer is implemented by an application whose members all take commands. Its replicated state
-// has a Stream for each member. The loop calls the methods, the first two in every turn.
+// Streamer is implemented by an application that accepts commands at every member. Its replicated
+// state must hold a Stream for each member. The loop calls the methods, and may call the first two
+// in every turn.
 type Streamer interface {
-	// Streaming says whether the state allows streams, which it must not before all members run a
-	// program that has them; and whether this replica wants a stream of its own.
+	// Streaming returns two flags. inForce says that the replicated state allows streams. It must
+	// be false until all members run a program that supports them. own says that this replica wants
+	// a stream of its own.
 	Streaming() (inForce, own bool)
-	// Stream returns Record.After of the member's last applied record, or the zero value. Members
-	// are 1 to rdmaio.MaxNodes.
+	// Stream returns Record.After of the member's last applied record, or the zero value if there
+	// is no such record. Member ids run from 1 to rdmaio.MaxNodes.
 	Stream(member int) Stream
-	// StreamOpened says that this replica's stream has begun in the applied state. Streams.Send
-	// takes records from now on, whoever leads.
+	// StreamOpened is called when this replica has applied the beginning of its own stream. From
+	// then on Streams.Send accepts records, whichever replica leads.
 	StreamOpened()
-	// StreamClosed says that records which were sent may never be applied, or that this replica may
-	// not see them applied: its clients have to connect again. The next stream opens by itself.
+	// StreamClosed is called when this replica's stream is closed. Records that were sent may never
+	// be applied, or this replica may not see them applied. So its clients have to reconnect. The
+	// replica opens the next stream automatically.
 	StreamClosed(reason string)
 }
 
-// Stream is how far the log has taken the newest stream of a member.
+// Stream describes a member's newest stream, and how much of it is in the log.
 type Stream struct {
-	Number uint64 // rises with each stream of the member; 0: it never had one
-	Offset uint64 // of the next record
+	Number uint64 // rises with each stream of the member; 0 before its first stream
+	Offset uint64 // the offset of the stream's next record, in bytes
 	Open   bool
 }
 
-// RecordKind says what a Record is.
+// RecordKind is the kind of a Record.
 type RecordKind uint8
 
 const (
-	// RecordData is what a member gave to Send.
+	// RecordData carries the bytes that a member passed to Send.
 	RecordData RecordKind = 1 + iota
-	// RecordBegin begins a stream, and ends the member's earlier one if that is open.
+	// RecordBegin begins a stream. It also ends the member's previous stream, if that is still
+	// open.
 	RecordBegin
 	// RecordEnd ends a stream.
 	RecordEnd
 )
 
-// Record is the next step of a member's stream.
+// Record is what the leader proposes next for a member's stream: its beginning, a piece of data, or
+// its end.
 type Record struct {
 	Kind   RecordKind
 	Member int
 	After  Stream // what Streamer.Stream must return once the record is applied
-	Data   []byte // of a RecordData; not to be changed, and valid until the next Peek or Send
-	Reason string // of a RecordEnd
+	Data   []byte // for RecordData; read-only, and valid until the next Peek or Send
+	Reason string // for RecordEnd: why the stream ends
 }
 
 const (
-	// MaxRecord bounds a record, as does half of Config.MaxPayload.
+	// MaxRecord is the largest size of a record's data, in bytes. The data is also limited to half
+	// of Config.MaxPayload.
 	MaxRecord = 16 << 10
 
 	defaultStreamSilence = 3 * time.Second
 	defaultLeaderless    = 5 * time.Second
-	// watchEvery is how often the members and the connections to them are looked at, ns.
+	// watchEvery is how often the loop checks the members and the connections to them, in ns.
 	watchEvery = int64(time.Millisecond)
-	// A loop that stood still has seen nothing of the others. So the time between two looks counts
-	// for at most one of so many parts of a timeout.
+	// The time between two checks counts for at most 1/timeoutParts of a timeout. A loop that was
+	// paused could not observe the other members, so its own pause must not make them time out.
 	timeoutParts = 8
 )
 
-// Streams are a replica's own stream and, on a leader, those of all members. Only the application's
-// methods and functions that Do runs may use them.
+// Streams gives access to a replica's own stream and, on the leader, to the streams of all members.
+// Only the application's methods, and functions that Do runs, may use it.
 type Streams struct {
 	r     *Replica
-	app   Streamer // nil: the application has no streams
-	rings *rings   // nil: streams are not in force, or the replica is between two epochs
+	app   Streamer // nil if the application is no Streamer
+	rings *rings   // nil until streams are in effect, and between two epochs
 	own   sender
 	all   taker
 
-	watched  int64  // when the members were last looked at
-	activeAt int64  // when a stream last moved
+	watched  int64  // when the members were last checked
+	activeAt int64  // when a record was last sent or freed, or a member's WRITE was seen
 	seen     uint64 // rings.sum at the beginning of the turn
-	worked   bool   // the next turn may have something to do
+	worked   bool   // set if the next turn may have work, so that the loop does not sleep
 }
 
-// Streams returns the same value for as long as the replica exists.
+// Streams returns the replica's streams. The pointer stays valid as long as the replica exists.
 func (r *Replica) Streams() *Streams { return &r.streams }
 
-// follow brings the own stream in line with the applied state. It runs before the application's
-// Turn.
+// follow opens or closes this replica's stream as the applied state requires, and frees the applied
+// records. It runs before the application's Turn.
 func (s *Streams) follow(now int64) (worked bool) {
 	r := s.r
 	if s.app == nil {
@@ -133,7 +141,8 @@ func (s *Streams) follow(now int64) (worked bool) {
 	return s.followOwn(inForce && own)
 }
 
-// flush writes to the leader what it lacks. It runs after the application's Turn.
+// flush writes this replica's new records to the leader, and checks the timeouts. It runs after the
+// application's Turn.
 func (s *Streams) flush(now int64) (worked bool) {
 	if s.rings == nil {
 		return false
@@ -155,7 +164,8 @@ func (s *Streams) flush(now int64) (worked bool) {
 	return worked
 }
 
-// leave is called before the provider is closed.
+// leave closes this replica's stream when the replica leaves its epoch. It must run before the
+// transport is closed, because that unmaps the rings.
 func (s *Streams) leave() {
 	s.close("this replica leaves the epoch, because no majority runs")
 	s.rings = nil
@@ -165,6 +175,7 @@ func (s *Streams) silence() int64 { return int64(cmp.Or(s.r.cfg.StreamSilence, d
 
 func (s *Streams) local() rdmaio.NodeID { return rdmaio.NodeID(s.r.cfg.ID) }
 
-// A stream's number begins with the incarnation of its member. So a member that has lost its memory
-// does not ask for a number that the log is about to give to its earlier start.
+// A member's stream numbers start at its incarnation, shifted left by incarnationShift. So a
+// restarted member does not ask for a stream number that its previous process has asked for, and
+// that the log may be about to assign.
 const incarnationShift = 16

@@ -10,33 +10,37 @@ import (
 )
 
 // relay is an application whose members send numbered records. Its state checks that each stream's
-// records come once, in order, whole, and while the stream is open.
+// records arrive once, in order, complete, and only while the stream is open.
 type relay struct {
 	r     *Replica
 	id    int
 	state relayState
 	fail  func(error)
 
-	off, unwanted bool // streams are not in force; this member wants none
-	holds         int  // the leader lets this member's records wait
-	perEntry      int  // records; 0: as many as fit
-	longest       int  // bytes of filling
-	due           int  // records that are to be sent
+	// off means that streams are not in effect. unwanted means that this member wants no stream.
+	off, unwanted bool
+	holds         int // the id of a member whose records the leader skips with Pass
+	perEntry      int // the most records in one entry; 0 for as many as fit
+	longest       int // the most padding in a record, in bytes
+	due           int // how many records are still to be sent
 	number, sent  uint64
 	opened        int
-	closed, ended []string // the reasons: of its own streams; of those that it ended as the leader
-	order         []int    // the members of the records that it has proposed; nil: not kept
+	// closed has the reasons why this member's own streams were closed. ended has the reasons why
+	// it ended streams as the leader.
+	closed, ended []string
+	order         []int // the member of each proposed record; recorded only if not nil
 	scratch       []byte
 }
 
 type relayState struct {
 	Streams [rdmaio.MaxNodes + 1]Stream
-	Next    [rdmaio.MaxNodes + 1]uint64 // records of the newest stream
+	Next    [rdmaio.MaxNodes + 1]uint64 // how many records of each member's newest stream are applied
 	Records uint64
 	Hash    uint64
 }
 
-// relayHead is what an entry has of a record before its data: kind, member, After and a length.
+// relayHead is the size of a record's header in an entry: kind, member, After and the length of the
+// data.
 const relayHead = 20
 
 func appendRelayed(dst []byte, number, serial uint64, filling int) []byte {
@@ -117,7 +121,7 @@ func (a *relay) Turn(int64) bool {
 	return false
 }
 
-// settled tells whether this member's stream is open, and all its records are applied here.
+// settled reports whether this member's stream is open, and all its records are applied here.
 func (a *relay) settled() bool {
 	return a.r.Streams().Open() && a.due == 0 && a.state.Next[a.id] == a.sent
 }
@@ -135,7 +139,7 @@ func (a *relay) Rest() bool                  { return true }
 func (a *relay) State(string) (State, error) { return &relayCopy{a, a.state}, nil }
 func (a *relay) Stage() Staged               { return &relayCopy{of: a} }
 
-// relayCopy is a relay's state on its way from one replica to another.
+// relayCopy is a relay's state while it is transferred from one replica to another.
 type relayCopy struct {
 	of    *relay
 	state relayState

@@ -2,17 +2,19 @@ package replica
 
 import "exchange/internal/planted"
 
-// A firewall may cut only the connections that a member opens to the leader. The leader then still
-// reads the member's signs of life, and the member cannot even say that it has closed its stream.
-// So a member with a stream WRITEs a beat to the leader, and the leader ends a stream when no
-// control word of its member changes. The sessions of that member count as absent then.
+// A firewall may block only the connections from a member to the leader. The leader then still
+// reads the member's heartbeat counter, but the member cannot even report that it has closed its
+// stream. To detect this, a member with a stream regularly WRITEs a beat into the leader's memory.
+// The leader ends the stream if none of the member's control words changes for
+// Config.StreamSilence. The member's client sessions then count as disconnected.
 //
-// A beat is the member's incarnation and a counter. An earlier program writes none, so its stream
-// ends only if not even its wish has arrived.
+// A beat is one word with the member's incarnation and a counter. Earlier versions of the program
+// write no beat. The leader ends the stream of such a member only if the member's wish for that
+// stream (see the type wish) has not arrived either.
 
 const beatShift = 32
 
-// countBeats lets the beat change several times within the silence that a leader allows.
+// countBeats advances this member's beat counter, several times within Config.StreamSilence.
 func (s *Streams) countBeats(passed int64) {
 	o := &s.own
 	o.sinceBeat += passed
@@ -22,7 +24,8 @@ func (s *Streams) countBeats(passed int64) {
 	}
 }
 
-// writeBeat brings the beat at the leader up to date.
+// writeBeat writes this member's beat to the leader, if the beat has changed and the member wants a
+// stream.
 func (s *Streams) writeBeat(l *streamLink) {
 	beat := s.r.start.number<<beatShift | uint64(s.own.beats)
 	if s.own.wish.open() && l.copy.beat != beat && l.ready() &&
@@ -31,7 +34,7 @@ func (s *Streams) writeBeat(l *streamLink) {
 	}
 }
 
-// watchWrites counts for how long a leader has got no WRITE of each member.
+// watchWrites measures, on the leader, for how long no WRITE has arrived from each member.
 func (s *Streams) watchWrites(passed int64) {
 	if !s.r.lead.current {
 		return
@@ -46,7 +49,8 @@ func (s *Streams) watchWrites(passed int64) {
 	}
 }
 
-// unheard tells whether the WRITEs of a member's stream do not arrive.
+// unheard reports whether a member's WRITEs for the given stream number have not arrived for
+// Config.StreamSilence.
 func (s *Streams) unheard(m *source, number uint64) bool {
 	if m.unheard < s.silence() || planted.Bug("a member that is read has a stream") {
 		return false

@@ -8,11 +8,14 @@ import (
 	"exchange/rdmaio"
 )
 
-// A firewall drops the requests of replica 3 to the leader, while decisions still arrive there.
+// A firewall drops the requests from replica 3 to the leader, while the leader's commits still
+// reach replica 3.
 func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	for _, c := range []struct {
-		records    int
-		leaderEnds bool // otherwise the member has to find it out, as with an earlier leader
+		records int
+		// If leaderEnds is false, the member must detect the problem itself, as with a leader that
+		// runs an earlier program.
+		leaderEnds bool
 		closed     string
 	}{
 		{0, true, "the leader has ended"}, {3, true, "the leader has ended"},
@@ -43,7 +46,8 @@ func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	}
 }
 
-// The cut is there before the leader is, so that not even the member's wish arrives.
+// The link is blocked before replica 2 becomes the leader, so not even the member's wish for a
+// stream reaches that leader.
 func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w := openRelays(t, nil)
 	w.net.BlockRequests(3, 2)
@@ -69,15 +73,16 @@ func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
 	wantReasons(t, w.apps[3].closed, "has committed no command of this replica for 6ms")
 }
 
-// lostWrites is a pair that takes no request.
+// lostWrites is a queue pair that is never ready, so no WRITE is posted on it.
 type lostWrites struct{ rdmaio.QueuePair }
 
 func (lostWrites) State() rdmaio.QPState { return rdmaio.StateInit }
 
-// An earlier program writes no beat, and keeps its stream while it is idle.
+// An earlier version of the program writes no beat. Such a member keeps its stream while it is
+// idle.
 func TestAnIdleMemberWithoutBeatsKeepsItsStream(t *testing.T) {
 	w := openRelays(t, nil)
-	w.apps[3].r.cfg.StreamSilence *= 1000 // its beat stands still
+	w.apps[3].r.cfg.StreamSilence *= 1000 // keeps its beat from changing
 	*w.apps[1].r.streams.rings.word(controlAt(3, wordBeat)) = 0
 	w.run(3 * w.cfg.StreamSilence)
 	wantReasons(t, w.apps[1].ended)

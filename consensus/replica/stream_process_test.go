@@ -19,10 +19,12 @@ import (
 	"exchange/testnet"
 )
 
-// relayProcessEnv has a relayProcess as JSON, and makes the test binary run that replica.
+// relayProcessEnv names an environment variable that holds a relayProcess as JSON. If it is set,
+// the test binary runs that replica instead of the tests.
 const relayProcessEnv = "REPLICA_RELAY_PROCESS"
 
-// statusAstray ends a replica that outlived a majority, and had applied more than their disks have.
+// statusAstray is the exit status after errAstray. The replica has survived the loss of a majority,
+// and had applied more entries than the disks of that majority have.
 const statusAstray = 3
 
 type relayProcess struct {
@@ -31,7 +33,7 @@ type relayProcess struct {
 	Dir, Provider string
 }
 
-// relayView is what a relay process answers at /relay.
+// relayView is the answer of a relay process to a request for /relay.
 type relayView struct {
 	State          relayState
 	Opened         int
@@ -56,7 +58,8 @@ func TestMain(m *testing.M) {
 }
 
 func (p relayProcess) run() (err error) {
-	go func() { // the test has ended
+	// Exit when standard input is closed, which means that the test has ended.
+	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
 	}()
@@ -66,8 +69,9 @@ func (p relayProcess) run() (err error) {
 		Cluster: "relays", ID: p.ID, Members: p.Members, Dir: p.Dir, Provider: Provider{Name: p.Provider},
 		Journal: filepath.Join(p.Dir, fmt.Sprint("journal", p.ID)), Durability: DurabilityDisk,
 		StreamSilence: time.Hour, Leaderless: time.Hour, MaxLogPin: time.Hour,
-		// On a loaded host, replicas that find each other silent would begin a new epoch, which
-		// ends all streams. A stopped leader is found by SuspectAfter.
+		// The interval is long, because replicas on a loaded host could otherwise take each other
+		// for dead and begin a new epoch, which ends all streams. SuspectAfter still detects a
+		// stopped leader.
 		HeartbeatInterval: 500 * time.Millisecond,
 		Waits:             func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
 	}
@@ -96,7 +100,7 @@ func (p relayProcess) run() (err error) {
 	return a.r.Run()
 }
 
-// relayProcesses are three replicas of a relay, with journals.
+// relayProcesses runs three replicas of a relay as processes, with journals.
 type relayProcesses struct {
 	t       *testing.T
 	each    relayProcess
@@ -166,7 +170,7 @@ func (c *relayProcesses) until(what string, is func() bool) {
 	}
 }
 
-// settle waits until the replicas have applied all their records, and equal states.
+// settle waits until the replicas have applied all their records, and have equal states.
 func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
 	c.t.Helper()
 	c.until("all records are applied", func() bool {
@@ -186,7 +190,7 @@ func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
 	return leader, state
 }
 
-// relayBurst is more than a ring holds.
+// relayBurst is a number of records that does not fit into a ring.
 const relayBurst = 500
 
 func (c *relayProcesses) send(ids ...int) {
@@ -195,7 +199,8 @@ func (c *relayProcesses) send(ids ...int) {
 	}
 }
 
-// wantKept checks that the replicas still have their first streams, with so many bursts.
+// wantKept checks that each replica still has its first stream, and that the given number of bursts
+// was applied from it.
 func (c *relayProcesses) wantKept(bursts uint64, ids ...int) {
 	c.t.Helper()
 	for _, id := range ids {
@@ -230,7 +235,8 @@ func TestStreamsBetweenProcesses(t *testing.T) {
 	}
 }
 
-// changeLeaders hands over, stops a leader and kills one, each time with records under way.
+// changeLeaders changes the leader by handover, by stopping it and by killing it, each time with
+// records in flight.
 func (c *relayProcesses) changeLeaders() {
 	leader, _ := c.settle(1, 2, 3)
 	for range 4 {
@@ -264,7 +270,8 @@ func (c *relayProcesses) changeLeaders() {
 	c.wantKept(7, othersThan(leader)...)
 }
 
-// restart kills a majority, and then all: the streams of the journals end, and new ones begin.
+// restart kills and restarts a majority, and then all replicas. Each time, the streams in the
+// journals end, and new streams begin.
 func (c *relayProcesses) restart() {
 	for _, killed := range [][]int{{1, 2}, {1, 2, 3}} {
 		_, before := c.settle(1, 2, 3)

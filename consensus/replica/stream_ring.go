@@ -13,45 +13,51 @@ import (
 	"exchange/rdmaio"
 )
 
-// The memory of streams is a third protection domain, which every member may always write. It has a
-// line of control words and a ring for each possible member, by id. Only that member writes them,
-// and never revokes anything: what a deposed leader reads there, it cannot get decided.
+// Streams use a memory region in a third protection domain, which every member may write at any
+// time. For each possible member id, the region has a cache line of control words and a ring
+// buffer. Only the member with that id writes them. A change of leader revokes no permission here.
+// That is safe, because a deposed leader can still read records, but cannot commit them.
 //
-// A record at an offset of its stream lies at that offset modulo the ring's size, and may wrap:
+// A record lies in the ring at its stream offset modulo the ring's size, and may wrap around:
 //
 //	0 u32 length of the data
-//	4 u32 CRC32C of streamFormat, the stream's number and the offset (u64 each), length and data
+//	4 u32 CRC32C of streamFormat, stream number and offset (u64 each), length and data
 //	8     data, then padding to a multiple of 8
 //
-// So a record that is torn, or is of an earlier lap or stream, is not taken for the next one.
+// Because of the CRC, the leader never mistakes a partly written record, or an old record from an
+// earlier lap or stream, for the next record.
 const (
 	streamPD rdmaio.PD = 2
-	// streamFormat counts the changes of this layout. Members with different ones take none of each
-	// other's records, so an application has to tie a new format to a new version of its rules.
+	// streamFormat is the version of this layout. Members with different versions accept none of
+	// each other's records, so an application must tie a new format to a new cluster version.
 	streamFormat = 1
 
-	wordBell = 0 // see rdmaio.Ringer
+	wordBell = 0 // the offset of the word that wakes this replica: see rdmaio.Ringer
 
-	controlBytes = 64 // of a member's line, at its id times this
+	// A member's control words begin at its id times controlBytes. The next four constants are
+	// offsets from there.
+	controlBytes = 64
 	wordWish     = 0  // the member's wish
-	wordEnd      = 8  // offset behind the last record that it has written
-	wordPushed   = 16 // of a leader: the index of the last decision that it has pushed
-	wordBeat     = 24 // see stream_beat.go
+	wordEnd      = 8  // the stream offset after the last record that the member has written
+	wordPushed   = 16 // written by a leader: the last commit index that it has pushed
+	wordBeat     = 24 // the member's beat (stream_beat.go)
 
 	ringsStart = 4096
-	// defaultRingBytes makes the region fit one large page. It bounds a member's records that are
-	// not applied yet.
+	// defaultRingBytes is chosen so that the whole region fits into one large page. It limits how
+	// many bytes of unapplied records a member can have.
 	defaultRingBytes = 124 << 10
 
 	recordHeader = 8
-	checkedBytes = 28 // what the CRC covers before the data
+	checkedBytes = 28 // how many bytes the CRC covers before the data
 
-	// writesPerLink bounds the WRITEs under way to one member. Records that wait go in one WRITE.
+	// writesPerLink limits the WRITEs in flight to one member. Records that had to wait are sent
+	// together in one WRITE.
 	writesPerLink = 16
 )
 
-// wish is the newest stream number that a member has chosen, and whether it wants that stream open.
-// It is one word, so that it is never torn.
+// wish is a member's request to the leader. It holds the newest stream number that the member has
+// chosen, and whether the member wants that stream to be open. It is a single word, so the leader
+// never reads half of it.
 type wish uint64
 
 func wishOpen(number uint64) wish   { return wish(number<<1 | 1) }
@@ -64,13 +70,15 @@ type ring []byte
 
 func recordSize(length int) uint64 { return uint64(recordHeader+length+7) &^ 7 }
 
-// piece is the memory from one offset towards another, as far as it is contiguous.
+// piece returns the bytes between two stream offsets, and their position in the ring. If they wrap
+// around, it returns only the part before the end of the ring.
 func (r ring) piece(from, to uint64) (at uint64, b []byte) {
 	at = from % uint64(len(r))
 	return at, r[at:min(at+to-from, uint64(len(r)))]
 }
 
-// put writes a record without its CRC, which a leader's own records never need.
+// put writes a record without its CRC. seal adds the CRC later, only if the record is sent to
+// another replica.
 func (r ring) put(offset uint64, data []byte) {
 	at := offset % uint64(len(r))
 	binary.LittleEndian.PutUint32(r[at:], uint32(len(data)))
@@ -79,7 +87,8 @@ func (r ring) put(offset uint64, data []byte) {
 	}
 }
 
-// peek returns the data of a record that put has written: in place, unless it wraps.
+// peek returns the data of a record that put has written. The result points into the ring, or into
+// scratch if the record wraps around.
 func (r ring) peek(offset uint64, scratch []byte) []byte {
 	at := offset % uint64(len(r))
 	length, rest := int(binary.LittleEndian.Uint32(r[at:])), r[at+recordHeader:]
@@ -89,8 +98,8 @@ func (r ring) peek(offset uint64, scratch []byte) []byte {
 	return r.copyOut(at, scratch[:length])
 }
 
-// seal adds the CRC to a record that put has written, and returns the offset behind it. scratch has
-// room for checkedBytes and the data.
+// seal adds the CRC to a record that put has written, and returns the offset after the record.
+// scratch must have room for checkedBytes and the data.
 func (r ring) seal(number, offset uint64, scratch []byte) uint64 {
 	at := offset % uint64(len(r))
 	scratch = scratch[:checkedBytes+binary.LittleEndian.Uint32(r[at:])]
@@ -99,8 +108,9 @@ func (r ring) seal(number, offset uint64, scratch []byte) uint64 {
 	return offset + recordSize(len(data))
 }
 
-// get copies a record of another member into scratch, and returns its data if it is complete. The
-// copy is checked, since the ring may change meanwhile.
+// get copies another member's record into scratch, and returns its data. ok is false if the record
+// has not arrived completely. get checks the CRC of the copy, because the member may write to the
+// ring meanwhile.
 func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) {
 	at := offset % uint64(len(r))
 	length, sum := binary.LittleEndian.Uint32(r[at:]), binary.LittleEndian.Uint32(r[at+4:])
@@ -112,7 +122,7 @@ func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) 
 	return data, checksum(number, offset, scratch) == sum || planted.Bug("record taken unchecked")
 }
 
-// copyOut fills data from the record at a place of the ring.
+// copyOut fills data from the record whose header is at position at in the ring.
 func (r ring) copyOut(at uint64, data []byte) []byte {
 	if n := copy(data, r[at+recordHeader:]); n < len(data) {
 		copy(data[n:], r)
@@ -120,7 +130,8 @@ func (r ring) copyOut(at uint64, data []byte) []byte {
 	return data
 }
 
-// checksum fills the first checkedBytes of b, which the data follow, and returns the CRC.
+// checksum returns the CRC of a record. b holds checkedBytes of space, which checksum fills, and
+// then the record's data.
 func checksum(number, offset uint64, b []byte) uint32 {
 	if planted.Bug("record of any lap or stream") {
 		number, offset = 0, 0
@@ -132,38 +143,42 @@ func checksum(number, offset uint64, b []byte) uint32 {
 	return crc32.Checksum(b, castagnoli)
 }
 
-// rings are the memory of streams and the connections to that of the other members. They last as
-// long as the provider.
+// rings holds this replica's memory for streams, and its connections to the same memory at the
+// other members. It is valid until the transport is closed.
 type rings struct {
 	region []byte
-	own    ring // the records that this member keeps
+	own    ring // this member's own records, kept until they are applied
 	cq     rdmaio.CompletionQueue
-	links  [rdmaio.MaxNodes + 1]*streamLink // nil: this replica, or never a member
+	// links is indexed by member id. It is nil for this replica, and for ids that were never
+	// members.
+	links  [rdmaio.MaxNodes + 1]*streamLink
 	peers  []*streamLink
 	waking waking
 
-	posted      int // WRITEs under way
+	posted      int // WRITEs in flight to all members
 	wr          rdmaio.WorkRequest
 	words       [16]byte
 	completions [writesPerLink]rdmaio.Completion
 }
 
-// streamLink is the way to the memory of another member.
+// streamLink is the connection to another member's memory for streams.
 type streamLink struct {
 	id     rdmaio.NodeID
 	pair   rdmaio.QueuePair
-	ringer rdmaio.Ringer // nil: the pair has no bell
+	ringer rdmaio.Ringer // nil if the transport cannot wake the member with a bell
 	posted int
 	copy   remoteCopy
 }
 
-// remoteCopy is what was written of the own stream to one incarnation of a member, unless a WRITE
-// fails.
+// remoteCopy records how much of this replica's stream was written to one incarnation of a member.
+// It is reset when a WRITE fails, so that everything is written again.
 type remoteCopy struct {
 	incarnation uint64
 	wish        wish
-	sent, end   uint64 // the offset behind its records, and its wordEnd
-	beat        uint64
+	// sent is the offset after the last record that was written. end is the last value that was
+	// written to wordEnd.
+	sent, end uint64
+	beat      uint64
 }
 
 func openRings(r *Replica) (*rings, error) {
@@ -184,11 +199,12 @@ func openRings(r *Replica) (*rings, error) {
 	return g, g.connect(r, r.members.connected.ids())
 }
 
-// connect makes the members the peers, and lets no others write.
+// connect connects to the given members, and revokes the write permission of all former members.
 func (g *rings) connect(r *Replica, members []rdmaio.NodeID) (err error) {
 	for _, l := range g.peers {
 		if !slices.Contains(members, l.id) {
-			_ = l.pair.ModifyAccess(0) // its records are not taken either way
+			// An error does no harm, because the leader takes no records from a former member.
+			_ = l.pair.ModifyAccess(0)
 		}
 	}
 	g.peers = g.peers[:0]
@@ -217,26 +233,28 @@ func (g *rings) ringAt(member rdmaio.NodeID) uint64 {
 	return ringsStart + uint64(member-1)*uint64(len(g.own))
 }
 
-// of is the ring that a member writes here.
+// of returns the ring in this replica's memory that the member writes to.
 func (g *rings) of(member rdmaio.NodeID) ring { return g.region[g.ringAt(member):][:len(g.own)] }
 
 func (g *rings) word(at uint64) *uint64 { return (*uint64)(unsafe.Pointer(&g.region[at])) }
 
-// control loads a word that a member writes here.
+// control reads one of the control words that the member writes into this replica's memory.
 func (g *rings) control(member rdmaio.NodeID, word uint64) uint64 {
 	return atomic.LoadUint64(g.word(controlAt(member, word)))
 }
 
-// tend brings pairs back from errors, and lets each member write.
+// tend resets connections that have failed, and grants write permission to each member that lacks
+// it.
 func (g *rings) tend() {
 	for _, l := range g.peers {
 		if l.ready() && l.pair.Access() == 0 {
-			_ = l.pair.ModifyAccess(rdmaio.RemoteWrite) // it is tried again
+			_ = l.pair.ModifyAccess(rdmaio.RemoteWrite) // after an error, the next call tries again
 		}
 	}
 }
 
-// ready tells whether WRITEs can be posted.
+// ready reports whether WRITEs can be posted. It resets a failed connection. After a failure, or a
+// restart of the member, it forgets what was written.
 func (l *streamLink) ready() bool {
 	switch l.pair.State() {
 	case rdmaio.StateReady:
@@ -251,7 +269,8 @@ func (l *streamLink) ready() bool {
 	return false
 }
 
-// post starts a WRITE; false: there is no room for it, or the pair has failed.
+// post starts a WRITE. It returns false if too many WRITEs are in flight, or the connection has
+// failed.
 func (g *rings) post(l *streamLink, at uint64, b []byte) bool {
 	if l.posted == writesPerLink {
 		return false
@@ -268,7 +287,8 @@ func (g *rings) post(l *streamLink, at uint64, b []byte) bool {
 	return err == nil
 }
 
-// postWords starts a WRITE of one control word or two, and rings the bell behind it.
+// postWords starts a WRITE of one or two control words, and then wakes the member if the transport
+// has bells.
 func (g *rings) postWords(l *streamLink, at uint64, words ...uint64) bool {
 	for i, w := range words {
 		binary.NativeEndian.PutUint64(g.words[8*i:], w)
@@ -282,7 +302,8 @@ func (g *rings) postWords(l *streamLink, at uint64, words ...uint64) bool {
 	return true
 }
 
-// complete takes the outcomes of WRITEs. After a failure everything is written again.
+// complete collects the results of finished WRITEs. After a failed WRITE, everything is written to
+// that member again.
 func (g *rings) complete() {
 	for more := true; more && g.posted > 0; {
 		n := g.cq.Poll(g.completions[:])

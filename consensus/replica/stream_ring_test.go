@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The record wraps around the ring's end.
+// ringWithRecord returns a ring with one sealed record, which wraps around the ring's end.
 func ringWithRecord() (r ring, number, offset uint64, data []byte) {
 	r, number, offset, data = make(ring, 64), 3<<incarnationShift, 5*64+48, []byte("buy 100 at 1001, then")
 	r.put(offset, data)
@@ -16,7 +16,7 @@ func ringWithRecord() (r ring, number, offset uint64, data []byte) {
 	return r, number, offset, data
 }
 
-// Replicas of different builds read each other's rings.
+// The ring's format must not change, because replicas of different builds read each other's rings.
 func TestRingFormatStays(t *testing.T) {
 	text, err := os.ReadFile("testdata/stream-1.hex")
 	if err != nil {

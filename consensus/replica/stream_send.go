@@ -8,29 +8,38 @@ import (
 	"exchange/internal/planted"
 )
 
-// sender is a member's own stream.
+// This file is the sending end of a stream (see stream.go):
 //
-// Invariant: kept <= end <= kept + the ring's size. Both are 0 unless the stream is open.
+//  1. followOwn asks the leader for a stream, and opens it when its beginning is applied.
+//  2. Send appends a record to the local ring.
+//  3. write copies the new records into the leader's memory.
+//  4. free drops the records that are applied.
+//  5. watchOwn closes the stream if this replica cannot serve its clients for too long.
+
+// sender is the state of this member's own stream.
+//
+// Invariant: kept <= end <= kept + the ring's size. Both offsets are 0 unless the stream is open.
 type sender struct {
 	wish    wish
 	open    bool
-	kept    uint64 // offset of the first record that is not applied here
+	kept    uint64 // the offset of the first record that this replica has not applied
 	sealed  uint64 // the records before this offset have their CRC, or are freed
 	end     uint64
-	scratch []byte // for one record
+	scratch []byte // space for one record
 
-	unserved  int64  // for how long this replica could not have answered
-	undecided int64  // for how long its oldest record has waited for a decision
-	decided   uint64 // index, when that was last looked at
-	sinceBeat int64  // time since beats last rose
+	unserved  int64  // for how long this replica has lacked a leader or journal space
+	undecided int64  // for how long the oldest record has waited to be committed
+	decided   uint64 // the commit index at the last check
+	sinceBeat int64  // the time since beats last rose
 	beats     uint32
 }
 
-// Open tells whether this replica has a stream: between StreamOpened and StreamClosed.
+// Open reports whether this replica has an open stream. That is so between StreamOpened and
+// StreamClosed.
 func (s *Streams) Open() bool { return s.own.open }
 
-// Room is the length of the longest record that Send takes now. It is 0 while the stream is not
-// open or its ring is full, and grows when records are applied.
+// Room returns the length of the longest record that Send would accept. It is 0 if the stream is
+// not open or its ring is full. It grows again when records are applied.
 func (s *Streams) Room() int {
 	o := &s.own
 	if !o.open {
@@ -40,8 +49,8 @@ func (s *Streams) Room() int {
 	return max(min(free, MaxRecord, s.r.node.MaxPayload()/2), 0)
 }
 
-// Untaken is how many bytes of this replica's stream the leader has not taken, as far as this
-// replica knows. A follower learns of a record only when it is applied.
+// Untaken returns how many bytes of this replica's stream the leader has not taken yet, as far as
+// this replica knows. A follower learns that a record was taken only when it applies the record.
 func (s *Streams) Untaken() int {
 	o, taken := &s.own, s.own.kept
 	for i := 0; taken < o.end && s.all.proposing && i < len(s.all.sources); i++ {
@@ -52,8 +61,8 @@ func (s *Streams) Untaken() int {
 	return int(o.end - min(taken, o.end))
 }
 
-// Send appends a copy of the record to this replica's stream. false: the record is empty, or longer
-// than Room.
+// Send appends a copy of the record to this replica's stream. It returns false if the record is
+// empty, or longer than Room.
 func (s *Streams) Send(record []byte) bool {
 	if len(record) == 0 || len(record) > s.Room() {
 		return false
@@ -65,7 +74,8 @@ func (s *Streams) Send(record []byte) bool {
 	return true
 }
 
-// followOwn asks for a stream or for its end, opens it, and frees what is applied.
+// followOwn compares this replica's stream with the applied state. It asks the leader to begin or
+// end the stream, opens the stream once it has begun, and frees the applied records.
 func (s *Streams) followOwn(wanted bool) (worked bool) {
 	o, at := &s.own, s.app.Stream(s.r.cfg.ID)
 	number := o.wish.number()
@@ -73,7 +83,8 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 	switch {
 	case !wanted:
 		worked = s.close("this replica takes no more commands")
-		if at.Open { // it may be that of an earlier start
+		// The open stream may belong to an earlier start of this replica.
+		if at.Open {
 			s.wishFor(wishClosed(max(number, at.Number)))
 		}
 		return worked
@@ -96,7 +107,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 
 func (s *Streams) wishFor(w wish) { s.own.wish, s.worked = w, s.worked || w != s.own.wish }
 
-// free gives up the records before an offset.
+// free drops the records before the offset applied.
 func (s *Streams) free(applied uint64) {
 	o := &s.own
 	if applied > o.end {
@@ -108,7 +119,8 @@ func (s *Streams) free(applied uint64) {
 	}
 }
 
-// close gives up the own stream, or the wish for one. It tells whether a stream was open.
+// close closes this replica's stream, or withdraws its request for a stream. It reports whether a
+// stream was open.
 func (s *Streams) close(reason string) bool {
 	o := &s.own
 	s.wishFor(wishClosed(o.wish.number()))
@@ -120,10 +132,13 @@ func (s *Streams) close(reason string) bool {
 	return true
 }
 
-// watchOwn closes the stream of a replica that cannot answer, so that its clients move on: it has
-// no leader, its leader's decisions do not arrive, its records are not decided, or its journal
-// takes no entry. Decisions alone prove nothing: they arrive also if only the way to the leader is
-// cut.
+// watchOwn closes this replica's stream if the replica cannot answer its clients, so that they move
+// to another replica. That happens when one of these lasts for Config.Leaderless:
+//
+//   - The replica has no leader, or the leader's commits do not arrive.
+//   - The replica's records are not committed. Other commits prove nothing here, because they also
+//     arrive when only the direction to the leader is blocked.
+//   - The replica's journal has no room.
 func (s *Streams) watchOwn(passed int64) {
 	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
 	led, behind := s.r.node.Led()
@@ -135,7 +150,9 @@ func (s *Streams) watchOwn(passed int64) {
 	}
 	if o.kept == o.end {
 		o.undecided = 0
-	} else if s.r.applied.Index >= decided { // otherwise the record may be decided, and not applied
+		// The time counts only while all committed entries are applied. Otherwise the record may
+		// already be committed.
+	} else if s.r.applied.Index >= decided {
 		o.undecided += passed
 	}
 	if planted.Bug("any decision shows that the leader is reached") && decided != o.decided {
@@ -153,11 +170,11 @@ func (s *Streams) watchOwn(passed int64) {
 	}
 }
 
-// write brings the copy of the own stream at a member up to date: first the records, then the
+// write sends the new part of this replica's stream to a member: first the records, and then the
 // control words.
 //
-// A freed record may be overwritten while a WRITE of it is still under way. That WRITE then places
-// bytes which a later one places again, or which nobody reads.
+// A freed record may be overwritten in the local ring while its WRITE is still in flight. That does
+// no harm. Either a later WRITE overwrites those bytes at the member, or nobody reads them.
 func (s *Streams) write(l *streamLink) {
 	o, g, c := &s.own, s.rings, &l.copy
 	if o.wish == 0 || !l.ready() || c.wish == o.wish && c.end == o.end {

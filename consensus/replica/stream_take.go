@@ -8,37 +8,46 @@ import (
 	"exchange/rdmaio"
 )
 
-// taker is how a leader takes the records of all members.
+// This file is the leader's end of the streams (see stream.go):
+//
+//  1. A new leader finds in its state where each stream continues (lead).
+//  2. In its Propose, the application calls Peek, which looks at the members in turn. Peek returns
+//     the beginning of a stream, its next data, or its end.
+//  3. The application calls Take if it has put the record into the payload, or Pass to skip that
+//     member for now.
+
+// taker is the state with which a leader takes the records of all members.
 type taker struct {
 	sources []source
-	turn    int // index of the source that is asked first
+	turn    int // the index of the source that Peek looks at first
 
-	proposing bool // the application's Propose runs
-	peeked    bool // record is that of sources[turn]
+	proposing bool // set while the application's Propose runs
+	peeked    bool // set if record holds the next record of sources[turn]
 	record    Record
-	scratch   []byte // for its data
-	owes      bool   // a source may be waiting for a decision
+	scratch   []byte // space for the data of record
+	owes      bool   // set if a member may be waiting for the news of a commit
 
-	// silent is for how long each member has shown no life. Followers count too, so that a change
-	// of leader does not begin it anew.
+	// silent is for how long each member has shown no sign of life. Followers measure this too, so
+	// that a change of leader does not restart the timeout.
 	silent [rdmaio.MaxNodes + 1]int64
 }
 
 // source is a member whose records a leader takes.
 type source struct {
 	id     rdmaio.NodeID
-	at     Stream // behind what this leader has taken
-	passed bool   // until the next Propose
-	taken  bool   // a record of it is in the entry that is being proposed
-	// The member waits for the decision of entry awaits, and was notified of those up to pushed.
+	at     Stream // the stream after the last record that this leader has taken
+	passed bool   // set by Pass, until the next Propose
+	taken  bool   // set if the entry being proposed has a record of this member
+	// awaits is the index of the entry whose commit the member waits for. The member needs no
+	// further notification for the entries up to pushed.
 	awaits, pushed uint64
 
-	words   [3]uint64 // its wish, end and beat, when they were last looked at
-	unheard int64     // for how long none of them has changed
+	words   [3]uint64 // the member's wish, end and beat at the last check
+	unheard int64     // for how long none of these words has changed
 }
 
-// lead finds where each stream continues. The state must have everything that earlier leaders
-// decided.
+// lead reads from the state where each stream continues. The state must already contain everything
+// that earlier leaders committed.
 func (s *Streams) lead() {
 	if s.app == nil {
 		return
@@ -51,7 +60,8 @@ func (s *Streams) lead() {
 	}
 }
 
-// addSources adds the members and the open streams that this leader has taken nothing of.
+// addSources adds a source for each member, and for each open stream in the state, that has no
+// source yet.
 func (s *Streams) addSources(members []rdmaio.NodeID) {
 	t := &s.all
 	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
@@ -62,7 +72,7 @@ func (s *Streams) addSources(members []rdmaio.NodeID) {
 	}
 }
 
-// setPeers follows a change of members.
+// setPeers updates the sources and connections after a change of members.
 func (s *Streams) setPeers(members []rdmaio.NodeID) error {
 	if s.app != nil && s.r.lead.current {
 		s.addSources(members)
@@ -73,7 +83,7 @@ func (s *Streams) setPeers(members []rdmaio.NodeID) error {
 	return s.rings.connect(s.r, members)
 }
 
-// propose calls the application's Propose, which may take records.
+// propose calls the application's Propose, and allows it to take records with Peek.
 func (s *Streams) propose(now int64, dst []byte, room int) []byte {
 	t := &s.all
 	for i := range t.sources {
@@ -85,9 +95,9 @@ func (s *Streams) propose(now int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// Peek returns the next record for the leader to propose. Members take turns, this one included. It
-// returns the same record until Take or Pass is called, and none outside Application.Propose.
-// Records wait for as long as the application does not ask for them.
+// Peek returns the next record for the leader to propose. It serves the members in turn, including
+// this one. It returns the same record until Take or Pass is called. Outside Application.Propose it
+// returns false. Records stay in their rings until the application takes them.
 func (s *Streams) Peek() (Record, bool) {
 	t := &s.all
 	for n := len(t.sources); t.proposing && !t.peeked && n > 0; n-- {
@@ -103,15 +113,15 @@ func (s *Streams) Peek() (Record, bool) {
 	return t.record, true
 }
 
-// Take says that the record from Peek is in the payload that Propose returns, with what the state
-// needs for Record.After.
+// Take consumes the record that Peek returned. The application must have put the record into its
+// payload, with enough data to restore Record.After when the payload is applied.
 func (s *Streams) Take() {
 	m := s.all.leavePeeked()
 	m.at, m.taken = s.all.record.After, true
 }
 
-// Pass leaves the record from Peek, and all later ones of its member, for a later call of Propose.
-// Whoever ends the reason for that calls Replica.Wake.
+// Pass leaves the record that Peek returned, and all later records of its member, for a later call
+// of Propose. When the reason for passing has ended, the application must call Replica.Wake.
 func (s *Streams) Pass() { s.all.leavePeeked().passed = true }
 
 func (t *taker) leavePeeked() *source {
@@ -131,7 +141,8 @@ func (t *taker) next() {
 	}
 }
 
-// look finds the next record of a member.
+// look puts the member's next record into s.all.record. It returns false if the member has no
+// complete record.
 func (s *Streams) look(m *source) bool {
 	g, t := s.rings, &s.all
 	w, end, own := s.own.wish, s.own.end, m.id == s.local()
@@ -139,7 +150,7 @@ func (s *Streams) look(m *source) bool {
 		w, end = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd)
 	}
 	if own && m.at.Open && w == wishOpen(m.at.Number) && end <= m.at.Offset {
-		return false // the usual case, in each turn
+		return false // the usual case: the leader's own stream has nothing new
 	}
 	if w.open() && w.number() > m.at.Number && s.gone(m, w.number()) == "" {
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
@@ -175,7 +186,8 @@ func (s *Streams) look(m *source) bool {
 	return complete
 }
 
-// gone says why a member cannot have the stream with the number; empty: it can.
+// gone returns the reason why the member cannot have the stream with the given stream number. It
+// returns "" if the member can have it.
 func (s *Streams) gone(m *source, number uint64) string {
 	id := m.id
 	if id == s.local() {
@@ -197,7 +209,7 @@ func (s *Streams) gone(m *source, number uint64) string {
 	return ""
 }
 
-// watchMembers counts for how long members have been silent.
+// watchMembers measures for how long each member has shown no sign of life.
 func (s *Streams) watchMembers(passed int64) {
 	for _, l := range s.rings.peers {
 		if alive, _ := s.r.node.Alive(l.id); alive {

@@ -16,21 +16,21 @@ import (
 	"exchange/testnet"
 )
 
-// relays are replicas of a relay on simulated memory, in virtual time. A step is 2 µs.
+// relays runs replicas of a relay on simulated memory, in virtual time. One step is 2 µs.
 type relays struct {
 	t      *testing.T
 	net    *sim.Network
 	cfg    Config
-	apps   []*relay // by id; nil: it has crashed
+	apps   []*relay // indexed by id; nil if the replica has crashed
 	starts []uint64
 	paused []bool
-	wants  []bool // a state
+	wants  []bool // indexed by id; true if the replica waits for a state
 	change func(*relay)
 }
 
 const (
 	relayStep = 2 * time.Microsecond
-	// relaySteps are enough for several elections and timeouts.
+	// relaySteps is enough steps for several elections and timeouts.
 	relaySteps = 40_000
 )
 
@@ -109,7 +109,7 @@ func (w *relays) step() {
 	w.net.RunUntil(w.net.Now() + int64(relayStep))
 }
 
-// giveState lets a replica take the state of any other one that it can reach.
+// giveState lets a replica fetch the state from any other replica that it can reach.
 func (w *relays) giveState(id int) {
 	for from, source := range w.apps {
 		if from == id || !w.runs(from) || !w.wants[id] || w.net.Cut(rdmaio.NodeID(id), rdmaio.NodeID(from)) {
@@ -149,7 +149,8 @@ func (w *relays) until(what string, is func() bool) {
 	w.t.Fatalf("never: %s", what)
 }
 
-// settle runs until the replicas that run are voters with equal states, and have no record to come.
+// settle runs the simulation until all running replicas have caught up, have equal states, and have
+// no records left to apply.
 func (w *relays) settle() {
 	w.t.Helper()
 	w.until("all records are applied", func() bool {
@@ -166,7 +167,7 @@ func (w *relays) settle() {
 	})
 }
 
-// leader is a replica that runs and is current; 0: none.
+// leader returns the id of a running leader that is ready to serve, or 0 if there is none.
 func (w *relays) leader() int {
 	for id, a := range w.apps {
 		if w.runs(id) && a.r.lead.current {
@@ -219,8 +220,8 @@ func TestStreamsOutlastHandovers(t *testing.T) {
 	}
 }
 
-// The leader dies at each moment of some round trips: with records in its rings, in its log only,
-// and decided without anybody else knowing.
+// The test kills the leader at each step of a few round trips. So records may be only in its rings,
+// only in its log, or committed without any other replica knowing it.
 func TestStreamsOutlastTheLeader(t *testing.T) {
 	for moment := range 20 {
 		w := openRelays(t, nil)
@@ -257,7 +258,7 @@ func TestTheLeaderEndsTheStreamOfADeadMemberAtOnce(t *testing.T) {
 	w.run(w.cfg.StreamSilence / 10)
 	wantReasons(t, w.apps[1].ended, "3: it died")
 
-	// Nobody reports this death, and the next start does not get a state.
+	// The transport does not report this crash, and the restarted replica gets no state.
 	w.start(3)
 	w.settle()
 	w.net.CrashUnnoticed(3)
@@ -268,7 +269,8 @@ func TestTheLeaderEndsTheStreamOfADeadMemberAtOnce(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// The records that a silent member had written, or writes when it returns, are not taken.
+// When a silent member has lost its stream, the leader takes none of that stream's records, not
+// even those that the member writes when it returns.
 func TestASilentMemberLosesItsStream(t *testing.T) {
 	w := openRelays(t, nil)
 	w.paused[3] = true
@@ -278,10 +280,11 @@ func TestASilentMemberLosesItsStream(t *testing.T) {
 		w.apps[1].r.HandOver(2)
 		return w.leader() == 2
 	})
-	w.run(w.cfg.StreamSilence * 3 / 4) // the new leader does not begin to count anew
+	// The new leader does not restart the timeout, so this time is enough.
+	w.run(w.cfg.StreamSilence * 3 / 4)
 	wantReasons(t, w.apps[2].ended, "3: it does not answer")
 
-	w.apps[3].r.Hold(true) // it does not see the end yet
+	w.apps[3].r.Hold(true) // replica 3 does not see yet that its stream has ended
 	w.apps[3].due, w.paused[3] = 5, false
 	w.run(time.Millisecond)
 	w.apps[3].r.Hold(false)
@@ -310,7 +313,7 @@ func TestAMemberWithoutALeaderClosesItsStream(t *testing.T) {
 
 func TestAMemberWithAStuckDiskClosesItsStream(t *testing.T) {
 	w := openRelays(t, nil)
-	w.apps[3].r.gate.journal = &testJournal{t: t} // without room
+	w.apps[3].r.gate.journal = &testJournal{t: t} // a journal without room
 	w.send(1)
 	w.run(w.cfg.Leaderless * 3 / 4)
 	wantReasons(t, w.apps[3].closed)
@@ -322,7 +325,7 @@ func TestAMemberWithAStuckDiskClosesItsStream(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// A member without a vote sends like any other, and notices no voter's death.
+// A non-voter sends records like any other member, and keeps its stream when a voter dies.
 func TestStreamOfAMemberWithoutAVote(t *testing.T) {
 	w := newRelays(t, 4, sim.Config{Seed: 7}, nil)
 	w.cfg.Members[3].NonVoter = true
@@ -342,7 +345,8 @@ func TestStreamOfAMemberWithoutAVote(t *testing.T) {
 	}
 }
 
-// A host that stands still as a whole has not seen anybody being silent.
+// If all replicas pause together, as when their host is suspended, the pause counts towards no
+// timeout.
 func TestAPauseOfAllClosesNoStream(t *testing.T) {
 	w := openRelays(t, nil)
 	w.paused[1] = true
@@ -370,7 +374,7 @@ func TestAMemberThatTakesAStateBeginsANewStream(t *testing.T) {
 
 func TestAMemberThatWantsNoStream(t *testing.T) {
 	w := openRelays(t, func(a *relay) { a.unwanted = a.id == 1 })
-	w.apps[2].due = 10 // the leader takes records all the same
+	w.apps[2].due = 10 // the leader has no stream of its own, but still takes records
 	w.settle()
 	if s := w.apps[1].state; s.Records != 10 || s.Streams[1] != (Stream{}) {
 		t.Errorf("%d records are applied, and the leader has %+v", s.Records, s.Streams[1])
@@ -381,13 +385,14 @@ func TestAMemberThatWantsNoStream(t *testing.T) {
 	wantReasons(t, w.apps[2].closed, "takes no more commands")
 }
 
-// A state from a backup may have streams of members that this cluster does not have.
+// A state from a backup may contain streams of members that this cluster does not have.
 func TestTheStreamOfAFormerMemberEnds(t *testing.T) {
 	w := openRelays(t, func(a *relay) { a.state.Streams[9] = Stream{Number: 1 << 40, Open: true} })
 	wantReasons(t, w.apps[1].ended, "9: it is not a member")
 }
 
-// Such a state may also have higher numbers than the members' incarnations give.
+// A state from a backup may contain higher stream numbers than the members would derive from their
+// incarnations. The next stream number must still be higher.
 func TestStreamNumbersRise(t *testing.T) {
 	w := openRelays(t, func(a *relay) { a.state.Streams[2] = Stream{Number: 1 << 40, Offset: 800, Open: true} })
 	if got, want := w.apps[1].state.Streams[2], (Stream{Number: 1<<40 + 1, Open: true}); got != want {
@@ -395,7 +400,8 @@ func TestStreamNumbersRise(t *testing.T) {
 	}
 }
 
-// An older program must not see anything of streams, not even a connection.
+// Until streams are in effect, replicas use no memory or connections for them, because an earlier
+// version of the program would not understand those.
 func TestNoMemoryForStreamsBeforeTheyAreInForce(t *testing.T) {
 	w := newRelays(t, 3, sim.Config{Seed: 7}, func(a *relay) { a.off = true })
 	w.start(1, 2, 3)
@@ -451,7 +457,8 @@ func TestSendRefusesWhatNoEntryCouldHold(t *testing.T) {
 	}
 }
 
-// The member of a record does not wait for Config.CommitPush. Other followers do.
+// The member that sent a record learns of its commit at once. The other followers learn of it only
+// after Config.CommitPush.
 func TestTheDecisionIsPushedToTheSender(t *testing.T) {
 	w := newRelays(t, 3, sim.Config{Seed: 7}, nil)
 	w.cfg.CommitPush = 2 * time.Millisecond
@@ -466,7 +473,7 @@ func TestTheDecisionIsPushedToTheSender(t *testing.T) {
 
 var streamSeeds = flag.Uint64("stream-seeds", testnet.Share(uint64(40)), "seeds of TestStreamsUnderFaults")
 
-// WRITEs are torn and overtake each other, while members crash, pause, lag and are cut off.
+// WRITEs are torn and reordered, while members crash, pause, lag and are cut off.
 func TestStreamsUnderFaults(t *testing.T) {
 	for seed := uint64(1); seed <= *streamSeeds && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -488,7 +495,8 @@ func TestStreamsUnderFaults(t *testing.T) {
 	}
 }
 
-// fault harms one member for a while under load, and waits until that member votes again.
+// fault injects a fault into one member for a while, under load. It then waits until that member
+// votes again.
 func (w *relays) fault(rng *rand.Rand) {
 	load := func(steps int) {
 		for range steps {
@@ -535,7 +543,7 @@ func (w *relays) fault(rng *rand.Rand) {
 	w.until("the member votes", w.apps[id].r.node.Votes)
 }
 
-// The status, which is published every 5 ms, is all that a loop allocates.
+// The loop allocates only when it publishes its status, every 5 ms. The test suppresses that.
 func TestARecordAllocatesNothing(t *testing.T) {
 	w := openRelays(t, nil)
 	records := func() {
@@ -545,7 +553,7 @@ func TestARecordAllocatesNothing(t *testing.T) {
 			}
 		}
 	}
-	records() // the fabric's own queues grow to their size
+	records() // lets the simulated network's queues grow to their final size
 	if allocs := testing.AllocsPerRun(1, records); allocs != 0 {
 		t.Errorf("%v allocations for 1,500 records", allocs)
 	}

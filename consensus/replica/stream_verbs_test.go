@@ -11,9 +11,10 @@ import (
 	"exchange/testnet"
 )
 
-// Three replicas take turns in one thread, on real memory and a clock that counts turns. So nothing
-// times out on the emulated processors that have Soft-RoCE. REPLICA_CARD is the address of an RDMA
-// card, in a build with the tag verbs; without it the provider is tcp.
+// Three replicas take turns in one thread, with real memory and a clock that counts turns. So
+// nothing times out on the slow emulated machines that run Soft-RoCE. In a build with the tag
+// verbs, set REPLICA_CARD to the address of an RDMA card. Without it, the test uses the transport
+// tcp.
 func TestStreamsInOneThread(t *testing.T) {
 	cfg := Config{Cluster: "test", Provider: Provider{Name: "tcp", Unreachable: time.Minute}, LogBytes: 1 << 20}
 	cfg.StreamSilence, cfg.Leaderless, cfg.MaxLogPin, cfg.SuspectAfter = time.Hour, time.Hour, time.Hour, SuspectNever
@@ -70,7 +71,7 @@ func TestStreamsInOneThread(t *testing.T) {
 		})
 	}
 	send()
-	_ = apps[0].r.provider.Close() // the leader's
+	_ = apps[0].r.provider.Close() // closes the leader's transport
 	apps = apps[1:]
 	until("all records are applied", func(a *relay) bool { return a.settled() && !a.state.Streams[1].Open })
 	for _, a := range apps {

@@ -8,22 +8,24 @@ import (
 	"exchange/rdmaio"
 )
 
-// A record waits for no nap. The member's WRITE wakes the leader. When the entry with the record is
-// decided, the leader pushes the commit offset to that member, and wakes it by a WRITE of
-// wordPushed. Other members learn of the entry as of any other.
+// A record should not wait until a sleeping loop wakes up by itself. So a member's WRITE wakes the
+// leader. When the entry with the record is committed, the leader pushes the commit offset to that
+// member, and wakes the member with a WRITE of wordPushed. The other members learn of the commit in
+// the usual way.
 
-// waking is how a WRITE to the memory of streams wakes the loop.
+// waking is the way in which a WRITE to the memory for streams wakes the loop.
 type waking uint8
 
 const (
-	wakingNone     waking = iota // it does not: a loop that expects a WRITE sleeps for streamNap
-	wakingByBell                 // rdmaio.Ringer
-	wakingByNotice               // rdmaio.Notifier
+	wakingNone     waking = iota // WRITEs wake nobody, so the loop polls every streamNap
+	wakingByBell                 // the writer wakes the loop through rdmaio.Ringer
+	wakingByNotice               // the transport wakes the loop through rdmaio.Notifier
 )
 
 const (
 	streamNap = 50 * time.Microsecond
-	// streamNapsFor is how long after the last record a loop sleeps that short, ns.
+	// streamNapsFor is for how many ns after the last stream activity a loop keeps its sleeps as
+	// short as streamNap.
 	streamNapsFor = int64(time.Second)
 )
 
@@ -36,7 +38,8 @@ func (g *rings) findWaking(r *Replica) {
 	}
 }
 
-// proposed notes the index of the entry that has the records which were taken.
+// proposed records that the records just taken are in the entry with this index, so that push
+// notifies their members of its commit.
 func (s *Streams) proposed(index uint64) {
 	t := &s.all
 	for i := range t.sources {
@@ -51,7 +54,8 @@ func (s *Streams) proposed(index uint64) {
 	}
 }
 
-// push notifies members of decisions that they wait for. It runs before the leader applies them.
+// push notifies members when entries with their records are committed. It runs before the leader
+// applies those entries.
 func (s *Streams) push() {
 	t := &s.all
 	if !t.owes || s.rings == nil {
@@ -62,7 +66,7 @@ func (s *Streams) push() {
 	for i := range t.sources {
 		m := &t.sources[i]
 		if m.pushed < m.awaits && m.pushed < decided {
-			// After a failure the member gets the decision like any other follower.
+			// If this fails, the member learns of the commit like any other follower.
 			if l := s.rings.links[m.id]; l != nil && s.r.node.PushCommit(m.id) {
 				s.rings.postWords(l, controlAt(s.local(), wordPushed), decided)
 			}
@@ -73,7 +77,8 @@ func (s *Streams) push() {
 	s.rings.complete()
 }
 
-// sum changes when a member writes a control word. If two changes cancel out, a nap is the price.
+// sum returns a value that changes when a member writes its wish, its end or a pushed commit. If
+// two changes cancel each other out, the loop only notices them one sleep later.
 func (g *rings) sum() (sum uint64) {
 	for _, l := range g.peers {
 		sum += g.control(l.id, wordWish)<<32 + g.control(l.id, wordEnd) + g.control(l.id, wordPushed)
@@ -81,8 +86,9 @@ func (g *rings) sum() (sum uint64) {
 	return sum
 }
 
-// beginTurn notes which WRITEs this turn is going to see. A new one counts as work, so that the
-// loop polls for a moment: it may have overtaken the record or the commit offset that it announces.
+// beginTurn records the control words that this turn sees. A change counts as work, so that the
+// loop keeps polling for a moment. The reason is that a control word may arrive before the record
+// or the commit offset that it announces.
 func (s *Streams) beginTurn() {
 	if s.rings == nil {
 		return
@@ -92,10 +98,12 @@ func (s *Streams) beginTurn() {
 	}
 }
 
-// active tells whether this replica's clients have just sent a record, or are getting its answer.
+// active reports whether this replica has an open stream, and there was stream activity within the
+// last SpinFor ns.
 func (s *Streams) active(now int64) bool { return s.own.open && now-s.activeAt < SpinFor }
 
-// expectsWrite tells whether a client may be waiting for this loop to see a WRITE.
+// expectsWrite reports whether a client may be waiting for this loop to notice a WRITE. A follower
+// waits for the commit of its own records, and a leader for other members' records.
 func (s *Streams) expectsWrite() bool {
 	if !s.r.lead.current {
 		return s.own.kept < s.own.end
@@ -108,7 +116,8 @@ func (s *Streams) expectsWrite() bool {
 	return false
 }
 
-// sleep is Parker.Sleep, which a WRITE that the loop expects ends too.
+// sleep sleeps like Parker.Sleep. If the loop expects a WRITE, that WRITE also ends the sleep, or
+// the sleep is kept short.
 func (s *Streams) sleep(nap time.Duration) {
 	g, park := s.rings, &s.r.park
 	if g == nil || !s.expectsWrite() {
@@ -121,7 +130,7 @@ func (s *Streams) sleep(nap time.Duration) {
 		defer atomic.StoreUint64(bell, 0)
 	}
 	switch {
-	case g.sum() != s.seen: // it has come during the turn
+	case g.sum() != s.seen: // a WRITE has arrived during this turn
 		park.Cancel()
 	case g.waking == wakingByBell:
 		park.SleepOn(bell, Now()+int64(nap))

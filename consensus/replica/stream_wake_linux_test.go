@@ -12,8 +12,9 @@ import (
 	"exchange/testnet"
 )
 
-// A loop's nap outlasts the test, so only a WRITE can end it, whether that comes just before the
-// sleep or during it. The sleeper keeps its processor, and would delay a garbage collection.
+// The loop's sleep is longer than the test, so only a WRITE can end it. The WRITE arrives either
+// just before the sleep or during it. Garbage collection is off, because the sleeping thread keeps
+// its processor and would block a collection.
 func TestAWriteEndsTheSleep(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
@@ -49,11 +50,12 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 				defer close(done)
 				runtime.LockOSThread() // the thread ends with the goroutine
 				_ = unix.PthreadSigmask(unix.SIG_BLOCK, &noPreemption, nil)
-				for sleeper.own.end = 8; ; { // a record is under way
+				// A nonzero end makes the follower expect a WRITE, as if it had a record in flight.
+				for sleeper.own.end = 8; ; {
 					sleeper.beginTurn()
 					seen.Store(sleeper.rings.control(2, wordPushed))
 					if seen.Load()%2 == 0 {
-						time.Sleep(100 * time.Microsecond) // the next WRITE comes during the turn
+						time.Sleep(100 * time.Microsecond) // lets the next WRITE arrive during the turn
 					}
 					sleeper.r.park.Prepare()
 					if sleeper.r.Stopping() {
@@ -78,13 +80,13 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 	}
 }
 
-// noPreemption has the signal by which Go would end a long sleep.
+// noPreemption contains SIGURG, the signal with which the Go runtime would interrupt a long sleep.
 var noPreemption = func() (set unix.Sigset_t) {
 	set.Val[0] = 1 << (unix.SIGURG - 1)
 	return set
 }()
 
-// ringsAlone opens the memory of streams for a replica without consensus.
+// ringsAlone opens the memory for streams of a replica that runs no consensus.
 func ringsAlone(t *testing.T, cfg Config, id int) *Streams {
 	cfg.ID = id
 	r := newReplica(cfg, new(relay))

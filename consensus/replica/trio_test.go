@@ -15,26 +15,27 @@ import (
 	"exchange/testnet"
 )
 
-// trio is three replicas with journals in one process, connected over TCP.
+// trio runs three replicas with journals in one process, connected over TCP.
 type trio struct {
 	t       *testing.T
 	dir     string
 	members []Member
 	change  func(*Config)
-	late    time.Duration // what other members wait for an answer
-	// refuses answers a request in the place of a replica, or returns false.
+	late    time.Duration // the delay before a replica answers an HTTP request
+	// refuses, if not nil, may answer an HTTP request in place of the replica. It returns false to
+	// let the replica answer.
 	refuses  func(http.ResponseWriter, *http.Request) bool
-	unknown  int // commands that were repeated, and may have been executed twice
+	unknown  int // how many commands were repeated, and may have been executed twice
 	services [8]*Service
 	machines [8]*history
-	first    [8]string // the state that a replica's configuration gives
+	first    [8]string // each replica's initial state
 	servers  [8]*http.Server
 	ended    [8]chan error
 
-	mu       sync.Mutex // what follows
+	mu       sync.Mutex // guards the following fields
 	taken    [8][]Transfer
 	replayed [8]Replay
-	stopped  bool // a replica was stopped, so a copy of its snapshot may fail
+	stopped  bool // set once a replica was stopped, so copying its snapshot may fail
 }
 
 func newTrio(t *testing.T, change func(*Config)) *trio {
@@ -119,7 +120,7 @@ func (c *trio) stop(id int) {
 	c.services[id] = nil
 }
 
-// wait waits until something is so, for as long as the test may run.
+// wait polls until is returns true, and fails the test after a minute.
 func (c *trio) wait(what string, is func() bool) {
 	c.t.Helper()
 	for until := time.Now().Add(time.Minute); !is(); time.Sleep(time.Millisecond) {
@@ -134,8 +135,9 @@ func (c *trio) wait(what string, is func() bool) {
 	}
 }
 
-// leader waits until a replica leads, and all that run have the state, a vote, and a journal that
-// counts if they have one. A test that stops them earlier finds what a late member leaves.
+// leader returns the leader's id. It first waits until every running replica has caught up, and its
+// journal counts if it has one. A test that stopped the replicas earlier would find the incomplete
+// journal of a slow member.
 func (c *trio) leader() (leader int) {
 	c.t.Helper()
 	c.wait("a leader, the others vote, and their journals count", func() bool {
@@ -157,7 +159,7 @@ func (c *trio) leader() (leader int) {
 	return leader
 }
 
-// execute executes commands at the leader.
+// execute executes the given number of commands at the leader.
 func (c *trio) execute(commands int) {
 	c.t.Helper()
 	for done := 0; done < commands; {
@@ -169,7 +171,8 @@ func (c *trio) execute(commands int) {
 	}
 }
 
-// text is the state of a replica that runs; empty: it has none, and may be restoring one.
+// text returns the state of a running replica. It returns "" if the replica has no state, for
+// example while it restores one.
 func (c *trio) text(id int) (text string) {
 	r := c.services[id].Replica()
 	r.Do(func() {
@@ -180,7 +183,7 @@ func (c *trio) text(id int) (text string) {
 	return text
 }
 
-// equal waits until all that run have applied the same.
+// equal waits until all running replicas have the same state.
 func (c *trio) equal() {
 	c.t.Helper()
 	c.wait("equal states", func() bool {

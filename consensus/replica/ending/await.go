@@ -5,11 +5,13 @@ import (
 	"time"
 )
 
-// awaitPatience bounds Await: a process that has ended stays in its group until somebody reaps it.
+// awaitPatience limits how long Await waits. The limit is needed because a process that has ended
+// stays in its process group until it is reaped.
 const awaitPatience = 250 * time.Millisecond
 
-// Await is for the parent of a process that has ended, and had a process group of its own. It waits
-// until the keeper has ended too, which outlives a process that was killed.
+// Await waits until the watchdog of the ended process pid has ended too, because the watchdog
+// outlives a killed process. The parent of that process calls it. The process must have had its own
+// process group.
 func Await(pid int) {
 	for began := time.Now(); syscall.Kill(-pid, 0) == nil && time.Since(began) < awaitPatience; {
 		time.Sleep(time.Millisecond)

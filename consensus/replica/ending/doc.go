@@ -1,10 +1,12 @@
-// Package ending lets a killed process end quickly for its clients.
+// Package ending makes sure that clients notice quickly when a process is killed.
 //
-// The kernel closes a dead process's connections when all its threads have ended and its memory is
-// free. A thread that waits for the disk delays that, and so does much memory. Meanwhile clients do
-// not know that it is dead, and others still connect to it. CloseFirst starts the keeper: a process
-// that shares the memory and the open files, resets the connections when the first thread has died,
-// and frees the memory later.
+// The kernel closes a dead process's connections only after all its threads have ended and its
+// memory is freed. A thread that waits for a disk delays that, and so does a large memory.
+// Meanwhile clients do not know that the process is dead, and new clients can still connect.
 //
-// So a killed process's locks and ports may outlast it by about a millisecond.
+// CloseFirst therefore starts a watchdog, which the code and ps call the keeper. It is a second
+// process that shares the memory and the open files. It resets the connections as soon as the first
+// thread has died, and frees the memory later.
+//
+// As a result, a killed process's locks and ports may outlast it by about a millisecond.
 package ending

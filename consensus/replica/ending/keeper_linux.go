@@ -14,42 +14,48 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keeper starts the process that shares this one's memory and files, and returns its id there. Over
-// there it never returns. It uses no stack, since that is its parent's, and so all signals must be
-// blocked. Its steps:
+// keeper starts the watchdog process, which shares this process's memory and files. In the parent
+// it returns the watchdog's process id, or a negative errno. In the watchdog it never returns. The
+// watchdog must not use the stack, which belongs to the parent, so the caller must block all
+// signals. The watchdog takes these steps:
 //
-//  1. It waits for the death of the thread that has started it. The signal for that is SIGCONT,
-//     which also reaches a stopped process: that would keep all files open.
-//  2. After the grace it resets the TCP sockets, also those that listen. Inherited ones may be in
-//     use elsewhere; it knows the others by FD_CLOEXEC.
-//  3. It gives up its share of the files, waits until the whole parent has ended, and lingers.
+//  1. It waits for the death of the thread that started it. The signal for that is SIGCONT, because
+//     that signal also reaches a stopped watchdog, which would otherwise keep all files open.
+//  2. After the time grace, it resets the TCP sockets, including the listening ones. It resets only
+//     sockets with FD_CLOEXEC. The others were inherited, and may be in use elsewhere.
+//  3. It gives up its share of the files, waits until the whole parent process has ended, and exits
+//     after the time linger.
 func keeper(parent uintptr) (pid uintptr)
 
 var (
-	keeperID int           // 0: there is none
-	released chan struct{} // ends the thread that has started it
+	keeperID int           // the watchdog's process id; 0 if there is no watchdog
+	released chan struct{} // closed to end the thread that started the watchdog
 )
 
-// What the keeper gives to the kernel.
+// The assembly code passes these variables to its system calls.
 var (
 	deathSignal = uint64(1) << (unix.SIGCONT - 1)
 	signalInfo  unix.Siginfo
-	// grace is about what the next leader needs to listen. Clients that come sooner are refused
-	// everywhere, and pause.
+	// grace is about how long the next leader needs until it listens. Clients that reconnected
+	// sooner would be refused by every replica, and would then pause.
 	grace      = unix.Timespec{Nsec: 300_000}
 	noAddress  = unix.RawSockaddr{Family: unix.AF_UNSPEC}
 	parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
-	// linger is how long the keeper outlives its parent. Freeing the memory takes a processor for
-	// some ten milliseconds, which the next leader and its clients may need first.
+	// linger is how long the watchdog outlives its parent. Its exit frees the memory, which
+	// occupies a processor for tens of milliseconds. The next leader and its clients may need that
+	// processor first.
 	linger = unix.Timespec{Nsec: 40_000_000}
 )
 
-// CloseFirst has this process's connections reset as soon as it ends without Release. Call it once,
-// when the process starts. An error means that everything stays as it was.
+// CloseFirst starts the watchdog, which resets this process's connections as soon as the process
+// ends without Release. Call it once, when the process starts. After an error, the process runs as
+// before, without a watchdog.
 func CloseFirst() error {
 	started, release := make(chan error), make(chan struct{})
 	go func() {
-		runtime.LockOSThread() // for good: the end of this thread counts as the process's
+		// The thread is never unlocked. The watchdog treats the end of this thread as the end of
+		// the process.
+		runtime.LockOSThread()
 		err := startKeeper()
 		started <- err
 		if err == nil {
@@ -63,7 +69,7 @@ func CloseFirst() error {
 	return nil
 }
 
-const shortestSlice = 100_000 // ns
+const shortestSlice = 100_000 // in ns
 
 func startKeeper() error {
 	var all, before unix.Sigset_t
@@ -73,7 +79,8 @@ func startKeeper() error {
 	if err := unix.PthreadSigmask(unix.SIG_SETMASK, &all, &before); err != nil {
 		return err
 	}
-	// It takes this thread's name, so that ps and top tell it from its parent.
+	// The watchdog inherits this thread's name. Rename the thread for a moment, so that ps and top
+	// show the watchdog as "keeper".
 	const name = "/proc/thread-self/comm"
 	if own, err := os.ReadFile(name); err == nil && os.WriteFile(name, []byte("keeper"), 0) == nil {
 		defer os.WriteFile(name, bytes.TrimSuffix(own, []byte("\n")), 0)
@@ -84,7 +91,8 @@ func startKeeper() error {
 		return syscall.Errno(-pid)
 	}
 	keeperID = pid
-	// With a short time slice it need not wait for the end of another thread's when it wakes.
+	// With a short time slice, the watchdog does not have to wait for the end of another thread's
+	// slice when it wakes.
 	if attr, err := unix.SchedGetAttr(pid, 0); err == nil {
 		attr.Runtime = shortestSlice
 		_ = unix.SchedSetAttr(pid, attr, 0)
@@ -92,8 +100,8 @@ func startKeeper() error {
 	return nil
 }
 
-// Release ends the process that CloseFirst has started, and waits for that. Call it before an
-// orderly end, so that nothing outlives this process.
+// Release ends the watchdog that CloseFirst started, and waits for it. Call Release before an
+// orderly exit, so that nothing outlives this process.
 func Release() {
 	if keeperID == 0 {
 		return

@@ -1,6 +1,7 @@
 #include "textflag.h"
 
-// After so many descriptors in a row that are not open, the rest is left to the kernel.
+// The scan of file descriptors stops after GAP closed descriptors in a row. The kernel closes any
+// later ones.
 #define GAP 64
 
 // func keeper(parent uintptr) (pid uintptr)
@@ -37,11 +38,11 @@ watch:
 	MOVQ $8, R10
 	MOVQ $128, AX // rt_sigtimedwait
 	SYSCALL
-	CMPQ AX, $-4  // EINTR: it was stopped and continued
+	CMPQ AX, $-4 // EINTR: the watchdog was stopped and continued
 	JEQ  watch
 	TESTQ AX, AX
 	JLT  end
-	CMPL R12, 16(SI) // the sender
+	CMPL R12, 16(SI) // is the signal's sender the parent?
 	JNE  watch
 
 died:
@@ -49,7 +50,7 @@ died:
 	XORL SI, SI
 	MOVQ $35, AX // nanosleep
 	SYSCALL
-	MOVQ $-1, DI // the descriptor
+	MOVQ $-1, DI // DI is the file descriptor being scanned
 
 open:
 	MOVQ $GAP, R13
@@ -80,14 +81,14 @@ closed:
 	JNE  end
 	MOVQ R12, DI
 	XORL SI, SI
-	MOVQ $434, AX // pidfd_open: gives 0, since nothing else is open
+	MOVQ $434, AX // pidfd_open: returns descriptor 0, because no other file is open
 	SYSCALL
 	TESTQ AX, AX
 	JNE  stay
 	MOVQ $110, AX // getppid
 	SYSCALL
 	CMPQ AX, R12
-	JNE  stay     // the parent ended before
+	JNE  stay // the parent has already ended
 
 sleep:
 	LEAQ ·parentEnds(SB), DI

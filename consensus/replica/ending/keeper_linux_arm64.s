@@ -1,6 +1,7 @@
 #include "textflag.h"
 
-// After so many descriptors in a row that are not open, the rest is left to the kernel.
+// The scan of file descriptors stops after GAP closed descriptors in a row. The kernel closes any
+// later ones.
 #define GAP 64
 
 // func keeper(parent uintptr) (pid uintptr)
@@ -35,10 +36,10 @@ watch:
 	MOVD $8, R3
 	MOVD $137, R8 // rt_sigtimedwait
 	SVC
-	CMN  $4, R0   // EINTR: it was stopped and continued
+	CMN  $4, R0 // EINTR: the watchdog was stopped and continued
 	BEQ  watch
 	TBNZ $63, R0, end
-	MOVW 16(R1), R0 // the sender
+	MOVW 16(R1), R0 // the process id of the signal's sender
 	CMP  R19, R0
 	BNE  watch
 
@@ -47,7 +48,7 @@ died:
 	MOVD $0, R1
 	MOVD $101, R8 // nanosleep
 	SVC
-	MOVD $-1, R20 // the descriptor
+	MOVD $-1, R20 // R20 is the file descriptor being scanned
 
 open:
 	MOVD $GAP, R21
@@ -78,13 +79,13 @@ closed:
 	CBNZ R0, end
 	MOVD R19, R0
 	MOVD $0, R1
-	MOVD $434, R8 // pidfd_open: gives 0, since nothing else is open
+	MOVD $434, R8 // pidfd_open: returns descriptor 0, because no other file is open
 	SVC
 	CBNZ R0, stay
 	MOVD $173, R8 // getppid
 	SVC
 	CMP  R19, R0
-	BNE  stay     // the parent ended before
+	BNE  stay // the parent has already ended
 
 sleep:
 	MOVD $·parentEnds(SB), R0

@@ -21,8 +21,9 @@ import (
 
 const child = "ENDING_TEST_CHILD"
 
-// TestMain is also the process that is killed: it has a lock and a port. It sends each connection
-// away through file 3, where it stays open as with a thread that waits for the disk.
+// TestMain also runs the child process that the tests kill. The child holds a lock and listens on a
+// port. It sends each accepted socket through file descriptor 3, so that the socket stays open
+// after the kill, as it would while a thread waits for a disk.
 func TestMain(m *testing.M) {
 	if os.Getenv(child) == "" {
 		os.Exit(m.Run())
@@ -50,7 +51,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// victim is a process with a keeper, and a client of it.
+// victim is a child process that has a watchdog, together with a client connection to it.
 type victim struct {
 	*exec.Cmd
 	lock, keeper string
@@ -92,7 +93,8 @@ func startVictim(t *testing.T, inherited ...*os.File) *victim {
 	return v
 }
 
-// kill ends it, and sees that its connection is reset, its keeper ends and its lock becomes free.
+// kill kills the process. It checks that the connection is reset, the watchdog ends, and the lock
+// becomes free.
 func (v *victim) kill(t *testing.T) {
 	check(t, v.Process.Kill())
 	if _, err := v.conn.Read(make([]byte, 1)); !errors.Is(err, unix.ECONNRESET) {
@@ -131,7 +133,8 @@ func carries(t *testing.T, from io.Writer, to io.Reader) {
 
 func TestKilled(t *testing.T) { startVictim(t).kill(t) }
 
-// Ctrl-Z and fg are no death, and a keeper that is stopped still notices one.
+// The watchdog does not mistake Ctrl-Z and fg for the death of its parent. A stopped watchdog still
+// notices a real death.
 func TestStoppedKeeper(t *testing.T) {
 	v := startVictim(t)
 	for range 20 {
@@ -140,14 +143,16 @@ func TestStoppedKeeper(t *testing.T) {
 		time.Sleep(2 * time.Millisecond)
 		carries(t, v.conn, v.conn)
 	}
-	for stateOf(v.keeper) != 'S' { // it may not have begun to watch
+	// Wait until the watchdog sleeps, because it may not have begun to watch yet.
+	for stateOf(v.keeper) != 'S' {
 		time.Sleep(time.Millisecond)
 	}
 	v.signalKeeper(t, unix.SIGSTOP)
 	v.kill(t)
 }
 
-// A log may go to a socket that others write to as well.
+// The watchdog must not reset inherited sockets. For example, the server log may go to a socket
+// that other processes write to as well.
 func TestInheritedSocketsStay(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
@@ -180,7 +185,8 @@ func childrenOf(t *testing.T, pid int) (all []string) {
 	return all
 }
 
-// stateOf is a process's state as ps shows it. One that is gone counts as a zombie.
+// stateOf returns a process's state as ps shows it. A process that no longer exists counts as a
+// zombie.
 func stateOf(pid string) byte {
 	text, _ := os.ReadFile("/proc/" + pid + "/stat")
 	if _, state, there := strings.Cut(string(text), ") "); there {

@@ -2,8 +2,8 @@
 
 package ending
 
-// CloseFirst changes nothing here.
+// CloseFirst does nothing on this system.
 func CloseFirst() error { return nil }
 
-// Release has nothing to end here.
+// Release does nothing on this system.
 func Release() {}

@@ -7,38 +7,44 @@ import (
 	"exchange/internal/planted"
 )
 
-// After a change of members, journals may end with different voters. Among the promises, the
-// journal that goes furthest says whose promises are needed. Every member promises, also one
-// without a vote: it may have the only copy of a change, or not know of its own seat.
+// After a change of members, journals may end with different sets of voters. The longest journal
+// among the promises determines whose promises are needed. Non-voters promise too in this case. A
+// non-voter may have the only copy of a change, or may not know yet that it has become a voter.
 //
-// That is safe because a leader proposes a change only when a majority of the voters has synced the
-// change before it. So if a majority of some voters has promised, and none of their journals has
-// the next change, there is no change after that one. Two coordinators then count voters that
-// differ by one seat at most, and their majorities overlap (consensus/model/restart.pml).
+// This is safe because a leader proposes a change only when a majority of the voters has synced the
+// previous change. Suppose that a majority of some set of voters has promised, and that none of
+// their journals has the next change. Then no change after that next one exists. So the sets of
+// voters that two coordinators use differ by at most one member, and their majorities overlap
+// (consensus/model/restart.pml).
 
-// List says who votes at the end of a journal.
+// List names the voters at the end of a journal.
 type List struct {
-	Version uint64 // 0: the journal has no change of members
+	Version uint64 // 0 if the journal contains no change of members
 	Seats   consensus.Seats
-	// Founded is that of the cluster that made the change; 0: not known. A cluster that was founded
-	// from a backup begins with the members of its configuration.
+	// Founded is the id of the cluster that made the change, or 0 if that is not known. A cluster
+	// that was founded from a backup ignores the backup's list, and begins with the members in its
+	// configuration.
 	Founded uint64
 	// TookOver is the TakeOver.At of the epoch in which the change was made.
 	TookOver uint64
 }
 
-// Holds tells whether the list counts in an epoch.
+// Holds reports whether the list applies in the epoch. It does not if it was made by another
+// cluster.
 func (l List) Holds(in Epoch) bool {
 	return l.Version > 0 && in.Number > 0 && !in.another(Origin{Founded: l.Founded})
 }
 
-// SetList says who votes at the end of the journal. The host calls it with each Stored and Left.
+// SetList tells the member who the voters are at the end of the journal. The host calls it together
+// with each Stored and Left.
 func (m *Member) SetList(l List) { m.list = l }
 
-// SetPeers says that the members have changed, and which ones to talk to. No majority depends on
-// them.
+// SetPeers tells the member that the members have changed, and which members to talk to. Majorities
+// are not computed from these ids, but from the lists in the journals.
 func (m *Member) SetPeers(ids []int) {
-	m.cfg.Members, m.cfg.NonVoters, m.changed = slices.Sorted(slices.Values(ids)), nil, true
+	m.cfg.Members = slices.Sorted(slices.Values(ids))
+	m.cfg.NonVoters = nil
+	m.changed = true
 	clear(m.guests)
 	clear(m.successors)
 	for id := range m.peers {
@@ -60,14 +66,15 @@ func (m *Member) ownVoters() (consensus.Seats, uint64) {
 	return m.seats, 0
 }
 
-// votersOf returns the voters at the end of the journal that goes furthest.
+// votersOf returns the voters at the end of the longest journal among the given members.
 func (m *Member) votersOf(members map[int]Message) consensus.Seats {
 	own, _ := m.ownVoters()
 	if !m.changed || m.record.Begun.Number == 0 || planted.Bug("a restart counts the voters of the own journal") {
 		return own
 	}
 	furthest := Info{Seats: own}
-	for _, id := range m.cfg.Members { // in order, so that equal journals always give the same
+	// Iterate in a fixed order, so that journals of equal length always give the same result.
+	for _, id := range m.cfg.Members {
 		if i := members[id].Info; i.Counts && (!furthest.Counts || i.ahead(&furthest)) {
 			furthest = i
 		}
@@ -75,7 +82,7 @@ func (m *Member) votersOf(members map[int]Message) consensus.Seats {
 	return furthest.Seats
 }
 
-// presentVoters is votersOf all members that answer.
+// presentVoters returns the voters at the end of the longest journal among all members that answer.
 func (m *Member) presentVoters() consensus.Seats {
 	if !m.changed {
 		return m.votersOf(nil)
@@ -89,8 +96,8 @@ func (m *Member) presentVoters() consensus.Seats {
 	return m.votersOf(all)
 }
 
-// livingVoters returns the voters of a cluster that lives. Members without journals may have made
-// changes that no journal has.
+// livingVoters returns the voters of a live cluster. It also uses the lists of running members,
+// because members without journals may have made changes that no journal contains.
 func (m *Member) livingVoters() consensus.Seats {
 	voters := m.presentVoters()
 	_, newest := m.ownVoters()
@@ -107,17 +114,19 @@ func (m *Member) livingVoters() consensus.Seats {
 	return voters
 }
 
-// takesPart tells whether this member promises, accepts and coordinates.
+// takesPart reports whether this member may promise, accept and coordinate.
 func (m *Member) takesPart() bool {
 	if m.changed {
 		return m.record.Begun.Number > 0 || m.votes()
 	}
 	_, list := m.ownVoters()
-	return m.votes() && list == 0 // SetPeers is about to be called
+	// If the journal has a change of members, wait for the host to call SetPeers.
+	return m.votes() && list == 0
 }
 
-// understands tells whether both this member and the sender know of changes, or neither has seen
-// one. An earlier program counts the members of its configuration.
+// understands reports whether this member and the sender count majorities in the same way. They do
+// if both know about changes of members, or if neither has seen a change. Earlier versions of the
+// program always count the members in their configuration.
 func (m *Member) understands(i *Info) bool {
 	if m.changed {
 		return i.Version >= version || i.List > 0

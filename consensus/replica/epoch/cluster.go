@@ -5,50 +5,57 @@ import (
 	"exchange/internal/planted"
 )
 
-// Which cluster a member belongs to: see "Clusters" in the package comment.
+// This file determines which cluster a member belongs to. See "Clusters" in the package comment.
 
-// awaitCalls is for how many ticks after its start a member does not give up for another cluster.
-// Its own one may live at other addresses, and call it.
+// awaitCalls is how many ticks a member waits after its start before it may fail because another
+// cluster answers. Its own cluster may be live at other addresses, and needs that time to contact
+// it.
 const awaitCalls = 60
 
-// MayFound gives the number of a cluster that this member founds. With 0 it takes no part in
-// founding one. A host that never calls it founds clusters with the time as their number.
+// MayFound sets the cluster id that this member uses if it founds a cluster. With 0, the member
+// takes no part in founding a cluster. If the host never calls MayFound, the current time is used
+// as the id.
 func (m *Member) MayFound(number uint64) { m.founds, m.held = number, number == 0 }
 
 // Begun returns the latest epoch that is known to have begun.
 func (m *Member) Begun() Epoch { return m.record.Begun }
 
-// barred tells whether the next epoch would be the first, and the host does not allow that, or
-// would be one beside a takeover.
+// barred reports whether this member must not help to begin the next epoch. That is so if the epoch
+// would found a cluster and the host forbids that, or if the member has missed a takeover.
 func (m *Member) barred() bool { return m.held && m.record.Begun.Number == 0 || m.missedTakeOver() }
 
-// Identify gives its cluster's number to an epoch that began without one; 0: the host knows none.
+// Identify sets the cluster id of an epoch that began without one. It does nothing if number is 0,
+// which means that the host knows no id.
 func (m *Member) Identify(number uint64) {
 	r := &m.record
 	if r.Begun.Number > 0 && r.Begun.Founded == 0 && number != 0 {
-		r.Begun.Founded, m.save = number, true
+		r.Begun.Founded = number
+		m.save = true
 	}
 }
 
-// HasJournal tells whether this member's journal is part of its cluster's history, or was.
+// HasJournal reports whether this member has a usable journal that is, or once was, part of its
+// cluster's history.
 func (m *Member) HasJournal() bool { return m.record.Log > 0 && !m.lost }
 
-// meetCluster takes a message from a member of another cluster. It returns true if this member has
-// gone over to that cluster.
+// meetCluster handles a message from a member of another cluster. It returns true if this member
+// has moved to that cluster.
 func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
-	// A journal that leads to no state may still be repaired, so only an operator gives it up.
+	// A journal from which no state can be restored may still be repaired. So only an operator's
+	// request gives it up.
 	givenUp := m.lost && in.Forced && !planted.Bug("a lost journal refuses an order")
 	m.strangers[in.From] = (peer{*i, m.tick})
 	if m.record.Log == 0 || givenUp {
-		// It has nothing to lose. Its own cluster may be the one that was given up.
+		// This member has no entries to lose, and its own cluster may be the one that was given up.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
 		if goesOver {
 			m.forget()
 		}
 		return goesOver
 	}
-	// A call proves nothing: any cluster may have this member's address by mistake.
+	// Only answers to this member's own requests count. An incoming request proves nothing, because
+	// any cluster may have this member's address by mistake.
 	if in.Kind == Tell {
 		m.successors[in.From] = peer{*i, m.tick}
 	}

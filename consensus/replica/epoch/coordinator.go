@@ -7,15 +7,24 @@ import (
 	"exchange/internal/planted"
 )
 
-// Tick is called at regular intervals, some ten ms.
+// A coordinator is the proposer of Paxos. One attempt takes these steps:
 //
-//  1. Ask the others what they are.
-//  2. Start in the epoch that has begun, if this member accepted its base or if it lives.
-//  3. Otherwise agree on the next epoch.
+//  1. Tick waits until the members that answer could begin the next epoch (Enough).
+//  2. stand takes a new ballot, and coordinate sends Prepare until there are enough promises.
+//  3. choose picks the base, and coordinate sends Accept until a majority has accepted.
+//  4. The coordinator announces the new epoch, and each member starts in it (enter).
+
+// Tick advances the member's timers. The host calls it at regular intervals, which are 20 ms in
+// package replica. It takes these steps:
+//
+//  1. It asks the other members for their Info.
+//  2. It starts in the latest epoch, if this member accepted its base or the cluster is live.
+//  3. Otherwise it works towards an agreement on the next epoch.
 func (m *Member) Tick() {
 	m.tick++
 	if every := m.pause(); m.tick%every == 1 {
-		m.sendAll(Message{Kind: Ask, Forced: m.order != nil}) // see meetCluster
+		// Forced lets an empty member of another cluster move to this one: see meetCluster.
+		m.sendAll(Message{Kind: Ask, Forced: m.order != nil})
 	}
 	if m.tick-m.noted >= noteEvery {
 		m.Note()
@@ -42,7 +51,8 @@ func (m *Member) Tick() {
 	}
 }
 
-// pause is the time between two questions to the others. In a living cluster few are needed.
+// pause returns the number of ticks between two rounds of Ask. A live cluster needs them less
+// often.
 func (m *Member) pause() int {
 	if m.runs && m.lives {
 		return calm
@@ -50,7 +60,7 @@ func (m *Member) pause() int {
 	return askEvery
 }
 
-// answered tells whether all other members answer and none of them runs.
+// answered reports whether all other voters answer, and none of them is running.
 func (m *Member) answered() bool {
 	voters := m.presentVoters()
 	for _, id := range m.cfg.Members {
@@ -61,7 +71,8 @@ func (m *Member) answered() bool {
 	return true
 }
 
-// enter starts in the epoch that has begun.
+// enter tries to start in the latest epoch that has begun. It returns true if the member starts, or
+// is waiting to join the live cluster. It returns false if a new epoch may be needed.
 func (m *Member) enter() bool {
 	r := &m.record
 	if r.Begun.Number == 0 {
@@ -84,7 +95,8 @@ func (m *Member) enter() bool {
 	if !lives {
 		return false
 	}
-	m.standAt, m.ballot, m.chosen, m.wants = m.tick+patience, 0, nil, nil
+	m.standAt = m.tick + patience
+	m.ballot, m.chosen, m.wants = 0, nil, nil
 	if m.lost {
 		m.lost = false
 		m.replaced()
@@ -95,13 +107,17 @@ func (m *Member) enter() bool {
 		return true
 	}
 	if r.Promised != 0 && !r.Fresh {
-		// The cluster lives without this member. Another number makes its promise void.
-		r.Directory, r.Fresh, m.save = r.Directory+1, true, true
+		// The member has promised to leave the epoch, but the cluster is still live. A new
+		// directory number cancels that promise.
+		r.Directory++
+		r.Fresh = true
+		m.save = true
 		return true
 	}
 	voters := m.livingVoters()
-	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) && !planted.Bug("replaced directory not registered") {
-		return true // it waits until they have stored the number of the directory
+	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) &&
+		!planted.Bug("replaced directory not registered") {
+		return true // wait until a majority has stored this directory's number
 	}
 	r.Promised = 0
 	r.acceptNone()
@@ -109,9 +125,9 @@ func (m *Member) enter() bool {
 	return true
 }
 
-// begins tells whether this member accepted the base of the epoch that has begun, and has not
-// started in it yet. It starts before it takes part in an attempt at the next one: otherwise some
-// that have started would wait there for those that have not, for ever.
+// begins reports whether this member has accepted the base of the latest epoch, and has not started
+// in that epoch yet. Such a member must start before it takes part in a ballot for the next epoch.
+// Otherwise the members that have already started would wait for it for ever.
 func (m *Member) begins() bool {
 	r := &m.record
 	return m.votes() && r.Log == r.Begun.Number && r.Entered < r.Begun.Number && r.Promised == 0 && m.counts()
@@ -120,14 +136,15 @@ func (m *Member) begins() bool {
 func (m *Member) starts(voter bool) {
 	r := &m.record
 	m.start = &Start{Epoch: r.Begun, Voter: voter}
-	r.Entered, r.Since, m.save = r.Begun.Number, m.now, true
+	r.Entered, r.Since = r.Begun.Number, m.now
+	m.save = true
 	r.Fetched = r.Fetched || r.Log == 0
 	if r.Log == r.Begun.Number && !r.Logged && (r.Policy == 0 || m.cfg.Policy < r.Policy) {
 		r.Policy = m.cfg.Policy
 	}
 }
 
-// Enough tells whether the members that answer at present could begin the next epoch.
+// Enough reports whether the members that currently answer could begin the next epoch.
 func (m *Member) Enough() bool {
 	if !m.takesPart() || m.barred() {
 		return false
@@ -136,7 +153,8 @@ func (m *Member) Enough() bool {
 	return m.enough(all) || m.acceptedAnOrder() && majorityOf(m.votersOf(all), counting(all))
 }
 
-// answering returns what this member has, and the others that answer and are in no living cluster.
+// answering returns the Info of this member, and of each other member that answers and is not in a
+// live cluster. Each Info is wrapped in a Message, like a promise.
 func (m *Member) answering() map[int]Message {
 	all := map[int]Message{m.cfg.ID: {Info: m.info()}}
 	for id, p := range m.peers {
@@ -147,7 +165,7 @@ func (m *Member) answering() map[int]Message {
 	return all
 }
 
-// enough tells whether a base may be chosen from the promises.
+// enough reports whether these promises suffice to choose a base.
 func (m *Member) enough(promises map[int]Message) bool {
 	voters, given := m.votersOf(promises), idsOf(promises)
 	switch {
@@ -164,8 +182,8 @@ func (m *Member) enough(promises map[int]Message) bool {
 	return m.lossless(promises)
 }
 
-// lossless tells whether the journals of the promises are sure to have everything that was released
-// (see the package comment).
+// lossless reports whether the journals of the promising members are certain to contain every
+// released entry. See "When promises are enough" in the package comment.
 func (m *Member) lossless(promises map[int]Message) bool {
 	voters := m.votersOf(promises)
 	all, counts, unbroken := voters.Count(), 0, 0
@@ -188,28 +206,33 @@ func (m *Member) lossless(promises map[int]Message) bool {
 	}
 }
 
-// stand begins an attempt as coordinator, with its own promise.
+// stand makes this member a coordinator with a new ballot, and records its own promise.
 func (m *Member) stand() {
 	r := &m.record
 	m.claim()
 	m.ballot = r.Promised.next(m.cfg.ID)
 	m.ballots++
-	r.Promised, r.Fresh, m.save = m.ballot, false, true
-	m.began, m.chosen, m.accepted = m.tick, nil, map[int]bool{}
+	r.Promised, r.Fresh = m.ballot, false
+	m.save = true
+	m.began = m.tick
+	m.chosen = nil
+	m.accepted = map[int]bool{}
 	own := m.promised(Message{Epoch: r.Begun.Number + 1, Ballot: m.ballot})
 	own.Info = m.Info()
 	m.promises = map[int]Message{m.cfg.ID: own}
 	m.coordinate()
 }
 
-// coordinate continues the attempt.
+// coordinate takes the next step of this coordinator's ballot: it sends Prepare, chooses the base,
+// sends Accept, or announces the new epoch.
 func (m *Member) coordinate() {
 	r := &m.record
 	if m.chosen == nil {
 		if m.ready() {
 			m.chosen = m.choose()
 		} else if m.tick-m.began > m.ballotLasts() {
-			m.ballot = 0 // another ballot, after the others had their turn
+			// Give this ballot up. The other members get a chance before this member tries again.
+			m.ballot = 0
 			m.standAt = m.tick + 1 + m.rank()*grace
 			return
 		}
@@ -238,8 +261,8 @@ func (m *Member) coordinate() {
 	}
 }
 
-// ready tells whether the base can be chosen. With enough promises the coordinator still waits a
-// little for the rest, so that these members are voters from the beginning.
+// ready reports whether the base can be chosen. A coordinator with enough promises still waits a
+// little for the remaining ones, so that those members are voters from the start of the epoch.
 func (m *Member) ready() bool {
 	if m.barred() {
 		return false
@@ -252,10 +275,13 @@ func (m *Member) ready() bool {
 		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
 }
 
-// completes returns the value that was accepted under the highest ballot, if it has to be proposed
-// again, whatever it was chosen from. Only a majority of journals shows that its epoch has not run.
-// An empty member may have run in it before it lost its directory, so an order that needs such a
-// member begins a new history instead.
+// completes returns the promise whose value was accepted under the highest ballot, if that value
+// must be proposed again. Otherwise it returns nil. It does not matter which journals the value was
+// chosen from.
+//
+// Only a majority of journals proves that the value's epoch has not run yet. An empty member may
+// have run in that epoch before it lost its directory. So an operator's request that needs an empty
+// member for its majority begins a new history instead.
 func (m *Member) completes(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
 	if m.record.Begun.Number == 0 && m.order == nil || planted.Bug("an epoch that may have run is completed") {
@@ -265,7 +291,8 @@ func (m *Member) completes(promises map[int]Message) (highest *Message) {
 		return nil
 	}
 	for _, p := range promises {
-		// Only an operator completes a takeover. If it has begun somewhere, it wins anyway.
+		// An accepted takeover is skipped, because only an operator's request completes a takeover.
+		// If the takeover has already begun somewhere, it wins anyway.
 		if p.Took != 0 && p.TakeOver.At <= m.record.Begun.TakeOver.At && (highest == nil || p.Took > highest.Took) {
 			highest = &p
 		}
@@ -284,7 +311,8 @@ func counting(members map[int]Message) (ids consensus.Seats) {
 }
 
 // choose returns the next epoch. Its base is the value accepted under the highest ballot, or else
-// the end of the journal that goes furthest. In the first epoch only a restored backup has entries.
+// the end of the longest journal. With an operator's request, it is the end of this member's
+// journal. Before the first epoch, only a restored backup has entries.
 func (m *Member) choose() *Epoch {
 	next, promises := m.record.Begun, m.valid(m.promises)
 	if m.takesOver() {
@@ -305,7 +333,8 @@ func (m *Member) choose() *Epoch {
 		}
 		ran = ran || p.Info.Ran
 	}
-	// An order that only confirms what the members would choose anyway begins no new history.
+	// An operator's request begins no new history if the members would choose the same base without
+	// it.
 	forced := m.order != nil && (furthest.Last != m.last || !m.lossless(promises))
 	next.Base = furthest.Last
 	if forced {

@@ -6,22 +6,29 @@ import (
 	"exchange/internal/planted"
 )
 
-// Which directory of a member counts: see "A lost directory" in the package comment.
+// This file determines which directory of a member counts. See "A lost directory" in the package
+// comment.
 
-// claim gives the directory a number, because it is about to take part. The number is above that of
-// every directory of this member that the others know.
+// claim gives the directory a number, if it has none, because it is about to take part. The number
+// is higher than every directory number that the other members have reported for this member.
 func (m *Member) claim() {
 	if r := &m.record; r.Directory == 0 {
-		r.Directory, r.Fresh, m.save = max(m.cfg.Directory, m.highest+1), true, true
+		r.Directory = max(m.cfg.Directory, m.highest+1)
+		r.Fresh = true
+		m.save = true
 	}
 }
 
-// replaced says that another directory, or a later state of this one, has taken part since. The
-// journal stays, and counts again when the member has joined an epoch. Until then the directory has
-// no number, so that it does not in turn replace the other one.
+// replaced marks this directory as stale, because another directory, or a later version of this
+// one, has taken part in the meantime. The journal stays, and counts again when the member has
+// joined an epoch. Unless the member is running or starting, the directory stays without a number,
+// so that it does not replace the other directory in turn.
 func (m *Member) replaced() {
 	r := &m.record
-	r.Directory, r.Fresh, r.Stale, r.Promised = 0, true, r.Log > 0, 0
+	r.Directory = 0
+	r.Fresh = true
+	r.Stale = r.Log > 0
+	r.Promised = 0
 	r.acceptNone()
 	m.save = true
 	m.ballot, m.chosen, m.wants = 0, nil, nil
@@ -30,12 +37,12 @@ func (m *Member) replaced() {
 	}
 }
 
-// compareDirectories takes note of the sender's directory, and of what the sender knows about this
-// one. It returns false if the sender's directory has been replaced.
+// compareDirectories stores the sender's directory number, and checks whether the sender knows a
+// newer directory of this member. It returns false if the sender's own directory has been replaced.
 func (m *Member) compareDirectories(from int, i *Info) bool {
 	r := &m.record
 	if i.Begun.Number == 0 && r.Begun.Number > 0 {
-		return true // its numbers are those of a cluster that never began
+		return true // the sender's directory numbers belong to a cluster that never began
 	}
 	m.highest = max(m.highest, i.Others[m.cfg.ID])
 	if r.Directory != 0 && m.highest > r.Directory {
@@ -45,13 +52,15 @@ func (m *Member) compareDirectories(from int, i *Info) bool {
 	}
 	known := r.Others[from]
 	if i.Directory > known {
-		r.Others[from], m.save = i.Directory, true
+		r.Others[from] = i.Directory
+		m.save = true
 	}
 	return i.Directory == 0 || i.Directory >= known
 }
 
-// Note lets the member store what the journals of the others have. The host also calls it at its
-// end. What is known of a member that does not answer stays.
+// Note records how far the other members' journals go, and what this member has released. It keeps
+// what is known about members that do not answer. The member calls it regularly, and the host also
+// calls it when it stops.
 func (m *Member) Note() {
 	r := &m.record
 	m.noted = m.tick
@@ -60,28 +69,32 @@ func (m *Member) Note() {
 		clear(r.Logs)
 	}
 	if m.released > r.Released {
-		r.Released, m.save = m.released, true
+		r.Released = m.released
+		m.save = true
 	}
 	for id, p := range m.peers {
 		if p.Begun != r.Begun || !p.Counts {
 			continue
 		}
 		if p.Log > r.Logs[id] {
-			r.Logs[id], m.save = p.Log, true
+			r.Logs[id] = p.Log
+			m.save = true
 		}
 		if p.Log == r.Begun.Number && p.Last.Index > r.Stored[id] {
-			r.Stored[id], m.save = p.Last.Index, true
+			r.Stored[id] = p.Last.Index
+			m.save = true
 		}
 	}
 }
 
-// knowsMoreOf tells whether the sender of i has seen the member with a later journal than the
-// member has now: its directory is an old copy.
+// knowsMoreOf reports whether the sender of i has seen the member id with a longer journal than
+// that member has now. If so, the member's directory is an old copy.
 func (i *Info) knowsMoreOf(id int, now Info) bool {
 	return i.Begun == now.Begun && (i.Logs[id] > now.Log || i.Stored[id] > now.Last.Index)
 }
 
-// outdated tells whether any of the others knows that the member's directory is an old copy.
+// outdated reports whether any of the other members knows that the directory of the member id is an
+// old copy.
 func outdated(id int, of Info, others map[int]Message) bool {
 	for _, other := range others {
 		if other.Info.knowsMoreOf(id, of) {
@@ -91,8 +104,9 @@ func outdated(id int, of Info, others map[int]Message) bool {
 	return false
 }
 
-// valid returns the promises of directories that have not been replaced, also not by an older copy.
-// An operator may choose to continue with an old copy. The caller must not change the result.
+// valid returns the promises from directories that have not been replaced, and are not old copies.
+// With an operator's request, old copies are included, because the operator may choose to continue
+// from one. The caller must not change the result.
 func (m *Member) valid(promises map[int]Message) map[int]Message {
 	all := valid(promises)
 	for id, p := range promises {
@@ -103,8 +117,8 @@ func (m *Member) valid(promises map[int]Message) map[int]Message {
 	return all
 }
 
-// valid returns the promises of directories that have not been replaced. A directory without a
-// number gets a new one when it promises.
+// valid returns the promises from directories that have not been replaced. A directory without a
+// number is included, because it gets a new number when it promises.
 func valid(promises map[int]Message) map[int]Message {
 	all := promises
 	if planted.Bug("replaced directory not registered") {
@@ -120,7 +134,7 @@ func valid(promises map[int]Message) map[int]Message {
 	return all
 }
 
-// without returns a copy of the promises that lacks one member's.
+// without returns a copy of the promises without the promise of the member id.
 func without(promises map[int]Message, id int) map[int]Message {
 	rest := maps.Clone(promises)
 	delete(rest, id)

@@ -8,18 +8,19 @@ import (
 
 var three = []int{1, 2, 3}
 
-// tell lets a member receive what another one says of itself.
+// tell delivers one member's Info to another member.
 func tell(from, to *Member) {
 	to.Step(Message{Kind: Tell, From: from.cfg.ID, To: to.cfg.ID, Info: from.Info()})
 }
 
-// stoppedAt is a member with a journal of the first epoch.
+// stoppedAt returns a stopped member whose journal belongs to the first epoch and ends at index.
 func stoppedAt(id int, index uint64) *Member {
 	record := Record{Directory: 10, Begun: Epoch{Number: 1, Origin: Origin{Founded: 1}}, Log: 1, Entered: 1, Policy: Disk}
 	return New(Config{ID: id, Members: three, Policy: Disk}, record, consensus.Position{Index: index})
 }
 
-// countsAfterALateMount: replica 2 starts once without its disk while replica 1 waits.
+// countsAfterALateMount reports whether the journal of replica 2 still counts after that replica
+// has started once without its disk, while replica 1 was waiting.
 func countsAfterALateMount() bool {
 	other, real := stoppedAt(1, 5), stoppedAt(2, 5)
 	empty := New(Config{ID: 2, Members: three, Policy: Disk, Directory: 20, Ran: true}, Record{}, consensus.Position{})
@@ -36,7 +37,8 @@ func TestAnUnusedDirectoryReplacesNothing(t *testing.T) {
 	}
 }
 
-// oldCopyIsKnownAfterALoneStart: replica 3 has seen entry 20 at replica 2, and then runs alone.
+// oldCopyIsKnownAfterALoneStart reports whether replica 3 detects an old copy of replica 2's
+// directory. Replica 3 has seen entry 20 at replica 2, and has then restarted alone.
 func oldCopyIsKnownAfterALoneStart() bool {
 	m := stoppedAt(3, 20)
 	tell(stoppedAt(2, 20), m)

@@ -2,8 +2,9 @@ package epoch
 
 import "testing"
 
-// ticksUntilLeaving counts the ticks for which a member without a leader stays in its epoch, while
-// another member prepares the next one. So many of the others still run, also without a leader.
+// ticksUntilLeaving returns for how many ticks a member without a leader stays in its epoch, while
+// another member prepares the next epoch. othersRun is how many other members still run, also
+// without a leader.
 func ticksUntilLeaving(othersRun int) (ticks int) {
 	one, others := stoppedAt(1, 10), []*Member{stoppedAt(2, 10), stoppedAt(3, 10)}
 	for _, m := range append(others[:othersRun:othersRun], one) {

@@ -6,23 +6,28 @@ import (
 	"exchange/internal/planted"
 )
 
-// Which epoch is the later one: see "Histories" in the package comment.
+// This file determines which of two epochs is the later one. See "Histories" in the package
+// comment.
 
-// Applications make the ids of their sessions from the time of a history, so each history begins
-// later than the one before, whatever the clocks say: by historyStep, or by oldHistoryStep for
-// members of version 0. Those members store the time and pass it on unchanged. So the time itself
-// says whether the history began without them: then it is historyTag after a whole historyStep.
+// Applications derive their session ids from the time at which a history began. So each history
+// must begin later than the previous one, whatever the clocks say. It is later by at least
+// historyStep, or by at least oldHistoryStep if a member of version 0 takes part.
+//
+// Members of version 0 store the time and pass it on unchanged, so the time itself carries a tag. A
+// history that began without such members has a time that is a multiple of historyStep plus
+// historyTag.
 const (
 	historyStep    = uint64(time.Millisecond)
 	oldHistoryStep = uint64(10 * time.Second)
 	historyTag     = 1
 )
 
-// Tagged tells whether the history began without a member of version 0. The clock of such a member
-// gives a time with the tag once in a million.
+// Tagged reports whether the history began without any member of version 0. One time in a million,
+// the clock of such a member gives a tagged time by chance.
 func (o Origin) Tagged() bool { return o.History%historyStep == historyTag }
 
-// after tells whether e is a later epoch of the same cluster. Numbers count within one history.
+// after reports whether e is later than another epoch of the same cluster. Epoch numbers are
+// compared only within one history.
 func (e Epoch) after(other Epoch) bool {
 	if e.History != other.History && e.Number > 0 && other.Number > 0 && !planted.Bug("epochs ordered by number alone") {
 		return e.History > other.History
@@ -30,9 +35,10 @@ func (e Epoch) after(other Epoch) bool {
 	return e.Number > other.Number
 }
 
-// Memory names the memory of the epoch: replicas connect only if they have the same. Two histories
-// may give their epochs the same number, so the name includes the history. Members of version 0
-// know the number alone.
+// Memory returns a value that identifies the epoch to the transport. Replicas connect only if they
+// have the same value. Two histories may use the same epoch number, so the value includes the
+// history. For an untagged history it is only the epoch number, because members of version 0 know
+// nothing else.
 func (e Epoch) Memory() uint64 {
 	if !e.Tagged() {
 		return e.Number
@@ -40,7 +46,7 @@ func (e Epoch) Memory() uint64 {
 	return e.History + e.Number
 }
 
-// nextHistory is the time of a history that begins now, with these promises.
+// nextHistory returns the Origin.History for a history that begins now with these promises.
 func (m *Member) nextHistory(promises map[int]Message) uint64 {
 	step, tag, latest := historyStep, uint64(historyTag), m.record.Begun.History
 	for _, p := range promises {
@@ -52,8 +58,8 @@ func (m *Member) nextHistory(promises map[int]Message) uint64 {
 	return max(m.now, latest+step)/historyStep*historyStep + tag
 }
 
-// forked tells whether the sender of i and this member have both continued the cluster, each
-// without knowing of the other. Then neither may replace the other's journal.
+// forked reports whether the sender of i and this member have both continued the cluster, each
+// without knowing of the other. If so, neither journal may replace the other.
 func (m *Member) forked(i *Info) bool {
 	own, other := m.record.Begun, i.Begun
 	switch {
@@ -67,17 +73,19 @@ func (m *Member) forked(i *Info) bool {
 		return own.Base != other.Base
 	case planted.Bug("a later epoch wins without what was released"):
 		return false
-	case own.Number < other.Number: // each later base of a history has all that was released
+	// Within one history, the base of a later epoch must contain every released entry.
+	case own.Number < other.Number:
 		return max(m.record.Released, m.released) > other.Base.Index
 	}
 	return i.Released > own.Base.Index
 }
 
-// compareHistories learns the sender's epoch if that is a later one. It returns false if the two
+// compareHistories adopts the sender's epoch if that epoch is later. It returns false if the two
 // members cannot work together at present.
 func (m *Member) compareHistories(in *Message) bool {
 	i, own, living := &in.Info, m.record.Begun, m.runs && m.lives
-	if i.Begun.Founded == 0 && i.Begun.Number > 0 { // an older program has left it out
+	// Earlier versions of the program do not send the origin.
+	if i.Begun.Founded == 0 && i.Begun.Number > 0 {
 		i.Begun.Origin = own.Origin
 	}
 	if i.Begun.another(own.Origin) {
@@ -85,8 +93,8 @@ func (m *Member) compareHistories(in *Message) bool {
 			return false
 		}
 	} else if m.forked(i) {
-		// The history that lives is the present one, and otherwise the later one: a clock may have
-		// been wrong.
+		// A live history wins, even against a later one, because a clock may have been wrong. If
+		// neither history is live, the later one wins.
 		if living || !i.Lives && i.Begun.History <= own.History {
 			return false
 		}
@@ -98,31 +106,37 @@ func (m *Member) compareHistories(in *Message) bool {
 	}
 	if i.Begun.after(m.record.Begun) {
 		if living {
-			return false // if the others have left this epoch, it will soon have no majority
+			// Stay in the live epoch. If the other members have really left it, it will soon lose
+			// its majority.
+			return false
 		}
 		m.learn(i.Begun)
 	}
-	return i.Begun.Number == 0 || i.Begun.History == m.record.Begun.History || planted.Bug("epochs ordered by number alone")
+	return i.Begun.Number == 0 || i.Begun.History == m.record.Begun.History ||
+		planted.Bug("epochs ordered by number alone")
 }
 
-// forget makes the record that of a directory which never took part.
+// forget resets the record, as if this directory had never taken part in a cluster.
 func (m *Member) forget() {
 	m.record = Record{Fresh: true, Broken: m.record.Broken, Fetched: m.record.Fetched}
 	m.record.makeMaps()
-	m.highest, m.released, m.save = 0, 0, true
+	m.highest, m.released = 0, 0
+	m.save = true
 	clear(m.peers)
 }
 
-// learn takes note of a later epoch that has begun.
+// learn records that the later epoch e has begun. If this member accepted the base of e, its
+// journal belongs to e from then on.
 func (m *Member) learn(e Epoch) {
 	r := &m.record
 	accepted := e.Number == r.Begun.Number+1 && r.Accepted != 0 && r.Value == e.Base && r.History == e.History &&
 		!e.another(r.Origin) && !r.Stale && !m.lost
 	if r.Begun.Number == 0 && !accepted {
-		m.forget() // what it may have promised was for a cluster that never began
+		m.forget() // any promises were for a cluster that never began
 	}
 	if e.History != r.Begun.History && !planted.Bug("epochs ordered by number alone") {
-		// The journal is of a history that was given up, and older than every epoch of this one.
+		// The journal belongs to a history that was given up, so it must count as older than every
+		// epoch of the new history.
 		r.Log, r.Entered, r.Since = min(r.Log, 1), 0, 0
 		clear(r.Logs)
 	}
@@ -132,18 +146,22 @@ func (m *Member) learn(e Epoch) {
 		r.yieldTo(e.TakeOver)
 	}
 	if accepted {
-		r.Log, r.Broken, r.Policy, r.Logged = e.Number, false, 0, false
+		r.Log, r.Broken = e.Number, false
+		r.Policy, r.Logged = 0, false
 		if m.last != e.Base {
 			r.Ends = &e.Base
 		}
 	}
-	r.Begun, r.Promised, r.Released, m.released = e, 0, 0, 0
+	r.Begun = e
+	r.Promised = 0
+	r.Released, m.released = 0, 0
 	r.acceptNone()
 	clear(r.Stored)
 	m.save = true
 	m.ballot, m.chosen, m.wants, m.order, m.start = 0, nil, nil, nil, nil
-	m.standAt, m.ballots = m.tick+patience, 0
+	m.standAt = m.tick + patience
+	m.ballots = 0
 	if m.runs {
-		m.leave = true // the cluster has left this epoch
+		m.leave = true // the cluster has left the epoch that this replica runs in
 	}
 }

@@ -7,34 +7,47 @@ import (
 	"exchange/internal/planted"
 )
 
-// Times, in ticks.
+// This file has the Member, its interface to the host, and its role as a Paxos acceptor:
+//
+//  1. Step takes a message. It first compares the sender's takeover, voters, history and directory
+//     with this member's own, and ignores a sender that it cannot work with.
+//  2. The member answers a Prepare with a Promise, but only after it has stopped running.
+//  3. On Accept, the member asks the host for the entries up to the base (Wants). When the host has
+//     them (Has), the member answers Accepted.
+//  4. When the epoch has begun, Start tells the host how to start in it.
+//
+// coordinator.go has the proposer's side.
+
+// Intervals and timeouts, in ticks.
 const (
+	// askEvery is how often a member asks the others for their Info.
 	askEvery = 2
-	// calm is askEvery of a member that runs and has a majority.
+	// calm replaces askEvery while the member runs in a live cluster.
 	calm = 25
-	// fresh is how long an answer of another member counts.
+	// fresh is for how long another member's answer counts as recent.
 	fresh = 25
-	// patience is how long a member looks for a living cluster before it prepares a new epoch.
+	// patience is how long a member looks for a live cluster before it prepares a new epoch.
 	patience = 25
-	// beginning is how long an epoch may take to get its first leader.
+	// beginning is how long a new epoch may take to elect its first leader.
 	beginning = 100
-	// grace is how long a coordinator waits for further promises when it has enough.
+	// grace is how long a coordinator that has enough promises waits for the remaining ones. It is
+	// also the delay between the attempts of members with consecutive ranks.
 	grace = 10
-	// attempt is how long one ballot may take before another one is tried. While members fetch
-	// entries, it is extended.
+	// attempt is how long a ballot may take before another ballot is tried. The time is extended
+	// while members fetch entries.
 	attempt = 50
-	// mostDoublings bounds how often attempt is doubled while ballots fail.
+	// mostDoublings limits how often the time of a ballot is doubled while ballots fail.
 	mostDoublings = 4
-	// noteEvery is how often a member stores what the others have. So old must a copy of a
-	// directory be to be found.
+	// noteEvery is how often a member stores how far the other members' journals go. So an old copy
+	// of a directory may go undetected if it is younger than this.
 	noteEvery = 2000
-	// orderLasts is how long an operator's order waits for a majority.
+	// orderLasts is how long an operator's request waits for a majority.
 	orderLasts = 6000
 )
 
-// election is for how many more ticks a member looks for a leader while a majority still runs in
-// its epoch: on a loaded host, or after a short partition, these members may only be slow to elect
-// one. Only tests change it.
+// election is how many more ticks a member waits for a leader while a majority still runs in its
+// epoch. On a loaded host, or after a short partition, those members may just be slow to elect a
+// leader. Only tests change the value.
 var election = 225
 
 // Config is the configuration of a Member.
@@ -43,83 +56,96 @@ type Config struct {
 	Members []int
 	// NonVoters are the Members that take no part in the agreement (seats.go).
 	NonVoters []int
-	// Found: the members begin a new cluster although not all of them answer.
+	// Found lets the members begin a new cluster although not all of them answer.
 	Found bool
-	// Ran: this member ran before, and its journal is gone. If the journals of all are, no new
-	// cluster begins by itself: their disks may only not be mounted. Found allows it.
+	// Ran is set if this member has run before, but its journal is gone. If all journals are gone,
+	// no new cluster begins automatically, because the disks may just not be mounted. Found
+	// overrides that.
 	Ran bool
 	// Directory is the number that a new directory gets when it first takes part. It should be
-	// above that of one that was lost: otherwise the others may take this one for that. 0: 1.
+	// higher than the number of any lost directory. Otherwise the other members may mistake the new
+	// directory for the lost one. 0 means 1.
 	Directory uint64
-	// Stale: the host knows that the journal lacks entries which this member has stored.
+	// Stale is set if the host knows that the journal lacks entries which this member once stored.
 	Stale bool
-	// Policy is the configured one, which counts for entries that name none.
+	// Policy is the configured policy. It applies to entries that name no policy.
 	Policy Policy
 }
 
 // Member is one member's part in the agreement. One goroutine at a time calls its methods.
 type Member struct {
-	cfg     Config          // until the members change, its Members are the voters only
-	seats   consensus.Seats // by the configuration
-	list    List            // at the end of the journal
+	cfg     Config          // until the members change, cfg.Members has only the voters
+	seats   consensus.Seats // the voters in the configuration
+	list    List            // the voters at the end of the journal
 	newest  List            // see SetNewestList
-	changed bool            // see SetPeers
+	changed bool            // set once the members have changed: see SetPeers
 	record  Record
-	last    consensus.Position // end of the journal
-	lost    bool               // the journal leads to no state
-	save    bool               // the record has changed
+	last    consensus.Position // the end of the journal
+	lost    bool               // set if no state can be restored from the journal
+	save    bool               // set if record has changed and must be stored
 	out     []Message
 
-	now         uint64 // see Now
-	astray      bool   // the others have begun another cluster
-	founds      uint64 // see MayFound
-	held        bool   // the same
+	now         uint64 // the time that the host last passed to Now
+	astray      bool   // see Astray
+	founds      uint64 // the id for a cluster that this member founds: see MayFound
+	held        bool   // set if the host forbids founding a cluster: see MayFound
 	runs, lives bool
-	leave       bool // another member prepares the next epoch, and this one sees no majority
-	overtaken   bool // it still runs in an epoch that a takeover has ended
+	leave       bool // set if the running replica should stop consensus: see Leave
+	overtaken   bool // set while the replica still runs in an epoch that a takeover has ended
 	start       *Start
-	released    uint64 // in the epoch Begun
+	released    uint64 // the last released index in the epoch Begun
 
-	learns     bool // see Info.Learns
-	tick       int
-	noted      int // the tick in which Record.Stored was written
-	standAt    int // not before that tick, an attempt as coordinator
-	ballots    int // promised since the last epoch began
-	peers      map[int]peer
-	guests     map[int]peer            // the same of members without a vote, which no decision looks at
-	strangers  map[int]peer            // the same of members of other clusters
-	successors map[int]peer            // those of them that answer at the members' addresses
-	apart      map[int]int             // members that this one cannot work with, and the tick of their last message
-	otherSeats map[int]consensus.Seats // of those that are apart because of their voters
-	highest    uint64                  // the highest number of a directory of this member that another one knows
-	wants      *Message                // an Accept whose base is not the end of the journal
+	learns  bool // see Info.Learns
+	tick    int
+	noted   int // the tick of the last call of Note
+	standAt int // the earliest tick at which this member may become a coordinator
+	ballots int // how many ballots it has promised since the last epoch began
+	peers   map[int]peer
+	// guests is like peers, for non-voters. The agreement does not depend on them.
+	guests map[int]peer
+	// strangers is like peers, for members of other clusters.
+	strangers map[int]peer
+	// successors has the strangers that answer at the addresses of this cluster's members.
+	successors map[int]peer
+	// apart has the members that this member cannot work with, each with the tick of its last
+	// message.
+	apart map[int]int
+	// otherSeats has the voters of those members that are configured with other voters than this
+	// member.
+	otherSeats map[int]consensus.Seats
+	// highest is the highest directory number that any other member has stored for this member.
+	highest uint64
+	// wants is an Accept that waits until the host has made the journal reach its base.
+	wants *Message
 
-	// Of the coordinator.
-	ballot   Ballot // 0: this member is none
-	order    *order // nil: there is none
-	began    int    // tick
+	// The following fields are the coordinator's state.
+	ballot   Ballot // 0 if this member is not a coordinator
+	order    *order // the operator's request; nil if there is none
+	began    int    // the tick at which the ballot began
 	promises map[int]Message
-	chosen   *Epoch // proposed as the next one
+	chosen   *Epoch // the proposed next epoch; nil until the base is chosen
 	accepted map[int]bool
-	// A majority of both has to accept: the voters of the promises, and those at the base.
+	// acceptors has two sets, and a majority of each must accept: the voters according to the
+	// promises, and the voters at the base.
 	acceptors [2]consensus.Seats
 }
 
-// peer is what is known of another member.
+// peer is the last Info that another member has sent.
 type peer struct {
 	Info
-	at int // tick
+	at int // the tick at which it arrived
 }
 
-// Start says how the replica starts.
+// Start says in which epoch and in which role the replica starts.
 type Start struct {
 	Epoch Epoch
-	// Voter: the replica votes, and its log begins at the epoch's base. Otherwise it is a learner
-	// in a living cluster.
+	// Voter is set if the replica votes at once, with a log that begins at the epoch's base.
+	// Otherwise the replica joins a live cluster as a learner.
 	Voter bool
 }
 
-// New returns a Member with what it stored before, and the end of its journal.
+// New returns a Member. record is what the member stored earlier, and last is the end of its
+// journal.
 func New(cfg Config, record Record, last consensus.Position) *Member {
 	m := &Member{cfg: cfg, record: record, last: last, standAt: patience, peers: map[int]peer{}, apart: map[int]int{}}
 	m.strangers, m.successors = map[int]peer{}, map[int]peer{}
@@ -129,7 +155,9 @@ func New(cfg Config, record Record, last consensus.Position) *Member {
 	fetched := r.Fetched && !planted.Bug("a fetched journal is taken for a backup")
 	switch unused := r.Log == 0 && r.Accepted == 0; {
 	case unused && r.Begun.Number > 0 && (cfg.Found || last.Index > 0 && r.Entered == 0 && !fetched):
-		m.forget() // it has nothing of this cluster that counts, and the operator begins another one
+		// The directory has nothing that counts in the old cluster, and the operator is beginning a
+		// new cluster.
+		m.forget()
 	case unused && r.Entered == 0 && r.Fresh:
 		r.Directory = 0
 	case cfg.Stale && m.counts():
@@ -141,13 +169,13 @@ func New(cfg Config, record Record, last consensus.Position) *Member {
 	return m
 }
 
-// counts tells whether the member's journal is part of the cluster's history.
+// counts reports whether the member's journal is part of the cluster's history.
 func (m *Member) counts() bool {
 	r := &m.record
 	return !m.lost && (r.Log > 0 && !r.Stale || r.Accepted > 0)
 }
 
-// Peer returns what another member told last; answers: not long ago.
+// Peer returns what another member last reported about itself, and whether that report is recent.
 func (m *Member) Peer(id int) (i Info, answers bool) {
 	p, known := m.peers[id]
 	if !known {
@@ -156,8 +184,8 @@ func (m *Member) Peer(id int) (i Info, answers bool) {
 	return p.Info, known && m.tick-p.at <= max(fresh, 4*m.pause())
 }
 
-// Save returns the record if it has changed. The host stores and syncs it before it does anything
-// else.
+// Save returns the record, and whether it has changed since the last call. The host must store and
+// sync a changed record before it does anything else.
 func (m *Member) Save() (Record, bool) {
 	if !m.save {
 		return m.record, false
@@ -166,19 +194,20 @@ func (m *Member) Save() (Record, bool) {
 	return m.Record(), true
 }
 
-// Record returns what the member has stored, or has to store.
+// Record returns a copy of the member's record, including changes that are not stored yet.
 func (m *Member) Record() Record {
 	r := m.record
 	r.makeMaps()
 	return r
 }
 
-// Messages returns what is to be sent.
+// Messages returns the messages to send, and empties the queue.
 func (m *Member) Messages() []Message {
 	out := m.out
 	m.out = nil
 	if len(out) > 0 {
-		info := m.Info() // no receiver changes its maps
+		// The messages can share one Info, because no receiver changes its maps.
+		info := m.Info()
 		for i := range out {
 			out[i].Info = info
 		}
@@ -186,28 +215,31 @@ func (m *Member) Messages() []Message {
 	return out
 }
 
-// Start says how to start, if that is known. The host then calls Runs.
+// Start returns how the replica must start, or nil if that is not known yet. When the replica
+// starts, the host calls Runs.
 func (m *Member) Start() *Start { return m.start }
 
-// Runs says that consensus runs in the epoch that Start named.
+// Runs tells the member that consensus is running in the epoch that Start named.
 func (m *Member) Runs() {
-	m.runs, m.lives, m.leave, m.start = true, false, false, nil
+	m.runs, m.lives, m.leave = true, false, false
+	m.start = nil
 	m.standAt = m.tick + beginning
 }
 
-// Serves tells whether what the member has belongs to the epoch with this Memory, so that a replica
-// that joins the epoch may take entries or a state from it. hasState: the replica has the state of
-// the epoch that it runs in, and its journal leads there.
+// Serves reports whether this member's data belongs to the epoch with the given Epoch.Memory. Only
+// then may a replica that joins that epoch fetch entries or a state from this member. The host sets
+// hasState if the replica has the state of the epoch that it runs in, and its journal leads to that
+// state.
 func (m *Member) Serves(memory uint64, hasState bool) bool {
 	r := &m.record
 	return r.Begun.Memory() == memory && r.Ends == nil && (r.Log == r.Begun.Number || m.runs && !m.leave && hasState)
 }
 
-// Lives says whether the running replica sees a leader and a majority.
+// Lives tells the member whether the running replica sees a leader and a majority.
 func (m *Member) Lives(lives bool) {
 	lives = lives && !m.overtaken
 	if m.lives && !lives {
-		m.Note() // an outage may follow
+		m.Note() // store the other members' progress, because an outage may follow
 	}
 	m.lives = lives
 	if lives {
@@ -215,22 +247,23 @@ func (m *Member) Lives(lives bool) {
 	}
 }
 
-// Released says up to which entry the running replica has released.
+// Released tells the member up to which index the running replica has released entries.
 func (m *Member) Released(index uint64) {
 	if m.runs && !m.leave {
 		m.released = index
 	}
 }
 
-// Now says what time it is, in ns since the Unix epoch.
+// Now tells the member the current time, in ns since the Unix epoch.
 func (m *Member) Now(time uint64) { m.now = time }
 
-// Astray tells whether the others have begun a new cluster, or have continued this one in another
-// way than this member has. It cannot take part with its journal.
+// Astray reports whether the other members have begun a new cluster, or have continued this cluster
+// in another way than this member. This member cannot take part with its journal then.
 func (m *Member) Astray() bool { return m.astray }
 
-// alone tells whether the running replica has seen no majority for some time. To leave an epoch
-// disconnects all clients, so the members that still run in it get time for an election.
+// alone reports whether the running replica has seen no live cluster for so long that it should
+// leave its epoch. Leaving disconnects all clients. So if a majority still runs in the epoch, those
+// members get extra time for an election.
 func (m *Member) alone() bool {
 	if !m.runs || m.lives || m.tick < m.standAt {
 		return false
@@ -238,10 +271,11 @@ func (m *Member) alone() bool {
 	return m.tick >= m.standAt+election || m.order != nil || !m.majorityRuns()
 }
 
-// Learns says whether the running replica still waits to be admitted.
+// Learns tells the member whether the running replica still waits to be admitted as a voter.
 func (m *Member) Learns(learns bool) { m.learns = learns }
 
-// majorityRuns tells whether a majority runs in this member's epoch, and could elect a leader.
+// majorityRuns reports whether a majority of the voters runs in this member's epoch, and could
+// elect a leader.
 func (m *Member) majorityRuns() bool {
 	var running consensus.Seats
 	if !m.learns {
@@ -255,43 +289,51 @@ func (m *Member) majorityRuns() bool {
 	return majorityOf(m.presentVoters(), running)
 }
 
-// Leave tells whether the running replica should stop consensus: it sees no majority, and the
-// members can agree on the next epoch, or have done so.
+// Leave reports whether the running replica should stop consensus. It should if it sees no majority
+// and the members can agree on the next epoch, or if its epoch has already ended.
 func (m *Member) Leave() bool { return m.runs && m.leave }
 
-// Left says that consensus has stopped, and where the complete journal ends.
+// Left tells the member that consensus has stopped. last is the final end of the journal in that
+// epoch.
 func (m *Member) Left(last consensus.Position) {
-	m.runs, m.lives, m.leave, m.overtaken, m.last = false, false, false, false, last
+	m.runs, m.lives, m.leave, m.overtaken = false, false, false, false
+	m.last = last
 	m.standAt = m.tick + patience
 	if m.order != nil {
 		m.standAt = m.tick
 	}
 }
 
-// Joined says that the journal of a learner has the base of the present epoch, and the entries that
-// follow are synced to it.
+// Joined tells the member that a learner's journal has caught up: it contains the base of the
+// current epoch, and the following entries are being synced to it. The journal counts from then on.
 func (m *Member) Joined() {
 	if r := &m.record; !m.leave && (r.Log != r.Begun.Number || r.Broken || r.Stale) {
-		r.Log, r.Broken, r.Stale, m.save = r.Begun.Number, false, false, true
+		r.Log = r.Begun.Number
+		r.Broken, r.Stale = false, false
+		m.save = true
 		r.Policy, r.Logged = m.cfg.Policy, false
 	}
 }
 
-// Lacks says that entries are applied that the journal does not have yet, because it will begin
-// anew behind a received state. The journal that is there keeps counting, but its end is missing.
+// Lacks tells the member that the replica applies entries which the journal does not have. That
+// happens after the replica has received a state, until the journal restarts at that state. The old
+// journal still counts, but as one whose end is missing.
 func (m *Member) Lacks() {
 	if !m.record.Broken {
-		m.record.Broken, m.save = true, true
+		m.record.Broken = true
+		m.save = true
 	}
 }
 
-// Lost says that the journal leads to no state: it counts as an empty one. That is stored only when
-// the member takes another state, so an operator may still put a missing file back.
+// Lost tells the member that no state can be restored from the journal, so that it counts as an
+// empty journal. This is stored only when the member takes another state. Until then an operator
+// can still put a missing file back.
 func (m *Member) Lost() { m.lost = true }
 
-// Wants returns a base that the journal has to lead to before the member can go on. If the epoch
-// has begun (Record.Ends), the host makes the journal end there and calls Stored. Otherwise the
-// host adds what is missing and calls Has: no entry is dropped for an epoch that may never begin.
+// Wants returns a base that the journal must reach before the member can continue. If the epoch has
+// begun (Record.Ends), the host makes the journal end at the base, and calls Stored. Otherwise the
+// host only adds the missing entries, and calls Has. It must not drop entries for an epoch that may
+// never begin.
 func (m *Member) Wants() (base consensus.Position, wants bool) {
 	switch {
 	case m.record.Ends != nil:
@@ -302,25 +344,29 @@ func (m *Member) Wants() (base consensus.Position, wants bool) {
 	return base, false
 }
 
-// Replaces says that the host is about to replace the journal by another member's, because the
-// journal does not lead to the base. If the base may lack acknowledged entries, the journal does
-// not count until the member has accepted that base.
+// Replaces tells the member that the host is about to replace the journal with another member's
+// journal, because it does not lead to the base. If the base may lack acknowledged entries, the
+// journal does not count until the member has accepted that base.
 func (m *Member) Replaces() {
 	if r := &m.record; m.wants != nil && (m.wants.History != r.Begun.History || r.Accepted != 0) {
-		r.Stale, m.save = true, true
+		r.Stale = true
+		m.save = true
 	}
 }
 
-// Stored says where the journal ends now; everything up to there is synced.
+// Stored tells the member where the journal ends. Unless the replica is running, everything up to
+// there must be synced.
 func (m *Member) Stored(last consensus.Position) {
 	m.last = last
 	if r := &m.record; r.Ends != nil && *r.Ends == last {
-		r.Ends, m.save = nil, true
+		r.Ends = nil
+		m.save = true
 	}
 	m.Has(last)
 }
 
-// Has says that the synced journal leads to the state at a position. More entries may follow.
+// Has tells the member that the synced journal leads to the state at the given position. The
+// journal may have further entries after that position.
 func (m *Member) Has(at consensus.Position) {
 	if w := m.wants; w != nil && w.Base == at {
 		m.wants, m.lost = nil, false
@@ -328,7 +374,7 @@ func (m *Member) Has(at consensus.Position) {
 	}
 }
 
-// Step takes a message of another member.
+// Step handles a message from another member.
 func (m *Member) Step(in Message) {
 	if !m.meetTakeOver(&in) {
 		return
@@ -347,7 +393,7 @@ func (m *Member) Step(in Message) {
 	}
 	if !together || !m.compareDirectories(in.From, &in.Info) {
 		if in.Kind != Tell {
-			m.send(Message{Kind: Tell, To: in.From}) // so that it gets to know
+			m.send(Message{Kind: Tell, To: in.From}) // lets the sender detect the conflict too
 		}
 		return
 	}
@@ -378,7 +424,8 @@ func (m *Member) Step(in Message) {
 			return
 		}
 		m.claim()
-		m.record.Promised, m.record.Fresh, m.save = in.Ballot, false, true
+		m.record.Promised, m.record.Fresh = in.Ballot, false
+		m.save = true
 		m.accept(in, false)
 	case Accepted:
 		if m.chosen != nil && in.Ballot == m.ballot && in.Epoch == m.record.Begun.Number+1 {
@@ -387,7 +434,8 @@ func (m *Member) Step(in Message) {
 	}
 }
 
-// admits tells whether the member can take part in the attempt.
+// admits reports whether the member can take part in the ballot of a Prepare or Accept. A running
+// member cannot, but it may decide here to leave its epoch.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
 	if !m.takesPart() || m.barred() || m.orderWaits() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
@@ -397,17 +445,19 @@ func (m *Member) admits(in Message) bool {
 		m.leave = m.leave || m.alone()
 		return planted.Bug("old epoch not left")
 	}
-	return m.start == nil && !m.begins() && r.Ends == nil && (m.counts() || r.Begun.Number == 0 && !m.allGone() || in.Forced)
+	return m.start == nil && !m.begins() && r.Ends == nil &&
+		(m.counts() || r.Begun.Number == 0 && !m.allGone() || in.Forced)
 }
 
-// allGone tells whether this member's journal is gone, and no other one that answers has anything.
+// allGone reports whether this member has lost its journal, and no other member that answers has
+// any entries.
 func (m *Member) allGone() bool {
 	if !m.cfg.Ran || m.cfg.Found || m.record.Begun.Number > 0 || m.last.Index > 0 {
 		return false
 	}
 	for _, p := range m.peers {
 		if m.tick-p.at <= fresh && p.Last.Index > 0 {
-			return false // a restored backup
+			return false // that member has a restored backup
 		}
 	}
 	return true
@@ -417,27 +467,34 @@ func (m *Member) promise(in Message) {
 	r := &m.record
 	m.claim()
 	if r.Promised != in.Ballot {
-		r.Promised, r.Fresh, m.save = in.Ballot, false, !planted.Bug("promise not synced")
+		r.Promised, r.Fresh = in.Ballot, false
+		m.save = !planted.Bug("promise not synced")
 		m.ballots++
 	}
 	if m.ballot != in.Ballot {
-		m.ballot, m.chosen = 0, nil // another one coordinates
+		m.ballot, m.chosen = 0, nil // another member is the coordinator
 		m.standAt = m.tick + m.ballotLasts() + m.rank()*grace
 	}
 	m.send(m.promised(in))
 }
 
-// ballotLasts is how many ticks a ballot gets. It grows while ballots fail: on slow disks, each one
-// would otherwise be replaced before its promises are stored. One for each member is usual.
+// ballotLasts returns how many ticks a ballot may take. One ballot for each member is normal. Each
+// further ballot doubles the time, up to a limit. Otherwise, on slow disks, each ballot would be
+// replaced before its promises are stored.
 func (m *Member) ballotLasts() int {
 	return attempt << min(max(m.ballots-len(m.cfg.Members), 0), mostDoublings)
 }
 
 func (m *Member) promised(in Message) Message {
-	return Message{Kind: Promise, To: in.From, Epoch: in.Epoch, Ballot: in.Ballot, Took: m.record.Accepted, Value: m.record.Value, Origin: m.record.Origin}
+	return Message{
+		Kind: Promise, To: in.From, Epoch: in.Epoch, Ballot: in.Ballot,
+		Took: m.record.Accepted, Value: m.record.Value, Origin: m.record.Origin,
+	}
 }
 
-// accept accepts a base once the journal leads there; has: the host says that it does.
+// accept accepts the proposed base if the journal leads to it. Otherwise it keeps the message, and
+// Wants asks the host for that base. has is true if the host has confirmed that the journal leads
+// there.
 func (m *Member) accept(in Message, has bool) {
 	r := &m.record
 	if in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
@@ -447,13 +504,16 @@ func (m *Member) accept(in Message, has bool) {
 	if !has && r.Accepted != in.Ballot && (m.last != in.Base || m.lost) {
 		m.wants = &in
 		if r.Begun.Number > 0 && !r.Fetched {
-			r.Fetched, m.save = true, true
+			r.Fetched = true
+			m.save = true
 		}
 		return
 	}
 	m.wants = nil
 	if r.Accepted != in.Ballot {
-		r.Accepted, r.Value, r.Origin, r.Stale, m.save = in.Ballot, in.Base, in.Origin, false, true
+		r.Accepted, r.Value, r.Origin = in.Ballot, in.Base, in.Origin
+		r.Stale = false
+		m.save = true
 	}
 	if in.From == m.cfg.ID {
 		m.accepted[in.From] = true
@@ -476,5 +536,6 @@ func (m *Member) sendAll(out Message) {
 	}
 }
 
-// rank orders the members, so that they do not stand at the same time.
+// rank returns this member's position among the members. Members wait longer according to their
+// rank, so that they do not all become coordinators at once.
 func (m *Member) rank() int { return slices.Index(m.cfg.Members, m.cfg.ID) }

@@ -5,35 +5,40 @@ import (
 	"exchange/internal/planted"
 )
 
-// order is an operator's order to continue from this member. It is for one outage, and for the
-// members as the operator saw them.
+// order is an operator's request to continue from this member, or to take over. It is valid only
+// for one outage, and only while the members are as the operator saw them.
 type order struct {
-	until int // tick
-	// seen has the members that answered when the order was given, and have answered ever since.
+	until int // the tick at which the request expires
+	// seen has the members that answered when the request was made, and have answered ever since.
 	seen map[int]bool
-	// Of a takeover: the new voters, and the members whose journals are compared.
+	// For a takeover, voters are the new voters, and survivors are the members whose journals are
+	// compared. Otherwise both are empty.
 	voters, survivors consensus.Seats
-	// earlier has the members whose last answer is from before the takeover was ordered. They may
-	// have stopped since, so that answer does not end the order. They may also run, so it waits.
+	// earlier has the members whose last answer is older than the takeover request. Such a member
+	// may have stopped since, so its answer does not end the request. It may also still be running,
+	// so the request waits for its next answer or its timeout.
 	earlier map[int]bool
 }
 
-// Continue makes this member the one that the cluster continues from, on the order of an operator:
-// entries that only others have are given up. The order ends when an epoch begins, when the cluster
-// is seen to live, when a member that was away returns with more entries, and after two minutes.
+// Continue passes an operator's request to the member: the cluster is to continue from this
+// member's journal. Entries that only other members have are given up. The request ends when an
+// epoch begins, when the cluster turns out to be live, when a member that was down returns with
+// more entries, or after two minutes.
 func (m *Member) Continue() {
 	m.order = &order{until: m.tick + orderLasts, seen: map[int]bool{}}
 	for id, p := range m.peers {
 		m.order.seen[id] = m.tick-p.at <= fresh
 	}
-	m.standAt, m.ballot = m.tick, 0
+	m.standAt = m.tick
+	m.ballot = 0
 	m.leave = m.runs && !m.lives
 }
 
-// Ordered tells whether an order of Continue is in force.
+// Ordered reports whether this member has a pending request from Continue or TakeOver.
 func (m *Member) Ordered() bool { return m.order != nil }
 
-// checkOrder ends the order if it does not hold any more.
+// checkOrder ends the operator's request if it has expired, or if the situation has changed since
+// it was made.
 func (m *Member) checkOrder() {
 	if m.order == nil || planted.Bug("order outlasts the outage") {
 		return
@@ -56,8 +61,9 @@ func (m *Member) checkOrder() {
 	}
 }
 
-// acceptedAnOrder tells whether this member has accepted a base that an operator chose. The epoch
-// may have begun without anybody knowing, so any majority of journals completes the agreement.
+// acceptedAnOrder reports whether this member has accepted a base that an operator chose. That
+// epoch may have begun without any member knowing it, so any majority of journals may complete the
+// agreement.
 func (m *Member) acceptedAnOrder() bool {
 	r := &m.record
 	return r.Accepted != 0 && r.Begun.Number > 0 && r.History != r.Begun.History

@@ -6,8 +6,8 @@ import (
 	"exchange/consensus"
 )
 
-// An empty member has first heard of another cluster. It goes over to the member that has an
-// operator's order, which cannot begin an attempt without it.
+// An empty member has learned of another cluster first. It must move to the cluster of the member
+// that has an operator's request, because that member cannot begin a ballot without it.
 func TestAnOrderReachesAnEmptyMemberOfAnotherCluster(t *testing.T) {
 	of := func(id int, founded, log uint64) *Member {
 		record := Record{Directory: log, Begun: Epoch{Number: 1, Origin: Origin{Founded: founded}}, Log: log, Entered: log}

@@ -8,12 +8,13 @@ import (
 	"exchange/internal/planted"
 )
 
-// Each bug is put in, and the simulation has to find it. Seeds from the one given on show it;
-// changes of the code move them.
+// Each bug is planted in turn, and the simulation must find it. The search begins at the given
+// seed. A change of the code may change which seeds find a bug.
 func TestPlantedBugsAreFound(t *testing.T) {
 	defer func(usual int) { election = usual }(election)
 	defer planted.Plant("")
-	election = 0 // the bugs show when an epoch ends, which is more frequent then
+	// The bugs show when an epoch ends. With this setting, epochs end more often.
+	election = 0
 	for bug, first := range map[string]uint64{
 		"accepted value ignored": 269, "base from a minority": 1, "old epoch not left": 1,
 		"counts before it has what was released": 390, "state behind the journal": 12,

@@ -2,7 +2,8 @@ package epoch
 
 import "exchange/internal/planted"
 
-// Policy says which copies an acknowledgement waits for; a higher one waits for more.
+// Policy says which copies of an entry must exist before the entry is acknowledged. A higher value
+// is a stronger policy.
 type Policy uint8
 
 const (
@@ -23,24 +24,28 @@ func (p Policy) String() string {
 	return "none"
 }
 
-// Logged says which policy the last synced entry of the journal names. 0: that entry names none,
-// because a leader of version 0 proposed it.
+// Logged tells the member which policy the journal's last synced entry names. p is 0 if the entry
+// names no policy, because its leader ran version 0 of the agreement.
 func (m *Member) Logged(p Policy) {
 	r := &m.record
 	switch {
 	case r.Ends != nil || planted.Bug("policy is local"):
-	case r.Broken && r.Policy == Memory && !r.Logged: // the member may have run without this journal
+	// Keep Memory, because the member may have run without this journal.
+	case r.Broken && r.Policy == Memory && !r.Logged:
 	case p == 0 && r.Logged:
-		r.Policy, r.Logged, m.save = min(r.Policy, m.cfg.Policy), false, true
+		r.Policy, r.Logged = min(r.Policy, m.cfg.Policy), false
+		m.save = true
 	case p != 0 && (p != r.Policy || !r.Logged):
-		r.Policy, r.Logged, m.save = p, true, true
+		r.Policy, r.Logged = p, true
+		m.save = true
 	}
 }
 
-// policyOf returns the weakest policy under which an entry may have been acknowledged that these
-// members lack. If the journal that goes furthest names a policy, it is that one: a leader goes by
-// a weaker policy only when its first entry is stored as the stronger one demands. Members whose
-// journals name none count with the weakest one that they have run with.
+// policyOf returns the weakest policy under which the cluster may have acknowledged an entry that
+// these members lack. If the longest journal names a policy, that policy applies. The reason is
+// that a leader uses a weaker policy only after an entry that names it is stored as the stronger
+// policy requires. A member whose journal names no policy counts with the weakest policy that it
+// has run with.
 func policyOf(members map[int]Message) Policy {
 	var furthest Info
 	for _, m := range members {

@@ -7,11 +7,13 @@ import (
 	"exchange/consensus"
 )
 
-// A member without a vote asks the voters which epoch lives, and joins it as a learner. It promises
-// and accepts nothing, and the voters store nothing about it. So configurations may differ in such
-// members. That ends with the first change of members (changes.go).
+// A non-voter asks the voters which epoch is live, and joins that epoch as a learner. It promises
+// and accepts nothing, and the voters store nothing about it. So the members' configurations may
+// list different non-voters. All this applies only until the first change of members (changes.go).
+// In the code, a voter is a member that has a seat.
 
-// takeSeats leaves only the voters in Config.Members.
+// takeSeats removes the non-voters from Config.Members, and records the remaining members as the
+// configured voters.
 func (m *Member) takeSeats() {
 	m.guests, m.otherSeats = map[int]peer{}, map[int]consensus.Seats{}
 	m.cfg.Members = slices.DeleteFunc(slices.Clone(m.cfg.Members), func(id int) bool {
@@ -22,13 +24,14 @@ func (m *Member) takeSeats() {
 	}
 }
 
-// votes tells whether this member has a seat at the end of its journal.
+// votes reports whether this member is a voter at the end of its journal.
 func (m *Member) votes() bool {
 	seats, _ := m.ownVoters()
 	return seats.Has(m.cfg.ID)
 }
 
-// answerNonVoter notes what the sender's journal has, so that the host can keep entries for it.
+// answerNonVoter answers a message from a non-voter. It also records how far the non-voter's
+// journal goes, so that the host can keep entries for it.
 func (m *Member) answerNonVoter(in Message) {
 	delete(m.guests, in.From)
 	if in.Info.Begun == m.record.Begun {
@@ -39,10 +42,13 @@ func (m *Member) answerNonVoter(in Message) {
 	}
 }
 
-// sameSeats tells whether a voter counts the same majorities. An earlier program counts all its
-// members, and does not name them.
+// sameSeats reports whether the sender is configured with the same voters as this member. After a
+// change of members it always returns true. Earlier versions of the program send no voters, and
+// count all their members as voters.
 func (m *Member) sameSeats(from int, i *Info) bool {
-	if _, list := m.ownVoters(); list > 0 || i.List > 0 || i.Seats == m.seats || i.Seats == 0 && len(m.cfg.NonVoters) == 0 {
+	_, list := m.ownVoters()
+	membersChanged := list > 0 || i.List > 0
+	if membersChanged || i.Seats == m.seats || i.Seats == 0 && len(m.cfg.NonVoters) == 0 {
 		delete(m.otherSeats, from)
 		return true
 	}
@@ -50,15 +56,18 @@ func (m *Member) sameSeats(from int, i *Info) bool {
 	return false
 }
 
-// whySeats is the part of Why that is about who votes.
+// whySeats returns the reason for Why if a member has other voters, or if this member is a
+// non-voter. Otherwise it returns "".
 func (m *Member) whySeats() string {
 	for _, id := range m.cfg.Members {
 		switch theirs, differ := m.otherSeats[id]; {
 		case !differ || m.tick-m.apart[id] > fresh:
 		case theirs == 0:
-			return fmt.Sprintf("the program of replica %d does not support non-voters. Upgrade all replicas before you add one", id)
+			return fmt.Sprintf("the program of replica %d does not support non-voters. "+
+				"Upgrade all replicas before you add one", id)
 		default:
-			return fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters", id, theirs, m.seats)
+			return fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. "+
+				"Give all members the same voters", id, theirs, m.seats)
 		}
 	}
 	if seats := m.presentVoters(); !seats.Has(m.cfg.ID) {

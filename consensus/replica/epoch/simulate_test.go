@@ -9,7 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// replacedIsIgnored: of two promises, one is of a directory whose member has a newer one since.
+// replacedIsIgnored reports whether valid drops the promise of a directory that a newer directory
+// has replaced.
 func replacedIsIgnored() bool {
 	counting := valid(map[int]Message{
 		1: {Info: Info{Directory: 1}},
@@ -25,7 +26,8 @@ func TestPromisesOfReplacedDirectories(t *testing.T) {
 	}
 }
 
-// promiseIsStored: a member has to store its promise before the message that says so.
+// promiseIsStored reports whether Save asks the host to store a promise, which must happen before
+// the Promise is sent.
 func promiseIsStored() bool {
 	m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: Epoch{Number: 1}, Log: 1, Entered: 1}, consensus.Position{})
 	other := Info{Directory: 1, Begun: Epoch{Number: 1}}
@@ -42,8 +44,8 @@ func TestPromisesAreStored(t *testing.T) {
 	}
 }
 
-// A member that has lost its directory is told from the one that had it: the others then ignore
-// what that one promised.
+// A member's new directory is distinguished from the directory that it has lost. The other members
+// then ignore the promises of the lost directory.
 func TestALostDirectoryIsReplaced(t *testing.T) {
 	start := func(id int, directory uint64) *Member {
 		m := New(Config{ID: id, Members: []int{1, 2, 3}, Policy: Disk, Directory: directory}, Record{}, consensus.Position{})
@@ -59,8 +61,8 @@ func TestALostDirectoryIsReplaced(t *testing.T) {
 	}
 }
 
-// An epoch has begun, and a member that has no journal tries to agree on the next one at once.
-// Those that accepted its base start in it first.
+// An epoch has begun, and a member without a journal at once tries to agree on the next epoch. The
+// members that accepted the base must first start in the epoch that has begun.
 func TestAnEpochIsNotLeftBeforeItsStart(t *testing.T) {
 	base := consensus.Position{Index: 10, Offset: 640, Chain: 7}
 	ballot := Ballot(0).next(2)
@@ -109,8 +111,8 @@ func TestClustersContinue(t *testing.T) {
 	}
 }
 
-// One of three members returns with an old copy of its directory, and another one is away. Together
-// they may have had entries that nobody else has.
+// One of three members returns with an old copy of its directory, and another member is down. These
+// two may have had entries that the third member lacks.
 func TestAnOldCopyDoesNotCount(t *testing.T) {
 	before, since := consensus.Position{Index: 10, Offset: 640}, consensus.Position{Index: 20, Offset: 1280}
 	cfg, begun := Config{ID: 2, Members: []int{1, 2, 3}, Policy: Disk}, Epoch{Number: 1}
@@ -147,8 +149,9 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 	}
 }
 
-// A member has the journal of one cluster, and members of another one answer. Only its start fails,
-// and only if they are a majority. Neither number counts as the later one.
+// A member has the journal of one cluster, and members of another cluster answer. The member fails
+// only while it starts, and only if those members are a majority. Neither cluster id counts as the
+// later one.
 func TestAMemberOfAnotherCluster(t *testing.T) {
 	of := func(founded uint64) Info {
 		return Info{Directory: 1, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk, Lives: true}
@@ -157,8 +160,8 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		own    uint64
 		others []uint64
 		runs   bool
-		calls  bool // the others call, and do not answer at the members' addresses
-		early  bool // its own cluster has had no time to call
+		calls  bool // the others send requests, but do not answer at the members' addresses
+		early  bool // the member's own cluster has had no time to contact it
 		astray bool
 	}{
 		{own: 5, others: []uint64{5, 5}},
@@ -169,7 +172,7 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		{own: 5, others: []uint64{6, 6}, runs: true},
 		{own: 5, others: []uint64{6, 6}, calls: true},
 		{own: 5, others: []uint64{6, 6}, early: true},
-		{own: 0, others: []uint64{5, 5}}, // begun by an older program
+		{own: 0, others: []uint64{5, 5}}, // an earlier program began the epoch without an id
 	} {
 		begun := of(c.own).Begun
 		m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: begun, Log: 3, Entered: 3, Policy: Disk}, consensus.Position{})

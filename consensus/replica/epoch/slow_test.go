@@ -6,9 +6,10 @@ import (
 	"exchange/consensus"
 )
 
-// On a busy disk, storing a promise can take longer than a first ballot may.
+// On a busy disk, storing a promise can take longer than the timeout of the first ballot.
 func TestSlowMembersBeginAnEpoch(t *testing.T) {
-	for _, delay := range []int{1, attempt / 2, attempt, 4 * attempt} { // of each message, in ticks
+	// delay is how many ticks each message takes.
+	for _, delay := range []int{1, attempt / 2, attempt, 4 * attempt} {
 		members, arrives := map[int]*Member{}, map[int][]Message{}
 		for id := 1; id <= 3; id++ {
 			members[id] = New(Config{ID: id, Members: []int{1, 2, 3}, Policy: Disk}, Record{}, consensus.Position{})

@@ -9,60 +9,70 @@ import (
 
 // When a majority of the voters is lost, an operator may name other members as the voters:
 //
-//  1. Each member that is left gets the order (TakeOver), and leaves its epoch.
-//  2. All of them promise. The base is the end of the longest journal.
+//  1. Each surviving member gets the operator's request (TakeOver), and leaves its epoch.
+//  2. All survivors promise. The base is the end of the longest journal.
 //  3. A majority of the new voters accepts, and a new history begins.
 //
-// No old voter has to take part, so the old voters may still run. Therefore a takeover comes before
-// every other order of epochs: a member that learns of a later one leaves its epoch, even a running
-// one, and gives up its entries behind the base (consensus/model/takeover.pml).
+// No old voter has to take part, so the old voters may still be running. Therefore epochs are
+// compared by their last takeover first. A member that learns of a later takeover leaves its epoch,
+// even if that epoch is live, and gives up its entries after the takeover's base
+// (consensus/model/takeover.pml).
 
-// TakeOver says how an operator last replaced the voters. The zero value: none ever did.
+// TakeOver describes how an operator last replaced the voters. The zero value means that there has
+// been no takeover.
 type TakeOver struct {
-	// At is the Origin.History that it began, and Base the base of its first epoch.
+	// At is the Origin.History of the history that the takeover began. Base is the base of that
+	// history's first epoch.
 	At   uint64             `json:"at"`
 	Base consensus.Position `json:"base"`
-	// Voters count until the next change of members, under the List.Version List.
+	// Voters are the new voters, which apply until the next change of members. List is the
+	// List.Version of that set of voters.
 	Voters consensus.Seats `json:"voters"`
 	List   uint64          `json:"list"`
-	// Earlier has the takeovers before this one, the newest first, for members that missed them.
+	// Earlier lists the previous takeovers, newest first, for members that have missed them.
 	Earlier [keptTakeOvers - 1]Fork `json:"earlier,omitzero"`
 }
 
-// Claim says what a member's takeover may do to the history before it.
+// Claim says in which cases a member's takeover ends the history before it.
 type Claim uint8
 
 const (
-	// Ordered means that the takeover has not stopped since the operator's command. It ends the
-	// earlier history even if that runs. An earlier program always says so.
+	// Ordered means that the cluster which took over has run without an outage since the operator's
+	// command. The takeover then ends the earlier history, even if that history is running. Earlier
+	// versions of the program always send Ordered.
 	Ordered Claim = iota
-	// Lapsed means that it has stopped since. It ends only a history that does not run.
+	// Lapsed means that the cluster which took over has had an outage since. The takeover then ends
+	// the earlier history only if that history is not running.
 	Lapsed
-	// GivenUp means that the earlier history has removed its voters. It ends nothing.
+	// GivenUp means that the earlier history has removed the takeover's voters. The takeover then
+	// ends nothing.
 	GivenUp
 )
 
-// keptTakeOvers is how many takeovers an epoch names. Every message has them.
+// keptTakeOvers is how many takeovers an epoch remembers. Every message carries all of them.
 const keptTakeOvers = 8
 
-// Fork is where a takeover has left the history before it. The zero value: there is none.
+// Fork is the point at which a takeover branched off from the previous history. The zero value
+// means that there is no such takeover.
 type Fork struct {
 	At   uint64             `json:"at,omitempty"`
 	Base consensus.Position `json:"base,omitzero"`
 }
 
-// forks returns this takeover and the earlier ones, the newest first.
+// forks returns this takeover and the earlier ones, newest first.
 func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
 	all[0] = Fork{t.At, t.Base}
 	copy(all[1:], t.Earlier[:])
 	return all
 }
 
-// leaves returns where t's history leaves that of an earlier takeover: at the lowest base of the
-// takeovers that only one of them has. At is that of the first takeover that only t has.
+// leaves returns the point at which the history of t branches off from the history of an earlier
+// takeover. Its Base is the lowest base among the takeovers that only one of the two histories has.
+// Its At is that of the oldest takeover that only t has.
 func (t TakeOver) leaves(earlier TakeOver) Fork {
 	theirs, own := t.forks(), earlier.forks()
-	known := max(theirs[keptTakeOvers-1].At, own[keptTakeOvers-1].At, 1) // both lists go back so far
+	// Both lists are complete from this time on. Older takeovers cannot be compared.
+	known := max(theirs[keptTakeOvers-1].At, own[keptTakeOvers-1].At, 1)
 	first := theirs[0]
 	for _, f := range slices.Concat(theirs[:], own[:]) {
 		missed := !slices.Contains(own[:], f)
@@ -79,21 +89,26 @@ func (t TakeOver) leaves(earlier TakeOver) Fork {
 	return first
 }
 
-// TakeOver orders that the voters continue from the longest journal of the survivors. The host has
-// called SetPeers. The order ends when an epoch begins, when the cluster is seen to live, when a
-// majority of the old voters answers, and after two minutes.
+// TakeOver passes an operator's request to the member: the given voters are to continue from the
+// longest journal among the survivors. The host must have called SetPeers. The request ends when an
+// epoch begins, when the cluster turns out to be live, when a majority of the old voters answers,
+// or after two minutes.
 func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.Continue()
-	m.order.voters, m.order.survivors, m.chosen = voters, survivors|voters, nil
+	m.order.voters, m.order.survivors = voters, survivors|voters
+	m.chosen = nil
 	m.order.earlier = map[int]bool{}
 	for id, p := range m.peers {
 		m.order.earlier[id] = true
-		m.order.seen[id] = m.order.seen[id] && !p.Lives // the operator has not seen it live
+		// The operator did not know that this member is in a live cluster, so it counts as not
+		// seen.
+		m.order.seen[id] = m.order.seen[id] && !p.Lives
 	}
 }
 
-// orderWaits tells whether a member that answered just before the order of a takeover has neither
-// answered again nor fallen silent. Until then this member takes no part in any attempt.
+// orderWaits reports whether a takeover request must wait for a member whose last answer came just
+// before the request. The wait ends when that member answers again or times out. Until then, this
+// member takes no part in any ballot.
 func (m *Member) orderWaits() bool {
 	for id, p := range m.peers {
 		if m.order != nil && m.order.earlier[id] && m.tick-p.at <= fresh {
@@ -103,19 +118,21 @@ func (m *Member) orderWaits() bool {
 	return false
 }
 
-// Withdraw ends an order of TakeOver. Only a member with the order completes a takeover, so one
-// that has not begun when all orders have ended never does, whatever the members have accepted.
+// Withdraw cancels the request that TakeOver made. Only a member that has the request completes a
+// takeover. So if the takeover has not begun when all its requests have ended, it never begins,
+// whatever the members have accepted.
 func (m *Member) Withdraw() {
 	if m.takesOver() {
 		m.order, m.ballot, m.chosen = nil, 0, nil
 	}
 }
 
-// takesOver tells whether an order of TakeOver is in force.
+// takesOver reports whether this member has a pending request from TakeOver.
 func (m *Member) takesOver() bool { return m.order != nil && m.order.voters != 0 }
 
-// oldVotersAnswer tells whether the voters could continue without a takeover. A majority that needs
-// an operator anyway does not end the order if all its journals are among those that are compared.
+// oldVotersAnswer reports whether the old voters could continue without a takeover, which ends the
+// request. It returns false for a majority that needs an operator anyway, if the takeover compares
+// the journals of all the voters that answer.
 func (m *Member) oldVotersAnswer() bool {
 	voters, answering := m.presentVoters(), m.answering()
 	compared := voters&idsOf(answering)&^m.order.survivors == 0
@@ -123,26 +140,32 @@ func (m *Member) oldVotersAnswer() bool {
 		!planted.Bug("a takeover beside a majority")
 }
 
-// longest returns the member whose journal goes furthest. An old copy is better than nothing.
+// longest returns the Info of the member with the longest journal. It prefers journals that count,
+// but falls back to an old copy.
 func longest(members map[int]Message) (furthest Info) {
 	for _, m := range members {
-		if i := m.Info; i.Last.Index > 0 && (i.Counts && !furthest.Counts || i.Counts == furthest.Counts && i.ahead(&furthest)) {
+		i := m.Info
+		better := i.Counts && !furthest.Counts || i.Counts == furthest.Counts && i.ahead(&furthest)
+		if i.Last.Index > 0 && better {
 			furthest = i
 		}
 	}
 	return furthest
 }
 
-// survived tells whether the promises are enough for the takeover.
+// survived reports whether the promises suffice for the takeover: all survivors have promised, and
+// at least one journal has entries.
 func (m *Member) survived(promises map[int]Message) bool {
 	return m.order.survivors&^idsOf(promises) == 0 && longest(promises).Last.Index > 0
 }
 
-// chooseTakeOver is choose for a takeover. No accepted value binds: if its epoch has begun
-// somewhere, this one is the later takeover.
+// chooseTakeOver returns the next epoch for a takeover, in place of choose. It ignores accepted
+// values. If the epoch of such a value has begun somewhere, this takeover is later and wins.
 func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
 	next, from := m.record.Begun, longest(promises)
-	next.Number, next.Base, next.History = next.Number+1, from.Last, m.nextHistory(promises)
+	next.Number++
+	next.Base = from.Last
+	next.History = m.nextHistory(promises)
 	next.TakeOver = TakeOver{At: next.History, Base: next.Base, Voters: m.order.voters, List: from.List + 1}
 	before := m.record.Begun.TakeOver.forks()
 	copy(next.TakeOver.Earlier[:], before[:])
@@ -150,8 +173,9 @@ func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
 	return &next
 }
 
-// meetTakeOver learns of the sender's takeover, if that is a later one. It returns false if the
-// sender has missed this member's, so that nothing else in its message counts.
+// meetTakeOver adopts the sender's epoch if the sender knows a later takeover. It returns false if
+// the sender has missed this member's takeover. The caller must then ignore the rest of the
+// message.
 func (m *Member) meetTakeOver(in *Message) bool {
 	own, theirs := m.record.Begun, in.Info.Begun
 	switch {
@@ -168,12 +192,12 @@ func (m *Member) meetTakeOver(in *Message) bool {
 	return true
 }
 
-// SetNewestList notes the newest list that any member has shown. A replica may learn of a takeover
-// from that list first.
+// SetNewestList tells the member the newest list of members that the host has seen. That list may
+// be the first sign of a takeover that this member has missed.
 func (m *Member) SetNewestList(l List) { m.newest = l }
 
-// missedTakeOver tells whether a takeover has ended this member's epoch, and the member has yet to
-// learn the next one.
+// missedTakeOver reports whether a takeover has ended this member's epoch, and the member does not
+// know the takeover's epoch yet.
 func (m *Member) missedTakeOver() bool {
 	begun := m.record.Begun
 	return m.newest.Holds(begun) && m.newest.TookOver > begun.TakeOver.At && !m.takesOver() && !m.ignoresTakeOver()
@@ -183,14 +207,17 @@ func (m *Member) ignoresTakeOver() bool {
 	return planted.Bug("a living cluster ignores a takeover") && m.lives
 }
 
-// Yielded says that the journal has no entries of the old voters after the base of Record.Yields.
+// Yielded tells the member that the host has removed the old voters' entries after the base in
+// Record.Yields from the journal.
 func (m *Member) Yielded() {
 	if m.record.Yields != nil {
-		m.record.Yields, m.save = nil, true
+		m.record.Yields = nil
+		m.save = true
 	}
 }
 
-// yieldTo notes what the journal loses by a later takeover. It may still have to yield to another.
+// yieldTo records in Yields which entries the journal loses because of the later takeover t. If the
+// journal must still yield to another takeover, the lower base is kept.
 func (r *Record) yieldTo(t TakeOver) {
 	if fork := t.leaves(r.Begun.TakeOver); r.Yields == nil || fork.Base.Index < r.Yields.Base.Index {
 		r.Yields = &fork

@@ -19,7 +19,7 @@ func twoSites(id int, begun Epoch, last uint64) *Member {
 	return m
 }
 
-// talk lets members exchange messages and entries for some ticks.
+// talk lets the members exchange messages and entries for the given number of ticks.
 func talk(ticks int, members ...*Member) {
 	for range ticks {
 		for _, m := range members {
@@ -55,7 +55,8 @@ func TestATakeOverContinuesTheLongestJournal(t *testing.T) {
 	}
 }
 
-// orderEndsBesideAQuorum: two old voters return before the last survivor has promised.
+// orderEndsBesideAQuorum reports whether a takeover request ends when two old voters return before
+// the last survivor has promised.
 func orderEndsBesideAQuorum() bool {
 	m := twoSites(4, firstEpoch, 10)
 	m.TakeOver(newVoters, newVoters)
@@ -69,7 +70,8 @@ func TestATakeOverEndsWhenAQuorumAnswers(t *testing.T) {
 	}
 }
 
-// The old voters live, in a history that an operator began later by the clock.
+// The old voters are live, in a history that an operator began at a later time than the takeover.
+// The takeover still wins.
 func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 	later := Epoch{Number: 5, Base: consensus.Position{Index: 20}, Origin: Origin{Founded: 7, History: 9e9 + historyTag}}
 	site, old := takenOver(), twoSites(1, later, 30)
@@ -97,7 +99,8 @@ func TestOldVotersDoNotCompleteATakeOver(t *testing.T) {
 	}
 }
 
-// Replica 6 comes late, and has no order. The orders end at any moment before the epoch begins.
+// Replica 6 arrives late, and has no takeover request. The test withdraws the other replicas'
+// requests at each possible moment before the epoch begins.
 func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	accepted := false
 	for ticks := 0; ; ticks++ {
@@ -128,7 +131,8 @@ func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	}
 }
 
-// takeOverAgain lets a non-voter take over alone, some entries and seconds after an epoch began.
+// takeOverAgain lets one non-voter take over alone, the given entries and seconds after an epoch
+// began. It returns the new epoch.
 func takeOverAgain(after Epoch, entries, seconds uint64) Epoch {
 	id := 4 + int(after.Number%2)
 	m, alone := twoSites(id, after, after.Base.Index+entries), consensus.Seats(0).With(id)
@@ -168,8 +172,9 @@ func TestAMemberYieldsToTheFirstTakeOverThatItMissed(t *testing.T) {
 	}
 }
 
-// orderedAtOnce returns the voters 1 and 2 of three that ran. Replica 1 has just lost its majority,
-// and has got the order while the last answer of replica 2 still counts.
+// orderedAtOnce returns the voters 1 and 2 of a cluster of three that was running. Replica 1 has
+// just lost its majority. It has got a takeover request while the last answer of replica 2 is still
+// recent.
 func orderedAtOnce(sawALeader bool) (m, other *Member) {
 	m, other = twoSites(1, firstEpoch, 10), twoSites(2, firstEpoch, 10)
 	m.Runs()
@@ -192,7 +197,8 @@ func TestATakeOverOutlastsTheLastAnswerOfALostVoter(t *testing.T) {
 	}
 }
 
-// The operator could not reach replica 2, but it runs, and its next answer is slow.
+// The operator could not reach replica 2, but that replica is running, and its next answer is only
+// slow.
 func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
 	for _, sawALeader := range []bool{false, true} {
 		m, other := orderedAtOnce(sawALeader)
@@ -204,7 +210,8 @@ func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
 	}
 }
 
-// Only replica 4 has answers from the running voters. It must not promise to replica 5 meanwhile.
+// Only replica 4 has answers from the running old voters. It must not promise to replica 5 while
+// those answers are recent.
 func TestNoSurvivorPromisesWhileOldVotersMayRun(t *testing.T) {
 	site := []*Member{twoSites(4, firstEpoch, 10), twoSites(5, firstEpoch, 10)}
 	old := []*Member{twoSites(1, firstEpoch, 20), twoSites(2, firstEpoch, 20)}

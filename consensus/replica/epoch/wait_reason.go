@@ -8,20 +8,22 @@ import (
 	"exchange/rdmaio"
 )
 
-// Why says why the cluster does not continue by itself, and what to do; empty: it is about to.
+// Why returns the reason why the cluster does not continue by itself, and what the operator can do.
+// It returns "" if the member is running, or the cluster is about to continue.
 func (m *Member) Why() string {
 	if m.runs || m.Enough() {
 		return ""
 	}
 	if m.missedTakeOver() {
-		return fmt.Sprintf("replicas %v have taken over, and this replica waits for an answer from one of them", m.newest.Seats)
+		return fmt.Sprintf("replicas %v have taken over, and this replica waits for an answer from one of them",
+			m.newest.Seats)
 	}
 	if why := m.whySeats(); why != "" {
 		return why
 	}
 	var missing []string
-	told := m.answering()
-	policy := policyOf(told)
+	answering := m.answering()
+	policy := policyOf(answering)
 	say := func(id int, what string) { missing = append(missing, fmt.Sprintf("replica %d %s", id, what)) }
 	voters := m.presentVoters()
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
@@ -42,8 +44,9 @@ func (m *Member) Why() string {
 		case i.Lives && id != m.cfg.ID:
 			say(id, "reports a running cluster that this replica has not joined yet")
 		case m.record.Begun.Number == 0:
-		case i.Stale || i.Counts && outdated(id, i, told):
-			say(id, "has an old copy of its journal (its disk has lost entries, it has used another directory, or it ran with durability none since)")
+		case i.Stale || i.Counts && outdated(id, i, answering):
+			say(id, "has an old copy of its journal (its disk has lost entries, it has used another directory, "+
+				"or it ran with durability none since)")
 		case !i.Counts && i.Last.Index > 0:
 			say(id, "has a journal that is not part of this cluster, such as a restored backup")
 		case !i.Counts:
@@ -52,13 +55,17 @@ func (m *Member) Why() string {
 			say(id, "may lack its last entries, because its host lost power, or it ran with durability none since")
 		}
 	}
-	text := cmp.Or(strings.Join(missing, ", "), "some replicas answer too late, or from a directory that has been replaced")
+	text := cmp.Or(strings.Join(missing, ", "),
+		"some replicas answer too late, or from a directory that has been replaced")
 	if m.allGone() {
-		return "this replica ran before, its journal is gone or it had none, and no other one that answers has any. Mount the disk with the journals or correct journal.dir, " +
-			"restore a backup (exchange restore), or start the replicas that have theirs. To begin a new cluster without the orders, start all with --found"
+		return "this replica ran before, its journal is gone or it had none, and no other one that answers has any. " +
+			"Mount the disk with the journals or correct journal.dir, " +
+			"restore a backup (exchange restore), or start the replicas that have theirs. " +
+			"To begin a new cluster without the orders, start all with --found"
 	}
 	if m.record.Begun.Number == 0 {
-		return fmt.Sprintf("this replica has an empty directory, and %s. Start the others: a new cluster begins when all members answer. "+
+		return fmt.Sprintf("this replica has an empty directory, and %s. "+
+			"Start the others: a new cluster begins when all members answer. "+
 			"If one cannot, and the cluster has never run, start this replica with --found", text)
 	}
 	need := map[Policy]string{
@@ -67,7 +74,7 @@ func (m *Member) Why() string {
 		Disk:    "the journals of a majority (durability disk)",
 	}
 	choice := "choose the replica to continue from (exchange recover)"
-	if !majorityOf(voters, idsOf(told)) {
+	if !majorityOf(voters, idsOf(answering)) {
 		choice = "if they are lost for good, let the others take over (exchange recover)"
 	}
 	return fmt.Sprintf("no majority runs. To continue without losing anything, the cluster needs %s, but %s. "+

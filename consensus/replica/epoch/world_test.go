@@ -13,7 +13,7 @@ import (
 )
 
 // The simulation runs whole clusters with their memory, journals and clients, in steps of one tick.
-// Replicas are killed, lose power, directories and connections.
+// Replicas are killed, and lose their power, their directories and their connections.
 
 // world is a cluster and its environment.
 type world struct {
@@ -21,38 +21,38 @@ type world struct {
 	policy   Policy
 	ids      []int
 	hosts    map[int]*host
-	lives    map[uint64]*life // memory by epoch
+	lives    map[uint64]*life // the log in memory, by epoch number
 	begun    map[uint64]Epoch
-	history  uint64 // of the latest epoch
+	history  uint64 // the Origin.History of the latest epoch
 	flying   []flight
 	tick     int
-	number   int     // of the last entry
-	released []entry // that were acknowledged
-	quiet    bool    // no faults any more
-	idle     int     // ticks since an epoch had a majority
+	number   int     // the number of the last entry created
+	released []entry // the entries that were acknowledged
+	quiet    bool    // set when no more faults are injected
+	idle     int     // ticks since an epoch last had a majority
 	operated int
-	named    bool // an operator has named a member to continue from
+	named    bool // set if an operator has named a member to continue from
 	err      error
 }
 
-// host is a member: its disk, and its process if it runs.
+// host is one simulated member: its disk and, while it runs, its process.
 type host struct {
 	id      int
 	record  Record
 	journal []entry
 	synced  int
-	broken  bool // the end of the journal may be missing
+	broken  bool // set if the end of the journal may be missing
 
-	member   *Member // nil: the process is dead
-	runs     uint64  // epoch in which it runs consensus; 0: none
-	voter    bool    // its memory counts there
-	state    bool    // it has a state; a learner gets one first
-	admitted int     // as many entries were decided when it became a voter
+	member   *Member // nil while the process is dead
+	runs     uint64  // the epoch in which it runs consensus; 0 if none
+	voter    bool    // set if it counts towards the majority in that epoch
+	state    bool    // set if it has a state, which a learner must fetch first
+	admitted int     // how many entries were committed when it became a voter
 	isolated bool
-	until    int // tick when the process starts again, or the network heals
+	until    int // the tick at which the process restarts, or the network heals
 }
 
-// life is the memory of one epoch.
+// life is the log in memory of one epoch.
 type life struct{ decided []entry }
 
 type entry struct {
@@ -81,7 +81,7 @@ func (w *world) decide(l *life) {
 	l.decided = append(l.decided, entry{w.number, after})
 }
 
-// has tells whether the entries begin with what was acknowledged.
+// has reports whether the entries begin with all acknowledged entries.
 func (w *world) has(entries []entry) bool {
 	n := len(w.released)
 	return n == 0 || len(entries) >= n && entries[n-1] == w.released[n-1]
@@ -101,7 +101,7 @@ func newWorld(seed uint64, policy Policy, members int) *world {
 	return w
 }
 
-// all is the hosts in the order of their ids, so that a seed always gives the same run.
+// all returns the hosts in the order of their ids, so that a seed always gives the same run.
 func (w *world) all() (hosts []*host) {
 	for _, id := range w.ids {
 		hosts = append(hosts, w.hosts[id])
@@ -109,7 +109,7 @@ func (w *world) all() (hosts []*host) {
 	return hosts
 }
 
-// shuffled is the hosts in any order.
+// shuffled returns the hosts in random order.
 func (w *world) shuffled() []*host {
 	hosts := w.all()
 	w.random.Shuffle(len(hosts), func(i, j int) { hosts[i], hosts[j] = hosts[j], hosts[i] })
@@ -134,12 +134,13 @@ func (w *world) boot(h *host) {
 	h.runs, h.voter, h.state = 0, false, false
 }
 
-// act does what the host has to do after each call of its member.
+// act does the work that a host must do after each call of its Member, such as storing the record
+// and sending the messages.
 func (w *world) act(h *host) {
 	if record, changed := h.member.Save(); changed {
 		h.record = record
 		if w.chance(0.05) && !w.quiet {
-			w.kill(h, false) // after it was stored, before anything was sent
+			w.kill(h, false) // crash after the record is stored, but before anything is sent
 			return
 		}
 	}
@@ -175,7 +176,7 @@ func (w *world) act(h *host) {
 	}
 }
 
-// provide makes the journal end at the base, with entries of another member.
+// provide makes the journal reach the base, with entries from another member.
 func (w *world) provide(h *host, base consensus.Position) {
 	for _, other := range w.shuffled() {
 		if n := int(base.Index); other.member != nil && len(other.journal) >= n && positionOf(other.journal[:n]) == base {
@@ -205,7 +206,7 @@ func (w *world) enter(h *host, s Start) {
 			l = &life{decided: slices.Clip(h.journal)}
 			w.lives[s.Epoch.Number] = l
 			for w.named && !w.has(l.decided) && s.Epoch.History > w.history {
-				w.released = w.released[:len(w.released)-1] // the operator accepted that
+				w.released = w.released[:len(w.released)-1] // the operator accepted this loss
 			}
 			w.history = s.Epoch.History
 			w.named = false
@@ -222,7 +223,7 @@ func (w *world) enter(h *host, s Start) {
 	h.member.Runs()
 }
 
-// majority tells whether the epoch has a majority of voters.
+// majority reports whether a majority of the voters runs in the epoch.
 func (w *world) majority(epoch uint64) bool {
 	n := 0
 	for _, h := range w.all() {
@@ -233,7 +234,7 @@ func (w *world) majority(epoch uint64) bool {
 	return n > len(w.ids)/2
 }
 
-// work is what the replicas do in a running epoch.
+// work simulates one tick of the replicas that run in an epoch.
 func (w *world) work() {
 	for _, id := range w.ids {
 		h := w.hosts[id]
@@ -276,8 +277,8 @@ func (w *world) work() {
 	}
 }
 
-// operate is what an operator does when the cluster cannot continue by itself: all members run, and
-// he names the one that has most.
+// operate simulates the operator when the cluster cannot continue by itself. Once all members are
+// up, the operator names the member with the longest journal.
 func (w *world) operate() {
 	var best *host
 	for _, id := range w.ids {
@@ -296,7 +297,7 @@ func (w *world) operate() {
 	}
 }
 
-// takeState gives a learner what the cluster has.
+// takeState gives a learner the cluster's state.
 func (w *world) takeState(h *host, l *life) {
 	for _, other := range w.shuffled() {
 		if other.member == nil || other.runs != h.runs || !other.state {
@@ -324,7 +325,7 @@ func (w *world) takeState(h *host, l *life) {
 	}
 }
 
-// lead decides entries, and acknowledges them by the policy.
+// lead commits new entries, and acknowledges them as the policy allows.
 func (w *world) lead(epoch uint64, l *life) {
 	for range w.random.IntN(3) {
 		w.decide(l)
@@ -365,7 +366,8 @@ func (w *world) lead(epoch uint64, l *life) {
 	}
 }
 
-// kill ends a process; power: and what was not synced is lost.
+// kill ends a host's process. If power is true, the host also loses power, and may lose the entries
+// that are not synced.
 func (w *world) kill(h *host, power bool) {
 	if power {
 		h.journal = slices.Clip(h.journal[:h.synced+w.random.IntN(len(h.journal)-h.synced+1)])
@@ -375,14 +377,14 @@ func (w *world) kill(h *host, power bool) {
 	h.until = w.tick + w.random.IntN(200)
 }
 
-// faults happen at random.
+// faults injects random faults.
 func (w *world) faults() {
 	if w.quiet {
 		return
 	}
 	power := w.policy > Memory
 	if w.chance(0.3) {
-		for _, h := range w.shuffled() { // all at once
+		for _, h := range w.shuffled() { // kill all hosts at once
 			if h.member != nil {
 				w.kill(h, power && w.chance(80))
 			}
@@ -403,7 +405,8 @@ func (w *world) faults() {
 	}
 }
 
-// othersCount tells whether the cluster can bear the loss of the member's directory now.
+// othersCount reports whether the cluster can currently survive the loss of this member's
+// directory.
 func (w *world) othersCount(h *host) bool {
 	lost := 1
 	for _, other := range w.all() {
@@ -460,7 +463,7 @@ func (w *world) step() {
 	}
 }
 
-// possible tells whether the policy allows the members to continue without an operator.
+// possible reports whether the policy allows the members to continue without an operator.
 func (w *world) possible() bool {
 	counting, unbroken := 0, 0
 	for _, h := range w.all() {
@@ -474,7 +477,7 @@ func (w *world) possible() bool {
 	return w.policy == Disk || w.policy == OneDisk && counting == len(w.ids) || unbroken == len(w.ids)
 }
 
-// run simulates a cluster with faults, and then without.
+// run simulates a cluster, first with faults and then without them.
 func run(seed uint64, policy Policy, members int) *world {
 	w := newWorld(seed, policy, members)
 	for w.tick < 3000 && w.err == nil {

@@ -1,5 +1,5 @@
-// Package replicated shows the examples at work: three processes each, the leader killed, and back
-// again.
+// Package replicated tests the examples. It runs each example as three processes, kills the leader,
+// and starts it again.
 package replicated
 
 import (
@@ -19,12 +19,12 @@ import (
 	"exchange/consensus/replica"
 )
 
-// cluster is three processes of a program.
+// cluster is three processes of one example program.
 type cluster struct {
 	t            *testing.T
 	program, dir string
 	port         int
-	settings     []string // further flags
+	settings     []string // additional command-line flags
 	processes    [4]*exec.Cmd
 }
 
@@ -37,7 +37,8 @@ func start(t *testing.T, name string) *cluster {
 	return c
 }
 
-// begin builds the program, and ends what was started of it.
+// begin builds the program, and returns a cluster without any process. Processes that are started
+// later are killed when the test ends.
 func begin(t *testing.T, name string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, program: filepath.Join(t.TempDir(), name), dir: t.TempDir(), port: freePorts(t)}
@@ -54,8 +55,8 @@ func begin(t *testing.T, name string) *cluster {
 	return c
 }
 
-// freePorts finds nine ports in a row. The one before them stays open until the end of the test: of
-// two that look at once, only one gets them.
+// freePorts finds nine consecutive free ports, and returns the port before them. It listens on that
+// port until the test ends, so that two tests never get the same ports.
 func freePorts(t *testing.T) int {
 	for port := 28000; port < 32000; port += 10 {
 		reserved, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -80,7 +81,8 @@ func freePorts(t *testing.T) int {
 	return 0
 }
 
-// endsWithParent has a replica killed when the test's process dies, where the system can do that.
+// endsWithParent makes the system kill a replica when the test's process dies. It is nil on systems
+// that cannot do that.
 var endsWithParent *syscall.SysProcAttr
 
 func (c *cluster) start(id int) {
@@ -97,7 +99,7 @@ func (c *cluster) kill(id int) {
 	_ = c.processes[id].Wait()
 }
 
-// ask sends a line to the replica, and again until there is an answer.
+// ask sends a line to a replica, and repeats that until it gets an answer.
 func (c *cluster) ask(id int, line string) string {
 	c.t.Helper()
 	for until := time.Now().Add(time.Minute); time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
@@ -133,7 +135,7 @@ func (c *cluster) status(id int) (s replica.Status, err error) {
 	return s, json.NewDecoder(resp.Body).Decode(&s)
 }
 
-// leader waits until all three have their states and vote, and gives the one that leads.
+// leader waits until all three replicas have a state and vote, and returns the leader's id.
 func (c *cluster) leader() int {
 	c.t.Helper()
 	var last [4]replica.Status
@@ -157,15 +159,15 @@ func (c *cluster) leader() int {
 	return 0
 }
 
-// bury kills the leader and gives another replica.
+// bury kills the leader. It returns the leader's id, and the id of a replica that still runs.
 func (c *cluster) bury() (dead, other int) {
 	dead = c.leader()
 	c.kill(dead)
 	return dead, dead%3 + 1
 }
 
-// The leader is killed again and again: after three times each replica has lost its memory once at
-// least, and taken the state of another.
+// The leader is killed several times. Each killed replica loses its memory, and fetches the state
+// of another replica when it restarts.
 func TestCounterSurvivesItsLeaders(t *testing.T) {
 	c := start(t, "counter")
 	c.want(3, "40", "40")
@@ -178,15 +180,16 @@ func TestCounterSurvivesItsLeaders(t *testing.T) {
 	}
 }
 
-// A replica that has lost its directory takes its predecessor's place, whatever that one's count of
-// starts was. It has no vote before it has the state.
+// A replica that has lost its directory rejoins under its old id, however many starts it had
+// counted before. It does not vote until it has the state.
 func TestReplicaWithoutItsDirectory(t *testing.T) {
 	c := start(t, "counter")
 	c.want(3, "42", "42")
 	dead, other := c.bury()
 	c.start(dead)
 	c.leader()
-	for range 2 { // the second time its predecessor has no count of starts either
+	// In the second round, the previous process had also started without a count of starts.
+	for range 2 {
 		c.kill(dead)
 		if err := os.Remove(filepath.Join(c.dir, fmt.Sprintf("replica-%d.incarnation", dead))); err != nil {
 			t.Fatal(err)
@@ -198,8 +201,8 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 	}
 }
 
-// A new cluster begins when all members are there: one that is missing may be the only one that has
-// a state.
+// A new cluster begins only when all members answer, because a missing member may be the only one
+// that has a state.
 func TestNewClusterWaitsForAll(t *testing.T) {
 	c := begin(t, "counter")
 	c.start(1)

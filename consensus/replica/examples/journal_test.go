@@ -16,7 +16,7 @@ import (
 	"exchange/consensus/replica"
 )
 
-// durable starts a program with journals.
+// durable starts three replicas of a program, with journals.
 func durable(t *testing.T, name, durability string) *cluster {
 	c := begin(t, name)
 	c.settings = []string{"-journal", filepath.Join(c.dir, "journal"), "-durability", durability}
@@ -27,10 +27,10 @@ func durable(t *testing.T, name, durability string) *cluster {
 	return c
 }
 
-// load adds 1 to the sum again and again, over a connection to each replica.
+// load is a set of clients, one for each replica, that keep adding 1 to the sum.
 type load struct {
 	sent, acknowledged atomic.Int64
-	highest            atomic.Int64 // sum that a client has seen
+	highest            atomic.Int64 // the highest sum that a client has seen
 	stop               atomic.Bool
 	clients            sync.WaitGroup
 }
@@ -67,7 +67,7 @@ func (l *load) client(conn net.Conn) {
 	}
 }
 
-// sum checks that everything acknowledged is in the sum, and nothing twice.
+// sum checks that the sum includes every acknowledged addition, and no addition twice.
 func (c *cluster) sum(l *load, id int) {
 	c.t.Helper()
 	acknowledged, highest := l.acknowledged.Load(), l.highest.Load()
@@ -77,7 +77,8 @@ func (c *cluster) sum(l *load, id int) {
 	}
 }
 
-// All three are killed at once under load, and started again: the sum has everything acknowledged.
+// All three replicas are killed at once under load, and started again. The sum still includes every
+// acknowledged addition.
 func TestNothingIsLostWhenAllAreKilled(t *testing.T) {
 	for _, durability := range []string{replica.DurabilityMemory, replica.DurabilityOneDisk, replica.DurabilityDisk} {
 		t.Run(durability, func(t *testing.T) {
@@ -104,7 +105,7 @@ func TestNothingIsLostWhenAllAreKilled(t *testing.T) {
 	}
 }
 
-// A signal ends a replica in good order, so that it frees its shared memory.
+// A signal stops a replica in an orderly way, so that it frees its shared memory.
 func TestASignalStopsAReplica(t *testing.T) {
 	for _, name := range []string{"counter", "kv"} {
 		c := durable(t, name, replica.DurabilityDisk)
@@ -117,8 +118,8 @@ func TestASignalStopsAReplica(t *testing.T) {
 	}
 }
 
-// Two die one after the other, and the third alone cannot continue. When they are back, all
-// continue.
+// Two replicas die one after the other, and the third cannot continue alone. When the two are back,
+// all three continue.
 func TestTwoAreKilled(t *testing.T) {
 	c := durable(t, "counter", replica.DurabilityMemory)
 	l := c.load()
@@ -140,8 +141,8 @@ func TestTwoAreKilled(t *testing.T) {
 	}
 }
 
-// A replica that lost its journal takes the state of the others, and then counts again: the other
-// two may lose their processes.
+// A replica that has lost its journal fetches the state from the others. Its new journal then
+// counts again, so the other two replicas may be killed.
 func TestOneJournalIsLost(t *testing.T) {
 	c := durable(t, "kv", replica.DurabilityDisk)
 	c.want(1, "SET color blue", "OK")
@@ -158,7 +159,7 @@ func TestOneJournalIsLost(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		c.kill(id)
 	}
-	// A majority is enough, and one of it is the replica that had lost everything.
+	// A majority is enough, even if it includes the replica that had lost everything.
 	c.start(lost)
 	c.start(other)
 	c.want(lost, "GET color", "blue")
@@ -180,8 +181,8 @@ func (c *cluster) counts(id int) {
 	c.t.Fatalf("the journal of replica %d does not count: %+v", id, last)
 }
 
-// With durability memory, a lost journal may be the only one that had an entry. The replicas wait
-// until an operator names the one to continue from.
+// With durability memory, a lost journal may be the only one that had an entry. So the replicas
+// wait until an operator names the replica to continue from.
 func TestOperatorChoosesWhereToContinue(t *testing.T) {
 	c := durable(t, "counter", replica.DurabilityMemory)
 	c.want(1, "42", "42")

@@ -12,10 +12,11 @@ import (
 	"exchange/consensus/replica"
 )
 
-// faultRounds is how many faults a cluster gets: with -count=N there are N clusters.
+// faultRounds is how many faults each cluster gets. Use -count=N to test N times as many clusters.
 const faultRounds = 8
 
-// Replicas are killed, stand still and lose their journals, in any order, while clients count.
+// Replicas are killed, are paused and lose their journals in random order, while clients add to the
+// sum.
 func TestRandomFaults(t *testing.T) {
 	for _, durability := range []string{replica.DurabilityMemory, replica.DurabilityDisk} {
 		t.Run(durability, func(t *testing.T) {
@@ -40,7 +41,7 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// fault hurts the cluster in one way, and starts again what has ended.
+// fault injects one random fault into the cluster, and restarts the replicas that it has killed.
 func (c *cluster) fault(random *rand.Rand, durability string) {
 	order := random.Perm(3)
 	pause := func(ms int) { time.Sleep(time.Duration(random.IntN(ms)) * time.Millisecond) }

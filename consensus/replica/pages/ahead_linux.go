@@ -12,19 +12,21 @@ import (
 const (
 	// ahead is how many bytes of the heap get their pages before they are used.
 	ahead = 4 << 20
-	// piece is how many are asked for at a time, since the process can change no mapping meanwhile.
-	// Between two pieces others have the processor for pieceEvery.
+	// piece is how many bytes one system call populates. It is small, because the process cannot
+	// change any mapping during the call. KeepAhead pauses for pieceEvery between two calls.
 	piece      = 128 << 10
 	pieceEvery = time.Millisecond
 	lookEvery  = 20 * time.Millisecond
-	// probeBytes is so much that the runtime does not take it from a processor's cache of pages.
+	// probeBytes is the size of the allocation in nextInHeap. It is so large that the runtime does
+	// not serve it from a per-processor page cache.
 	probeBytes = 128 << 10
 )
 
-// KeepAhead has the kernel give pages to the part of the heap that is used next, until done is
-// closed. Who writes to a page first waits for it, for microseconds in a virtual machine: that
-// would be the loop, and each client that comes after a change of leader. It pauses while giveWay
-// says that others need the processors. Nothing happens to pages that are in use.
+// KeepAhead makes the kernel allocate pages for the part of the heap that will be used next, until
+// done is closed. Otherwise the first write to each page waits for a page fault, which takes
+// microseconds in a virtual machine. That would delay the loop, and each client that connects after
+// a change of leader. KeepAhead pauses while giveWay reports that other work needs the processors.
+// It does not affect pages that are in use.
 func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	var seen heapSize
 	var at, end uintptr
@@ -39,7 +41,8 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 			if at < front || at > front+ahead {
 				at = front
 			}
-			seen, end = readHeapSize(), front+ahead
+			seen = readHeapSize()
+			end = front + ahead
 		} else {
 			seen.used = min(seen.used, now.used)
 		}
@@ -56,7 +59,8 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	}
 }
 
-// heapSize is how many bytes the heap has mapped, and how many of them the runtime has taken.
+// heapSize holds how many bytes the heap has mapped, and how many of them are in use or free but
+// not returned to the kernel.
 type heapSize struct{ mapped, used uint64 }
 
 func readHeapSize() (s heapSize) {
@@ -65,12 +69,14 @@ func readHeapSize() (s heapSize) {
 		{Name: classes + "stacks:bytes"}, {Name: classes + "free:bytes"}, {Name: classes + "released:bytes"}}
 	metrics.Read(all)
 	for _, class := range all {
-		s.used, s.mapped = s.mapped, s.mapped+class.Value.Uint64()
+		s.used = s.mapped
+		s.mapped += class.Value.Uint64()
 	}
 	return s
 }
 
-// nextInHeap is the address at which the heap goes on: the runtime takes the lowest free pages.
+// nextInHeap estimates the address of the next large allocation. It relies on the runtime
+// allocating the lowest free pages first.
 func nextInHeap() uintptr {
 	probe := make([]byte, probeBytes)
 	return (uintptr(unsafe.Pointer(&probe[0])) + probeBytes) &^ uintptr(os.Getpagesize()-1)

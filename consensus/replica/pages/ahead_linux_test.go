@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasPage tells whether the kernel has given a page for an address.
+// hasPage reports whether the kernel has allocated a page for the address.
 func hasPage(t *testing.T, at *byte) bool {
 	var found byte
 	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(at))&^uintptr(os.Getpagesize()-1), 1,
@@ -21,9 +21,10 @@ func hasPage(t *testing.T, at *byte) bool {
 	return found&1 != 0
 }
 
-// New allocations have their pages before anybody writes to them, unless KeepAhead gives way.
+// New allocations have their pages before the first write, except while giveWay pauses KeepAhead.
 func TestKeepAhead(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // no memory is used twice
+	// Without garbage collection, no memory is reused.
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	debug.FreeOSMemory()
 	var busy atomic.Bool
 	busy.Store(true)

@@ -1,3 +1,3 @@
-// Package pages puts the memory of a process into large pages, and gets pages before they are used,
-// where the system supports that.
+// Package pages moves a process's memory into large pages, and has the kernel allocate pages before
+// they are used. It does nothing on systems that do not support this.
 package pages

@@ -11,17 +11,19 @@ import (
 )
 
 const (
-	largePage = 2 << 20 // that tables are gathered into, bytes
-	// gatherFor bounds the gathering: where memory is fragmented, the kernel has to move other
-	// pages out of the way.
+	largePage = 2 << 20 // the size of a large page, in bytes
+	// gatherFor limits how long Gather runs. If memory is fragmented, the kernel has to move other
+	// pages first, which is slow.
 	gatherFor = 300 * time.Millisecond
 )
 
-// Gather has the kernel put what this process has written so far into pages of 2 MiB: the state
-// machine's tables, above all. Fewer look-ups of addresses while it runs, and an end that takes a
-// millisecond in place of twenty: a killed process frees its memory before it closes its sockets,
-// and its clients wait for that. It tells how many bytes now lie in such pages. A kernel that
-// cannot do it (before 6.1) leaves everything as it is.
+// Gather makes the kernel move the memory that this process has written so far into pages of 2 MiB.
+// That is mainly for the state machine's tables. It returns how many bytes are in such pages
+// afterwards. Kernels before 6.1 change nothing.
+//
+// Large pages need fewer address translations. They also let a killed process end in one
+// millisecond instead of twenty. That matters because the process frees its memory before it closes
+// its sockets, and its clients wait for that.
 func Gather() (gathered int) {
 	defer endPrepared()
 	f, err := os.Open("/proc/self/maps")
@@ -37,7 +39,8 @@ func Gather() (gathered int) {
 		}
 		from, to = (from+largePage-1)&^(largePage-1), to&^(largePage-1)
 		for at := from; at < to && time.Now().Before(end); at += largePage {
-			// Each by itself: one that nothing was written to is refused, and the others are not.
+			// Each page gets a call of its own. The kernel refuses a range that was never written
+			// to, and that must not affect the other ranges.
 			if _, _, errno := unix.Syscall(unix.SYS_MADVISE, uintptr(at), largePage, unix.MADV_COLLAPSE); errno == 0 {
 				gathered += largePage
 			}
@@ -46,8 +49,8 @@ func Gather() (gathered int) {
 	return gathered
 }
 
-// privateMemory reads a line of the maps: what a process may write, shares with nobody and got from
-// no file.
+// privateMemory parses a line of /proc/self/maps, and returns its address range. ok is true if the
+// range is writable, private, not backed by a file, and not the main stack.
 func privateMemory(line string) (from, to uint64, ok bool) {
 	var mode, offset, device string
 	var inode uint64

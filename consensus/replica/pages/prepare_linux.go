@@ -7,27 +7,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// guards lie behind memory that was given back, and are never touched. Without them a larger table
-// would begin in that memory, which counts as used: the runtime would clear the whole table.
+// guards are allocations that lie after the memory that prepare has freed, and are never touched.
+// Without them, a table that is too large for the freed memory would still begin in it. The runtime
+// treats that memory as used, so it would clear the whole table.
 var guards [][]byte
 
-// prepared are the ranges of Prepare, from and to.
+// prepared has the start and end of each address range that Prepare has marked.
 var prepared [][2]uintptr
 
-// endPrepared leaves what was not used of them to small pages. In a virtual machine the first write
-// to a large one can take 10 ms, in which no other thread gets that processor.
+// endPrepared makes the unused parts of the prepared ranges use small pages again. In a virtual
+// machine, the first write to a large page can take 10 ms, and no other thread gets that processor
+// meanwhile.
 func endPrepared() {
 	for _, p := range prepared {
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, p[0], p[1]-p[0], unix.MADV_NOHUGEPAGE)
 	}
 }
 
-// Prepare has the kernel use large pages for what the program allocates next, up to so many bytes:
-// one fault in place of 512, and nothing to Gather. The memory is taken from the heap, marked, and
-// given back unused. Call it once, when the process starts: later the heap has used memory, which
-// would be cleared first. Gather ends it.
+// Prepare makes the kernel use large pages for the next size bytes that the program allocates. That
+// takes one page fault instead of 512, and leaves nothing for Gather to move. Prepare allocates the
+// memory on the heap, marks it, and frees it unused.
+//
+// Call Prepare once, when the process starts. Later the heap contains used memory, which the
+// runtime would clear first. Gather ends the effect of Prepare.
 func Prepare(size int) {
-	prepare(size / 16) // room for the collector's own memory, which must not lie behind the last guard
+	// The first range leaves room for the garbage collector's own memory, which must not lie after
+	// the last guard.
+	prepare(size / 16)
 	prepare(size)
 }
 
@@ -37,7 +43,7 @@ func prepare(size int) {
 	to := (from + uintptr(size)) &^ (largePage - 1)
 	from = (from + largePage - 1) &^ (largePage - 1)
 	if from < to {
-		// A kernel that refuses leaves everything as it is.
+		// If the kernel refuses, the memory just stays in small pages.
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_HUGEPAGE)
 		prepared = append(prepared, [2]uintptr{from, to})
 	}

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What is allocated after Prepare lies in memory that the kernel was advised about ("hg" in smaps).
+// Memory that is allocated after Prepare is marked for large pages, which smaps shows as the flag
+// "hg".
 func TestPrepare(t *testing.T) {
 	const size = 64 << 20
 	Prepare(size)

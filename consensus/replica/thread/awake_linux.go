@@ -7,12 +7,12 @@ import (
 	"unsafe"
 )
 
-// latencyRequest is the file by which a program limits how many µs a processor of the host may take
-// to wake up. The limit holds while the file is open (the kernel's
-// Documentation/power/pm_qos_interface.rst).
+// latencyRequest is the file through which a program limits how many µs the host's processors may
+// take to wake up. The limit applies while the file is open. See the kernel's
+// Documentation/power/pm_qos_interface.rst.
 const latencyRequest = "/dev/cpu_dma_latency"
 
-// Limits in µs: with 0 an idle processor polls and never sleeps; -1 is no limit.
+// These are limits in µs. With 0, an idle processor polls and never sleeps. -1 means no limit.
 const (
 	neverSleep = 0
 	asYouLike  = -1
@@ -26,7 +26,7 @@ type Awake struct {
 	on   bool
 }
 
-// Open opens the file, which needs root or write permission.
+// Open opens /dev/cpu_dma_latency, which needs root or write permission for that file.
 func (a *Awake) Open() error {
 	f, err := os.OpenFile(latencyRequest, os.O_WRONLY, 0)
 	if err != nil {
@@ -36,7 +36,7 @@ func (a *Awake) Open() error {
 	return nil
 }
 
-// Keep turns the request on or off. Without Open it does nothing.
+// Keep turns the request to stay awake on or off. It does nothing unless Open has succeeded.
 func (a *Awake) Keep(on bool) {
 	if a.file == nil || a.on == on {
 		return
@@ -48,7 +48,8 @@ func (a *Awake) Keep(on bool) {
 	}
 	var b [4]byte
 	binary.NativeEndian.PutUint32(b[:], uint32(us))
-	// It never blocks, so it bypasses the Go scheduler. A refused request changes nothing.
+	// This write never blocks, so it can bypass the Go scheduler. If it fails, the previous limit
+	// stays.
 	_, _, _ = syscall.RawSyscall(syscall.SYS_WRITE, a.fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))
 }
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// What the system was asked for is read back from where it was asked. Without the right to ask,
-// nothing happens.
+// The test reads the requested limit back from /dev/cpu_dma_latency. Without access to that file,
+// it checks only that Keep and Close do nothing.
 func TestAwake(t *testing.T) {
 	var a Awake
 	if err := a.Open(); err != nil {
@@ -41,7 +41,8 @@ func TestAwake(t *testing.T) {
 		}
 		a.Keep(true)
 		a.Keep(false)
-		if got := asked(); got != before { // others may ask too
+		// Other programs may have set a limit too, so compare with the earlier value.
+		if got := asked(); got != before {
 			t.Errorf("still asked for %d µs, before it was %d", got, before)
 		}
 	}

@@ -4,14 +4,14 @@ package thread
 
 import "errors"
 
-// Awake asks the system to keep the processors of this host awake: not on this system.
+// Awake keeps the host's processors awake on Linux. On this system it does nothing.
 type Awake struct{}
 
-// Open gets hold of the request.
+// Open returns errors.ErrUnsupported on this system.
 func (*Awake) Open() error { return errors.ErrUnsupported }
 
-// Keep begins or ceases to ask.
+// Keep does nothing on this system.
 func (*Awake) Keep(bool) {}
 
-// Close ends the request.
+// Close does nothing on this system.
 func (*Awake) Close() {}

@@ -18,7 +18,8 @@ const (
 	futexPrivate = 128
 )
 
-// HasBells tells whether SleepOn works: from Linux 5.16 on, unless a filter forbids futex_waitv.
+// HasBells reports whether SleepOn works. It needs Linux 5.16 or later, and no seccomp filter that
+// forbids futex_waitv.
 func HasBells() bool { return hasBells() }
 
 var hasBells = sync.OnceValue(func() bool {
@@ -26,9 +27,10 @@ var hasBells = sync.OnceValue(func() bool {
 	return errno == unix.EINVAL
 })
 
-// SleepOn is Sleep until a time of CLOCK_MONOTONIC, in ns. It also ends when another process wakes
-// the bell, and does not begin unless the bell is 1. The bell is a little-endian word of shared
-// memory. The Parker must not be on a stack, which may move.
+// SleepOn is like Sleep, but another process can also end the sleep through the bell. The bell is a
+// little-endian word in shared memory, which is used as a futex. SleepOn returns at once unless the
+// bell is 1. until is a time of CLOCK_MONOTONIC, in ns. The Parker must not be on a goroutine's
+// stack, because stacks may move.
 func (p *Parker) SleepOn(bell *uint64, until int64) {
 	ts := struct{ seconds, nanoseconds int64 }{until / 1e9, until % 1e9}
 	both := [2]waiter{

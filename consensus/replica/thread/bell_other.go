@@ -2,7 +2,7 @@
 
 package thread
 
-// HasBells tells whether SleepOn works; see bell_linux.go.
+// HasBells reports whether SleepOn works, which it does only on Linux (bell_linux.go).
 func HasBells() bool { return false }
 
 // SleepOn returns at once.

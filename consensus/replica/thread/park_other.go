@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Parker lets the loop sleep until it is woken or a time has passed; see park_linux.go.
+// Parker lets the loop sleep until it is woken or a timeout has passed. park_linux.go describes its
+// methods.
 type Parker struct {
 	sleeping atomic.Bool
 	ch       chan struct{}

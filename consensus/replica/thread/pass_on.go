@@ -1,6 +1,7 @@
 package thread
 
-// PassOn lets another thread run the goroutine that a loop woke last. The Go scheduler keeps that
-// one for the waker's processor, which a loop never gives up, and others take it only after a sleep
-// of some 60 µs. An empty goroutine takes its place there.
+// PassOn lets another thread quickly run the goroutine that the loop has just woken. The Go
+// scheduler reserves the most recently woken goroutine for the waker's processor, and the loop
+// never gives that processor up. Other threads would steal the goroutine only after about 60 µs.
+// PassOn starts an empty goroutine, which takes over the reserved slot.
 func PassOn() { go func() {}() }

@@ -7,8 +7,8 @@ import (
 
 const rusageThread = 1
 
-// Preempted is how often the system has taken the processor from the calling thread. Only the
-// difference between two calls means something.
+// Preempted returns how often the kernel has preempted the calling thread. Only the difference
+// between two calls is meaningful.
 func Preempted() int64 {
 	var u syscall.Rusage
 	_, _, _ = syscall.RawSyscall(syscall.SYS_GETRUSAGE, rusageThread, uintptr(unsafe.Pointer(&u)), 0)

@@ -2,5 +2,5 @@
 
 package thread
 
-// Preempted is always 0: this system does not tell.
+// Preempted always returns 0 on this system.
 func Preempted() int64 { return 0 }

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// After a haste a thread has the policy and the nice value that it had before, also those that it
-// was given since it began, and also if it has no privileges.
+// When its real-time priority ends, a thread gets back its previous policy and nice value. That
+// also holds if they were changed after Begin, and if the thread has no privileges.
 func TestStandingReturns(t *testing.T) {
 	for _, before := range []struct {
 		name         string
@@ -36,7 +36,9 @@ func TestStandingReturns(t *testing.T) {
 			}
 			set(before.policy, before.nice)
 			if before.policy == schedIdle {
-				before.nice = l.attr(t).Nice // that of the test's process: the call does not set it
+				// With SCHED_IDLE the call does not set the nice value, so the thread keeps that of
+				// the test's process.
+				before.nice = l.attr(t).Nice
 			}
 			if before.unprivileged {
 				l.on(func() { becomeNobody(t) })
@@ -50,7 +52,7 @@ func TestStandingReturns(t *testing.T) {
 			if before.policy == schedIdle {
 				return
 			}
-			set(before.policy, before.nice+2) // renice
+			set(before.policy, before.nice+2) // as the command renice would
 			turns.Hurry(3 + haste)
 			l.on(func() { turns.Turn(4 + 2*haste) })
 			is("after renice and a haste", before.policy, before.nice+2)
@@ -58,8 +60,8 @@ func TestStandingReturns(t *testing.T) {
 	}
 }
 
-// becomeNobody takes all privileges from the calling thread alone. The others, which hurry it, keep
-// theirs.
+// becomeNobody drops all privileges of the calling thread only. The other threads, which call Hurry
+// for it, keep their privileges.
 func becomeNobody(t *testing.T) {
 	const nobody = 65534
 	if _, _, errno := unix.RawSyscall(unix.SYS_SETRESUID, nobody, nobody, nobody); errno != 0 && unix.Geteuid() == 0 {
@@ -67,7 +69,7 @@ func becomeNobody(t *testing.T) {
 	}
 }
 
-// A thread that its operator made a real-time one stays as it is.
+// A thread that an operator has made real-time keeps its policy and priority.
 func TestRealTimeThreadIsLeftAlone(t *testing.T) {
 	l := newLoop(t)
 	a := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedRR, Priority: 9}

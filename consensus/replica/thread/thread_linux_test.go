@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// loop is a thread of its own on which functions can be run, and which ends with the test.
+// loop is a separate thread that runs functions for a test, and ends with the test.
 type loop struct{ run chan func() }
 
 func newLoop(t *testing.T) loop {
@@ -22,7 +22,7 @@ func newLoop(t *testing.T) loop {
 	return l
 }
 
-// on runs f there and waits for it.
+// on runs f on the loop's thread, and waits for it.
 func (l loop) on(f func()) {
 	done := make(chan struct{})
 	l.run <- func() {
@@ -32,7 +32,7 @@ func (l loop) on(f func()) {
 	<-done
 }
 
-// attr is what the scheduler knows of the loop's thread.
+// attr returns the scheduling attributes of the loop's thread.
 func (l loop) attr(t *testing.T) (a unix.SchedAttr) {
 	t.Helper()
 	l.on(func() {
@@ -46,8 +46,8 @@ func (l loop) attr(t *testing.T) (a unix.SchedAttr) {
 	return a
 }
 
-// hurried is the class of a thread that was hurried: real-time where the system lets this process
-// have that, asked of it in another way than Turns does.
+// hurried returns the scheduling class that a thread should have after Hurry. That is real-time if
+// the system allows it for this process. hurried finds that out without using Turns.
 func hurried(t *testing.T) (class uint32) {
 	newLoop(t).on(func() {
 		a := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedRR, Priority: watchPriority}
@@ -58,12 +58,12 @@ func hurried(t *testing.T) (class uint32) {
 	return class
 }
 
-// A loop that is hurried runs ahead of others for 2 ms from the last time.
+// A loop has real-time priority for 2 ms after the last call of Hurry.
 func TestHurriedForAWhile(t *testing.T) {
 	want := hurried(t)
 	l := newLoop(t)
 	var turns Turns
-	turns.Hurry(1) // nobody there yet
+	turns.Hurry(1) // has no effect before Begin
 	l.on(func() { turns.Begin(true) })
 	const start, again = 1000, 1000 + haste/2
 	for _, step := range []struct {
@@ -75,7 +75,7 @@ func TestHurriedForAWhile(t *testing.T) {
 		{again + haste, false, want}, {again + haste + 1, false, schedNormal}, {again + 3*haste, true, want}, {again + 5*haste, false, schedNormal},
 	} {
 		if step.hurry {
-			turns.Hurry(step.now) // from here, another thread
+			turns.Hurry(step.now) // called from another thread than the loop's
 		}
 		l.on(func() { turns.Turn(step.now) })
 		if a := l.attr(t); a.Policy != step.class {
@@ -101,7 +101,8 @@ func TestNeverHurriedUnlessAskedFor(t *testing.T) {
 	}
 }
 
-// The watch's own thread runs ahead of others, and a death hurries the loop and ends its nap.
+// The Watch's own thread is real-time. When a process dies, the Watch gives the loop real-time
+// priority and wakes it.
 func TestWatch(t *testing.T) {
 	want := hurried(t)
 	l, own := newLoop(t), newLoop(t)

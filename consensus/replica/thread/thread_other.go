@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Turns sets the priority of a loop's thread; on this system it does nothing.
+// Turns sets the priority of a loop's thread on Linux. On this system it does nothing.
 type Turns struct{}
 
-// Begin sets up the calling thread.
+// Begin does nothing on this system.
 func (*Turns) Begin(bool) {}
 
 // Hurry does nothing on this system.
@@ -19,13 +19,13 @@ func (*Turns) Hurry(int64) {}
 // Calm does nothing on this system.
 func (*Turns) Calm() {}
 
-// Turn is called at the beginning of each turn.
+// Turn does nothing on this system.
 func (*Turns) Turn(int64) {}
 
 func (*Turns) aheadHere() {}
 
-// Nap sleeps.
+// Nap sleeps for d.
 func Nap(d time.Duration) { time.Sleep(d) }
 
-// Yield lets other threads run first.
+// Yield lets other goroutines run first.
 func Yield() { runtime.Gosched() }

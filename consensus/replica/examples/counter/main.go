@@ -1,5 +1,5 @@
-// Command counter replicates a sum over three processes of one host. Clients send numbers, a line
-// each, to any replica, and get the sum back.
+// Command counter replicates a sum over three processes on one host. A client sends numbers to any
+// replica, one on each line, and gets the new sum back for each.
 //
 //	go run ./counter -id 1 &  go run ./counter -id 2 &  go run ./counter -id 3 &
 //	printf '40\n2\n' | nc -q1 localhost 28001
@@ -49,7 +49,8 @@ func main() {
 	}
 	cfg.Waits = func(why string) { log.Print(why) }
 	for m := 1; m <= 3; m++ {
-		cfg.Members = append(cfg.Members, replica.Member{ID: m, State: address(*port + 3 + m), Replication: address(*port + 6 + m)})
+		member := replica.Member{ID: m, State: address(*port + 3 + m), Replication: address(*port + 6 + m)}
+		cfg.Members = append(cfg.Members, member)
 	}
 	service, err := replica.OpenMachine(cfg, &counter{})
 	if err != nil {
@@ -64,7 +65,7 @@ func main() {
 			}
 			sum, err := service.Execute(nil, binary.LittleEndian.AppendUint64(nil, uint64(number)))
 			if err != nil {
-				return // the lead has changed: the client comes back
+				return // the leader has changed, so the client must reconnect
 			}
 			fmt.Fprintf(client, "%s\n", sum)
 		}
@@ -77,7 +78,7 @@ func main() {
 	go func() { log.Fatal(service.ServeClients(clients, replica.Forward, serve)) }()
 	signalled, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(signalled, service.Replica().Stop) // Run then frees the shared memory
+	context.AfterFunc(signalled, service.Replica().Stop) // lets Run free the shared memory
 	if err := service.Run(); err != nil {
 		log.Fatal(err)
 	}

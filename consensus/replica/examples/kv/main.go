@@ -1,5 +1,5 @@
-// Command kv replicates a map of keys to values over three processes of one host. Clients send
-// lines to any replica: SET KEY VALUE, GET KEY, DEL KEY.
+// Command kv replicates a key-value map over three processes on one host. A client sends these
+// lines to any replica: SET KEY VALUE, GET KEY or DEL KEY.
 //
 //	go run ./kv -id 1 &  go run ./kv -id 2 &  go run ./kv -id 3 &
 //	printf 'SET color blue\nGET color\n' | nc -q1 localhost 28101
@@ -25,7 +25,7 @@ import (
 	"exchange/consensus/replica"
 )
 
-// store is the state machine. Reading is a command too, so that an answer is never out of date.
+// store is the state machine. A read is a command too, so its answer is never out of date.
 type store struct{ values map[string]string }
 
 func (s *store) Apply(command []byte) []byte {
@@ -65,7 +65,8 @@ func main() {
 	}
 	cfg.Waits = func(why string) { log.Print(why) }
 	for m := 1; m <= 3; m++ {
-		cfg.Members = append(cfg.Members, replica.Member{ID: m, State: address(*port + 3 + m), Replication: address(*port + 6 + m)})
+		member := replica.Member{ID: m, State: address(*port + 3 + m), Replication: address(*port + 6 + m)}
+		cfg.Members = append(cfg.Members, member)
 	}
 	service, err := replica.OpenMachine(cfg, &store{values: map[string]string{}})
 	if err != nil {
@@ -75,7 +76,7 @@ func main() {
 		for lines := bufio.NewScanner(client); lines.Scan(); {
 			answer, err := service.Execute(nil, lines.Bytes())
 			if err != nil {
-				return // the lead has changed: the client comes back
+				return // the leader has changed, so the client must reconnect
 			}
 			fmt.Fprintf(client, "%s\n", answer)
 		}
@@ -88,7 +89,7 @@ func main() {
 	go func() { log.Fatal(service.ServeClients(clients, replica.Forward, serve)) }()
 	signalled, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(signalled, service.Replica().Stop) // Run then frees the shared memory
+	context.AfterFunc(signalled, service.Replica().Stop) // lets Run free the shared memory
 	if err := service.Run(); err != nil {
 		log.Fatal(err)
 	}
