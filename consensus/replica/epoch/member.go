@@ -354,8 +354,7 @@ func (m *Member) Replaces() {
 	}
 }
 
-// Stored tells the member where the journal ends. Unless the replica is running, everything up to
-// there must be synced.
+// Stored tells the member where the journal ends. Everything up to there must be synced.
 func (m *Member) Stored(last consensus.Position) {
 	m.last = last
 	if r := &m.record; r.Ends != nil && *r.Ends == last {
