@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestFromC builds the library and has a program in C send it testdata/messages.txt, which has what
-// must come back too.
+// TestFromC builds the shared library and a C program that calls it. The program sends the messages
+// in testdata/messages.txt, and the indented lines of that file are the expected answers.
 func TestFromC(t *testing.T) {
 	dir := t.TempDir()
 	library, caller := filepath.Join(dir, "libbook.so"), filepath.Join(dir, "caller")
@@ -33,8 +33,9 @@ func TestFromC(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant\n%s", way, got, want)
 		}
 	}
-	// Enough messages that some are translated before their turn, and the last ones in it. Orders
-	// that rest are filled in part and modified, which no translation can know of.
+	// engine_prebuild must not change any report. There are enough messages that most are
+	// translated in advance, and the last ones only when they are handled. The test also modifies
+	// partly filled orders, whose filled quantity is not known in advance.
 	messages.Reset()
 	for i := 1; i <= 600; i++ {
 		fmt.Fprintf(&messages, "enter %d sell 9@100\nioc 7000 buy %d@100\n", i%50, 1+i%8)
@@ -46,7 +47,8 @@ func TestFromC(t *testing.T) {
 	}
 }
 
-// answers is a story as the caller prints it, which repeats of each message two words.
+// answers returns the output that the C program should print for a story. The program repeats only
+// the first two words of each message.
 func answers(story string) string {
 	var b strings.Builder
 	for line := range strings.Lines(story) {

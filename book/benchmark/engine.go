@@ -11,14 +11,14 @@ import (
 	"exchange/book"
 )
 
-// What a message asks for.
+// These are the kinds of message, with the values of message.kind in engine.h.
 const (
 	enter = iota
 	cancel
 	modify
 )
 
-// instrument and session are the market's only ones.
+// instrument and session are the numbers of the market's only instrument and only session.
 const (
 	instrument = 1
 	session    = 1
@@ -31,7 +31,8 @@ type engine struct {
 	out    outbox
 	names  names
 	inSeq  uint64
-	// commands are those of messages that were translated before their turn, from next on.
+	// commands has the messages that have already been translated into commands. next is the index
+	// of the first command that has not been executed.
 	commands []book.Command
 	next     int
 }
@@ -39,8 +40,9 @@ type engine struct {
 func newEngine(q *C.queue) *engine {
 	limits := book.DefaultLimits()
 	limits.Orders, limits.ClientIDs = 4<<20, 24<<20
-	e := &engine{market: book.NewMarket(limits), events: make([]book.Event, 0, 1<<12), names: newNames(), out: newOutbox(q), inSeq: 1}
-	e.market.Touch(1<<20, 6<<20) // no order waits for memory
+	e := &engine{market: book.NewMarket(limits), events: make([]book.Event, 0, 1<<12),
+		names: newNames(), out: newOutbox(q), inSeq: 1}
+	e.market.Touch(1<<20, 6<<20) // avoids page faults during the measurement
 	room := C.touched_memory(C.size_t(translatedAtMost * unsafe.Sizeof(book.Command{})))
 	e.commands = unsafe.Slice((*book.Command)(room), translatedAtMost)[:0]
 	logon := book.Command{Kind: book.Logon, Session: session, InSeq: e.inSeq}
@@ -49,8 +51,10 @@ func newEngine(q *C.queue) *engine {
 		{Kind: book.SystemEvent, Code: book.StartOfMessages},
 		{Kind: book.ListInstrument, ClientID: book.MakeClientID("BENCH"), Price: 1, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: book.MakeClientID("TRADER")},
-		{Kind: book.AddSession, ClientID: book.MakeClientID("TRADER>BENCH"), OrigID: book.MakeClientID("TRADER"), Protocol: book.FIX},
-		{Kind: book.SystemEvent, Code: book.StartOfSystemHours}, {Kind: book.SystemEvent, Code: book.StartOfMarketHours},
+		{Kind: book.AddSession, ClientID: book.MakeClientID("TRADER>BENCH"),
+			OrigID: book.MakeClientID("TRADER"), Protocol: book.FIX},
+		{Kind: book.SystemEvent, Code: book.StartOfSystemHours},
+		{Kind: book.SystemEvent, Code: book.StartOfMarketHours},
 		logon,
 	} {
 		e.market.Apply(&c, e.events)
@@ -58,13 +62,14 @@ func newEngine(q *C.queue) *engine {
 	return e
 }
 
-// translatedAtMost is more than the benchmark's scenarios have messages. Later ones are translated
-// in their turn.
+// translatedAtMost is how many messages can be translated in advance. It is more than any scenario
+// of the benchmark has. Further messages are translated when they are handled.
 const translatedAtMost = 1 << 21
 
 var requestPrefix = book.MakeClientID("request ")
 
-// translate appends the command of a message, if there is room. It does not look at the market.
+// translate converts a message into a command, and appends it to e.commands if there is room. It
+// does not read the market, so it can run before earlier messages are executed.
 func (e *engine) translate(kind uint8, r *C.request) {
 	if len(e.commands) == cap(e.commands) {
 		return
@@ -90,7 +95,7 @@ func (e *engine) translate(kind uint8, r *C.request) {
 	}
 }
 
-// handle does what a message asks for. Its reports are in the queue then.
+// handle executes one message. When it returns, the benchmark can read the message's reports.
 func (e *engine) handle(kind uint8, r *C.request) {
 	if e.next == len(e.commands) {
 		e.commands, e.next = e.commands[:0], 0
@@ -98,7 +103,7 @@ func (e *engine) handle(kind uint8, r *C.request) {
 	}
 	c := &e.commands[e.next]
 	e.next++
-	if kind == modify { // its quantity is the open one, the book takes the total
+	if kind == modify { // the message has the new open quantity, but a Replace needs the total quantity
 		if filled := e.names.of(&c.OrigID).filled; filled != 0 {
 			c.Qty += filled
 		}
@@ -110,7 +115,8 @@ func (e *engine) handle(kind uint8, r *C.request) {
 	e.out.publish()
 }
 
-// report tells the benchmark what an event means to it.
+// report converts one of the book's events into a report for the benchmark, if the event needs one.
+// It also records the filled quantities of resting orders.
 func (e *engine) report(kind uint8, r *C.request, event *book.Event) {
 	side := uint8(event.Side)
 	switch event.Kind {
@@ -128,7 +134,7 @@ func (e *engine) report(kind uint8, r *C.request, event *book.Event) {
 		}
 	case book.Filled:
 		if !event.Resting {
-			return // the resting order's event said it
+			return // each trade is reported once, from the resting order's event
 		}
 		maker := e.names.of(&event.ClientID)
 		maker.filled = event.Cum
@@ -140,7 +146,7 @@ func (e *engine) report(kind uint8, r *C.request, event *book.Event) {
 	}
 }
 
-// openAt is the quantity that is open at a price.
+// openAt returns the open quantity at a price on one side of the book.
 func (e *engine) openAt(price int64, side book.Side) int64 {
 	for _, l := range e.market.Depth(instrument, side, math.MaxInt, nil) {
 		if l.Price == price {

@@ -1,12 +1,12 @@
-// Command benchmark is the order book as a library for matching-engine-benchmark: it has the
-// functions that this program's contract asks of an engine. README.md says how to use it.
+// Command benchmark builds the order book as a shared library for matching-engine-benchmark. It
+// exports the functions that the benchmark requires of an engine. README.md says how to use it.
 //
 //	main.go     the functions that the benchmark calls
-//	prebuild.c  the one that it calls for each message before its clock starts
-//	engine.go   messages as commands of the book, its events as reports
-//	names.go    client ids of orders
-//	outbox.go   reports on their way into the queue
-//	queue.c     the queue, from which the benchmark reads
+//	prebuild.c  engine_prebuild, which the benchmark calls for each message before its clock starts
+//	engine.go   converts messages into commands, and events into reports
+//	names.go    maps the benchmark's order numbers to client order ids
+//	outbox.go   writes reports into the queue
+//	queue.c     the queue from which the benchmark reads the reports
 package main
 
 // #include "engine.h"
@@ -36,7 +36,8 @@ func engine_shutdown() {
 	running = nil
 }
 
-// translate_all is called by engine_prebuild.
+// translate_all converts n messages into commands in advance. engine_prebuild in prebuild.c calls
+// it.
 //
 //export translate_all
 func translate_all(messages *C.message, n C.uint32_t) {
@@ -46,7 +47,8 @@ func translate_all(messages *C.message, n C.uint32_t) {
 	}
 }
 
-// engine_on_batch takes each message only when the one before is done and its reports can be read.
+// engine_on_batch handles n messages, one at a time. The reports of each message are readable
+// before the next message starts.
 //
 //export engine_on_batch
 func engine_on_batch(messages *C.message, n C.uint32_t) {
@@ -65,7 +67,7 @@ func engine_on_cancel(r *C.request) { running.handle(cancel, r) }
 //export engine_on_modify
 func engine_on_modify(r *C.request) { running.handle(modify, r) }
 
-// engine_flush has nothing to do: no message is put off.
+// engine_flush does nothing, because each message is complete when its call returns.
 //
 //export engine_flush
 func engine_flush() {}

@@ -6,36 +6,41 @@ import (
 	"exchange/book"
 )
 
-// entered is an order as the benchmark knows it.
+// entered has the benchmark's order number and the filled quantity of an order that was entered.
 type entered struct {
 	order uint64
-	// filled is what was filled of it when it came to rest, or later.
+	// filled is the order's filled quantity. It is updated when the order comes to rest, and at
+	// each later fill.
 	filled int64
 }
 
-// names are the client ids of orders. The benchmark uses an order's number again once it is free, an
-// id is good for a day: so orders are numbered as they are entered, and their ids are those numbers.
+// names maps between the benchmark's order numbers and client order ids. The benchmark reuses an
+// order number after its order has ended, but the book accepts a client order id only once a day.
+// So each new order is appended to entered, and its index there, as eight digits, is its client
+// order id.
 type names struct {
 	entered []entered
-	last    []uint32          // by the order's number: which one had it last
-	high    map[uint64]uint32 // the same of numbers that are too high for a table
+	last    []uint32          // for each order number, the index in entered of its newest order
+	high    map[uint64]uint32 // like last, for order numbers from tableLen up
 }
 
 const (
-	// tableLen is how many numbers the table has. The benchmark's are dense, and below it.
+	// tableLen is the length of names.last. The benchmark's order numbers are dense, and lower than
+	// tableLen.
 	tableLen = 1 << 24
-	// mostOrders have ids of eight digits.
+	// mostOrders is how many different values fit in eight digits.
 	mostOrders = 100_000_000
 )
 
 func newNames() names {
 	n := names{entered: make([]entered, 1, 16<<20), last: make([]uint32, tableLen), high: map[uint64]uint32{}}
-	clear(n.entered[:4<<20]) // no order waits for memory
+	clear(n.entered[:4<<20]) // avoids page faults during the measurement
 	clear(n.last[:4<<20])
 	return n
 }
 
-// put writes the id of an order that is entered.
+// put registers a new order with the benchmark's order number, and writes its client order id to
+// id.
 func (n *names) put(id *book.ClientID, order uint64) {
 	number := uint32(len(n.entered))
 	n.entered = append(n.entered, entered{order: order})
@@ -47,8 +52,8 @@ func (n *names) put(id *book.ClientID, order uint64) {
 	binary.LittleEndian.PutUint64(id[:], digits(uint64(number)))
 }
 
-// find writes the id of the order that had a number last; if none had, it is 0's, which is no
-// order's.
+// find writes to id the client order id of the newest order with the benchmark's order number. If
+// there is no such order, it writes "00000000", which no order has.
 func (n *names) find(id *book.ClientID, order uint64) {
 	var number uint32
 	if order < tableLen {
@@ -59,18 +64,20 @@ func (n *names) find(id *book.ClientID, order uint64) {
 	binary.LittleEndian.PutUint64(id[:], digits(uint64(number)))
 }
 
-// of is the order that has an id.
+// of returns the entry of the order with a client order id.
 func (n *names) of(id *book.ClientID) *entered {
 	return &n.entered[value(binary.LittleEndian.Uint64(id[:]))]
 }
 
-// putRequest writes the second half of a request's id.
+// putRequest makes a request's client order id unique. It writes the sequence number as eight
+// digits after the 8-byte prefix that id already has.
 func putRequest(id *book.ClientID, sequence uint64) {
 	binary.LittleEndian.PutUint64(id[8:], digits(sequence%mostOrders))
 }
 
-// digits are those of a number below 100,000,000, the first one in the lowest byte. Each step
-// divides all parts of the number at once.
+// digits returns v, which must be below 100,000,000, as eight ASCII digits with the first digit in
+// the lowest byte. It splits v into two, then four, then eight parts, and each step divides all
+// parts with one multiplication.
 func digits(v uint64) uint64 {
 	v = v/10_000 | v%10_000<<32
 	high := v * 10486 >> 20 & 0x7f_0000007f // hundreds
@@ -79,7 +86,7 @@ func digits(v uint64) uint64 {
 	return high | (v-10*high)<<8 | 0x3030303030303030
 }
 
-// value is the number that digits wrote.
+// value is the inverse of digits: it converts eight ASCII digits to a number.
 func value(d uint64) uint64 {
 	d -= 0x3030303030303030
 	d = (d*10 + d>>8) & 0xff_00ff_00ff_00ff

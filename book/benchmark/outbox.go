@@ -9,20 +9,20 @@ import (
 	"unsafe"
 )
 
-// outbox writes reports where the benchmark reads them. What a message caused can be read when all of
-// it is written.
+// outbox writes reports into the queue that the benchmark reads. The reports of one message become
+// readable together, unless the queue fills up first.
 type outbox struct {
 	queue   *C.queue
 	reports []C.report
 	written uint64
-	read    uint64 // at least so many were read
+	read    uint64 // a cached copy of queue.read, which may be lower than the current value
 }
 
 func newOutbox(q *C.queue) outbox {
 	return outbox{queue: q, reports: unsafe.Slice(q.reports, q.size)}
 }
 
-// next is where the next report is written. It waits while the queue is full.
+// next returns the queue's element for the next report. It waits while the queue is full.
 func (o *outbox) next() *C.report {
 	if o.written-o.read == uint64(len(o.reports)) {
 		o.publish()
@@ -36,8 +36,9 @@ func (o *outbox) next() *C.report {
 	return r
 }
 
-// publish lets the benchmark read what was written. x86 keeps stores in order, so a plain one is
-// enough there; Go's atomic one would wait for the reader's cache.
+// publish makes the written reports visible to the benchmark. x86 keeps stores in order, so a plain
+// store is enough there. Go's atomic store would be slower, because it waits for the cache line
+// that the reader holds.
 //
 //go:noinline
 func (o *outbox) publish() {
@@ -48,7 +49,7 @@ func (o *outbox) publish() {
 	atomic.StoreUint64((*uint64)(&o.queue.written), o.written)
 }
 
-// put reports what became of a request about an order.
+// put writes a report of the given kind about the request's order.
 func (o *outbox) put(kind C.uint8_t, r *C.request, side uint8, price, qty int64) {
 	to := o.next()
 	to.kind, to.side = kind, C.uint8_t(side)
@@ -57,7 +58,7 @@ func (o *outbox) put(kind C.uint8_t, r *C.request, side uint8, price, qty int64)
 	to.maker, to.taker = 0, 0
 }
 
-// putTrade reports a trade of the request's order with one that rested.
+// putTrade writes the report of a trade between the request's order and the resting order maker.
 func (o *outbox) putTrade(r *C.request, maker uint64, price, qty int64) {
 	to := o.next()
 	to.kind, to.side = C.traded, 0

@@ -40,7 +40,8 @@ static int push(void *handle, const report *r) {
   return 1;
 }
 
-// A reader that has caught up waits some ten microseconds: each look takes a cache line from the writer.
+// back_off pauses for roughly ten microseconds. The reader calls it after it has emptied the queue,
+// because each poll takes a cache line away from the writer.
 static void back_off(void) {
   for (int i = 0; i < 512; i++) {
 #if defined(__x86_64__)
@@ -62,7 +63,7 @@ static uint32_t drain(void *handle, report *to, uint32_t most) {
   return n;
 }
 
-static void flush(void *handle) {}  // what is written can be read at once
+static void flush(void *handle) {}  // nothing is buffered, so there is nothing to flush
 
 const transport *engine_get_transport(void) {
   static const transport t = {create, push, drain, flush, destroy};

@@ -1,5 +1,6 @@
-// The benchmark's part, for the test: reads messages from standard input, one a line, and prints the
-// reports of each, then the best prices and what is open at the message's price.
+// This program takes the benchmark's place in the test. It reads one message from each line of
+// standard input. For each message it prints the reports, the best prices, and the open quantity at
+// the message's price.
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,7 +44,7 @@ static int read_all(void) {
   }
 }
 
-// The argument is single, batches or prebuilt.
+// The argument selects how the messages are passed to the engine: single, batches or prebuilt.
 int main(int count, char **arguments) {
   int batches = strcmp(arguments[1], "single"), all = read_all();
   const transport *t = engine_get_transport();

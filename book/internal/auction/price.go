@@ -1,5 +1,5 @@
-// Package auction finds the price of a call auction from the quantities at each limit. It knows no
-// orders: prices are ticks and quantities are lots.
+// Package auction computes the price of a call auction from the total quantity at each limit price.
+// It does not see individual orders. Prices are in ticks, and quantities are in lots.
 package auction
 
 import (
@@ -7,16 +7,18 @@ import (
 	"slices"
 )
 
-// Level is the quantity of all orders of one side at one limit.
+// Level is the total quantity of one side's orders at one limit price.
 type Level struct{ Price, Qty int64 }
 
-// Side has the quantity of its market orders, and its limits, best first.
+// Side is one side of the book. Market is the total quantity of its market orders. Limits has the
+// quantity at each limit price, with the best price first.
 type Side struct {
 	Market int64
 	Limits []Level
 }
 
-// AtLimit returns the side with its market orders as orders with a limit. It may change Limits.
+// AtLimit returns the side with its market orders turned into limit orders at price. buys is true
+// for the buy side. AtLimit may overwrite the elements of s.Limits.
 func (s Side) AtLimit(price int64, buys bool) Side {
 	at := 0
 	for at < len(s.Limits) && s.Limits[at].Price != price && s.Limits[at].Price > price == buys {
@@ -32,17 +34,21 @@ func (s Side) AtLimit(price int64, buys bool) Side {
 	return Side{Limits: s.Limits}
 }
 
-// Result is what would trade. Surplus is the buys less the sells at the Price. All is 0 if nothing
-// would trade.
+// Result is the price and the volume of an auction. Surplus is the imbalance: the demand minus the
+// supply at that price. All fields are 0 if nothing can trade.
 type Result struct{ Price, Volume, Surplus int64 }
 
-// Price chooses among the limits and the reference price (0: there is none):
+// Price returns the auction price, with its volume and imbalance. reference is the reference price,
+// or 0 if there is none. The candidates are all limit prices and the reference price, and Price
+// chooses among them in four steps:
 //
-//  1. Keep the prices with the most volume.
-//  2. Of those, keep the prices with the least surplus.
-//  3. If all have a buy surplus, take the highest; if all have a sell surplus, the lowest. If there
-//     are both, keep the highest with a buy surplus and the lowest with a sell surplus.
-//  4. Take the price nearest to the reference.
+//  1. Keep the prices with the largest volume.
+//  2. Of these, keep the prices with the smallest imbalance.
+//  3. If all have a buy imbalance, take the highest price. If all have a sell imbalance, take the
+//     lowest. If both kinds remain, keep the highest price with a buy imbalance and the lowest
+//     price with a sell imbalance.
+//  4. Take the price that is nearest to the reference price. Of two equally near prices, take the
+//     lower.
 func Price(buys, sells Side, reference int64) (best Result) {
 	demand, supply := buys.Market, sells.Market
 	for _, l := range buys.Limits {
@@ -78,8 +84,9 @@ func Price(buys, sells Side, reference int64) (best Result) {
 	}
 }
 
-// beats compares a result with the best one at lower prices. The surplus never rises with the
-// price, so all buy surpluses come before all sell surpluses.
+// beats reports whether r is a better auction result than lower, which is the best result at any
+// lower price. It relies on the fact that Surplus never rises with the price, so all prices with a
+// buy imbalance are below all prices with a sell imbalance.
 func (r Result) beats(lower Result, reference int64) bool {
 	switch {
 	case r.Volume != lower.Volume:

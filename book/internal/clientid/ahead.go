@@ -2,16 +2,17 @@ package clientid
 
 import "exchange/book/internal/table"
 
-// askedTables says how much of each part of a Table Ahead has added.
+// askedTables records, for each array of a Table, how much of it Store.Ahead has already listed.
 type askedTables struct {
 	blocks, behind, leads, outcomes, chains, orderHeads, orderLinks table.Asked
 }
 
-// Ahead adds the memory that the next ids take, also after a Seal, unless an earlier call has added
-// it.
+// Ahead appends to a the memory that the next ids will use, so that the caller can have its pages
+// allocated early. This includes the start of the spare table, which the next Seal will use. Ahead
+// leaves out memory that an earlier call has listed.
 func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	a = s.now.ahead(a, s.now)
-	if t := s.sealed; t != nil { // orders that are carried over leave an outcome there
+	if t := s.sealed; t != nil { // Carry still appends outcomes to the sealed table
 		a = table.Next(a, t.outcomes, len(t.outcomes), &t.asked.outcomes)
 	}
 	if s.spare != nil {
@@ -20,7 +21,8 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	return a
 }
 
-// ahead adds the table's memory behind the counts of another.
+// ahead appends to a the memory of t that will be written next, assuming that t is as full as the
+// table counts.
 func (t *Table) ahead(a table.Ahead, counts *Table) table.Ahead {
 	asked := &t.asked
 	a = table.Next(a, t.blocks, counts.used, &asked.blocks)

@@ -7,23 +7,26 @@ import (
 )
 
 const (
-	// searchedOutcomes is among how many of a table's last outcomes an order is found by its id. A
-	// power of two.
+	// searchedOutcomes is how many of a table's newest outcomes a search by order id covers. It
+	// must be a power of two.
 	searchedOutcomes = 1 << 20
-	// A table with indexedFrom outcomes indexes them as they come, indexedAtOnce at a time. So no
-	// command indexes more than indexedFrom.
+	// A table with fewer than indexedFrom outcomes indexes them only when a search needs them. A
+	// larger table indexes new outcomes in batches of indexedAtOnce. So no command has to index
+	// more than indexedFrom outcomes.
 	indexedFrom, indexedAtOnce = 1 << 15, 1 << 8
 )
 
-// outcomeIndex has chains of a table's outcomes by order id, each from the newest to the oldest. A
-// search brings it up to date. It is no part of the state.
+// outcomeIndex is a hash table that finds a table's outcomes by order id. Each chain runs from the
+// newest outcome to the oldest. Every search first adds the outcomes that are missing. The index is
+// not part of the replicated state.
 type outcomeIndex struct {
-	heads []uint32 // by the id's lowest bits
-	older []uint32 // a ring, by the outcome's position
-	next  int      // the position of the first outcome that is in no chain
+	heads []uint32 // the position of each chain's newest outcome, indexed by the order id's lowest bits
+	older []uint32 // the position of the next outcome in the chain; a ring indexed by outcome position
+	next  int      // the position of the first outcome that has not been indexed
 }
 
-// newOutcomeIndex makes an index for so many outcomes, in the memory of an old one if that fits.
+// newOutcomeIndex returns an empty index for the given number of outcomes. It reuses the memory of
+// old if that has the right size.
 func newOutcomeIndex(outcomes int, old outcomeIndex) outcomeIndex {
 	size := min(searchedOutcomes, 1<<bits.Len(uint(outcomes)))
 	return outcomeIndex{heads: table.Make(size, old.heads), older: table.Make(size, old.older)}
@@ -36,14 +39,16 @@ func (x *outcomeIndex) clear() {
 	}
 }
 
-// keepIndexed is called when an outcome has been added and filled.
+// keepIndexed indexes the new outcomes of a large table, once a whole batch of them is waiting. It
+// must be called after an outcome has been added and filled in.
 func (t *Table) keepIndexed() {
 	if n := len(t.outcomes); n >= indexedFrom && n-t.byOrder.next >= indexedAtOnce {
 		t.index()
 	}
 }
 
-// index brings the index up to date, and returns the position of the oldest outcome that it has.
+// index adds the missing outcomes to the index. It returns the position of the oldest outcome that
+// a search covers.
 func (t *Table) index() (oldest int) {
 	x, oldest := &t.byOrder, max(1, len(t.outcomes)-searchedOutcomes)
 	mask := len(x.heads) - 1
@@ -60,9 +65,10 @@ func (t *Table) index() (oldest int) {
 	return oldest
 }
 
-// unchain takes an order's earlier outcome out of a chain, since no search gets beyond the newer
-// one. Each request about an order of an older table copies its outcome (Store.AddOver), so a
-// client could otherwise make a chain of any length.
+// unchain removes an order's earlier outcome from a chain, before a newer outcome of that order is
+// added. A search would never reach the earlier outcome. Without this removal, a client could make
+// a chain as long as it likes, because each request about an order of an older table adds a copy of
+// the outcome (Store.AddOver).
 func (t *Table) unchain(link *uint32, id uint64, oldest int) {
 	for older := t.byOrder.older; int(*link) >= oldest; {
 		next := &older[int(*link)&(len(older)-1)]
@@ -74,7 +80,8 @@ func (t *Table) unchain(link *uint32, id uint64, oldest int) {
 	}
 }
 
-// ofOrder is the outcome of the order with an id, nil if the table has none.
+// ofOrder returns the outcome of the order with an order id. It returns nil if the table's newest
+// searchedOutcomes outcomes do not include it, or if t is nil.
 func (t *Table) ofOrder(id uint64) *Outcome {
 	if t == nil || len(t.outcomes) <= 1 {
 		return nil
@@ -89,8 +96,8 @@ func (t *Table) ofOrder(id uint64) *Outcome {
 	return nil
 }
 
-// OfOrder is the outcome of the order with an id, as far as it is in memory; nil: there is none.
-// It is valid until the next call.
+// OfOrder returns the outcome of the order with an order id, from the present table or the sealed
+// table. It returns nil if it finds none. The result is valid until the next call.
 func (s *Store) OfOrder(id uint64) *Outcome {
 	if r := s.now.ofOrder(id); r != nil {
 		return r
@@ -98,7 +105,7 @@ func (s *Store) OfOrder(id uint64) *Outcome {
 	return s.foreignCopy(s.sealed.ofOrder(id))
 }
 
-// OfOrder is Store.OfOrder for the earlier days.
+// OfOrder is like Store.OfOrder, but searches the earlier days, newest first.
 func (p *Past) OfOrder(id uint64) *Outcome {
 	for i := range p.days {
 		if r := p.days[i].OfOrder(id); r != nil {
@@ -116,7 +123,8 @@ func (s *Store) foreignCopy(r *Outcome) *Outcome {
 	return &s.copy
 }
 
-// SearchesAll tells whether OfOrder finds every order that has ended today.
+// SearchesAll reports whether OfOrder can still search all of today's outcomes. It returns false
+// once a table has been forgotten, or has more than searchedOutcomes outcomes.
 func (s *Store) SearchesAll() bool {
 	return len(s.forgotten) == 0 && len(s.now.outcomes) <= searchedOutcomes &&
 		(s.sealed == nil || len(s.sealed.outcomes) <= searchedOutcomes)

@@ -5,7 +5,9 @@ import (
 	"testing"
 )
 
-// A client asks again and again about two sealed orders whose ids share a chain.
+// A client sends many requests about two orders in the sealed table, whose order ids fall into the
+// same hash chain. Each request copies an outcome, but the chain must keep only one outcome for
+// each order.
 func TestRequestsAboutOldOrdersMakeNoChainLonger(t *testing.T) {
 	const requests = indexedFrom + 1000
 	orders := [2]int{7, 7 + searchedOutcomes}

@@ -10,7 +10,8 @@ import (
 	"exchange/book/internal/table"
 )
 
-// endOrders notes so many orders that have ended, with ids from first on.
+// endOrders adds count orders to the store, and ends each one. Their order ids and client order ids
+// count up from first.
 func endOrders(s *Store, first, count int) {
 	for n := first; n < first+count; n++ {
 		id := idOf(fmt.Sprint(n))
@@ -47,7 +48,8 @@ func TestNoSearchIndexesALargeDay(t *testing.T) {
 	check("on the next day", &s, orders+1)
 }
 
-// A table reserves gigabytes. Today's, a spare and yesterday's serve for all days.
+// A table of full size reserves gigabytes, so tables must be reused. Three tables must be enough
+// for any number of large days: today's, yesterday's and a spare.
 func TestLargeDaysGoOnWithThreeTables(t *testing.T) {
 	const size = smallDays + 10
 	s, past, tables := NewStore(size, new(Store)), new(Past), map[*Table]bool{}
@@ -88,7 +90,7 @@ func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
 	const size, atOnce = 1 << 20, 5000
 	s := NewStore(size, new(Store))
 	s.Spare(NewTable(size, nil))
-	var ahead table.Ahead // each span is named only once
+	var ahead table.Ahead // collects the spans of all calls, because Ahead lists each span only once
 	for first := 1; first < 30*atOnce; first += atOnce {
 		ahead = s.Ahead(ahead)
 		if first == 1+20*atOnce {

@@ -6,7 +6,11 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Key is an id's family (Lo, Hi) and member. The lowest lastBits of Hi are the family's last byte.
+// Key identifies a session's id in a Table. Lo and Hi identify the id's family, which is a group of
+// up to 64 ids that differ only at the end. Member identifies the id within the family.
+//
+// Lo and the upper bits of Hi are a hash. The lowest lastBits bits of Hi are not hashed, and come
+// from the end of the family's text (splitWord).
 type Key struct {
 	Lo     uint64
 	Hi     uint32
@@ -15,16 +19,18 @@ type Key struct {
 
 const lastBits = 9
 
-// What a family's text has in place of the member; the highest byte of its last word tells how the
-// member was taken, so no two ids make the same pair.
+// These marker bytes replace the member in the text from which a family's hash is computed. The
+// marker says how the id was split, so two different ids never have the same family text and
+// member.
 const (
-	familyTens  = 0xe0 // in place of two digits
-	familyDigit = 0xe8 // in place of one digit
-	familyOther = 0xf0 // in place of another byte, + its two highest bits
+	familyTens  = 0xe0 // replaces the last two digits
+	familyDigit = 0xe8 // replaces a last digit that does not follow another digit
+	familyOther = 0xf0 // replaces any other last byte; that byte's two highest bits are added to the marker
 )
 
-// MakeKey finds family and member of a session's id. The last word of the id that has any bytes is
-// split. No branch depends on the digits of a number: the processor cannot predict them.
+// MakeKey returns the key of a session's id. It takes the member from the last 8-byte word of the
+// id that is not zero. No branch depends on the values of the digits, because the processor could
+// not predict such a branch.
 func MakeKey(session uint16, id *ID) Key {
 	a, b, c, d, e := words(id)
 	if a&0xff == Numbered {
@@ -51,12 +57,17 @@ func MakeKey(session uint16, id *ID) Key {
 	return Key{lo, uint32(hi)<<lastBits | uint32(upper), uint8(member)}
 }
 
-// splitWord splits an id's last word into what is left of it for the family, the family's last byte
-// (twice, and 1 more in the upper half of two digits) and the member. The empty id's are any.
+// splitWord splits the last word of an id into three parts:
+//   - member comes from the last two digits, or else from the last byte. Two digits have 100
+//     values, so they need two families: one for 00 to 59, and one for 60 to 99.
+//   - upper is twice the byte before the member, plus 1 in the family for 60 to 99.
+//   - left has the remaining bytes, and a marker such as familyTens in place of the member.
+//
+// The results for an empty id have no meaning.
 func splitWord(w uint64) (left, upper, member uint64) {
-	at := uint(63-bits.LeadingZeros64(w)) & 56 // of the last byte, in bits; nothing is above it
+	at := uint(63-bits.LeadingZeros64(w)) & 56 // the bit position of the last byte that is not zero
 	end := w >> at
-	digit, ten := end-'0', w>>((at-8)&63)&0xff-'0' // of a single byte the one before is 0
+	digit, ten := end-'0', w>>((at-8)&63)&0xff-'0' // if w has only one byte, the byte before it reads as 0
 	var mark uint64
 	switch {
 	case digit > 9:
@@ -65,17 +76,18 @@ func splitWord(w uint64) (left, upper, member uint64) {
 		mark, member = familyDigit, digit
 	default:
 		at = (at - 8) & 63
-		upper = (ten + 10) >> 4 // 1 from 6 on
+		upper = (ten + 10) >> 4 // 1 if the tens digit is 6 or more
 		mark, member = familyTens, ten*10+digit-60*upper
 	}
 	w &= 1<<at - 1
-	before := (at - 8) & 63 // at 56, for want of a byte before, there is nothing
+	before := (at - 8) & 63 // if no byte precedes the member, this is 56, and w is 0 at that position
 	upper |= w >> before << 1
 	return w&(1<<before-1) | mark<<(at&63), upper, member
 }
 
-// numberedKey is MakeKey for an id that is a number, of which word is the first word: numbers that
-// follow each other are in one family, and families that follow each other are neighbours.
+// numberedKey is MakeKey for an OUCH id, and word is the id's first 8 bytes. Each block of 64
+// UserRefNums is one family. Consecutive families mostly differ only in the lowest bits of Hi, so
+// they go into neighbouring hash chains.
 func numberedKey(session uint16, word uint64) Key {
 	number := uint64(bits.ReverseBytes32(uint32(word >> 8)))
 	s := (uint64(session) | word>>(8*ChannelAt)&0xff<<16) * state.K4
@@ -83,7 +95,7 @@ func numberedKey(session uint16, word uint64) Key {
 	return Key{lo ^ hi>>7, uint32(hi)<<lastBits | uint32(number>>6)&31, uint8(number & 63)}
 }
 
-// hashTwice gives two independent hashes of an id's words.
+// hashTwice returns two independent 64-bit hashes of the five words of an id.
 func hashTwice(a, b, c, d, e uint64) (lo, hi uint64) {
 	lo, hi = state.Fold(a^state.K0, b^state.K1), state.Fold(a^state.K2, b^state.K3)
 	if c|d|e != 0 {

@@ -1,65 +1,76 @@
 package clientid
 
-// Each client id of the day leads to an order: the order's own first id, those that it gets by
-// replacements, and those of all requests about it. What became of an order is kept too until the
-// day ends. Nothing on the way of an order reads any of this, and it is written one behind the
-// other, but for the end of an order, which is written to the lead of its first id:
+// An order can have many ids: its first id, the ids of its replacements, and the ids of all other
+// requests about it. Each of these ids must lead to the order, and later to its outcome, which
+// records how the order ended. A table does this as follows:
 //
-//	ids are numbered as they are noted, from 1, and an order has the number of its first id (Entry.Number)
-//	leads     by number: what the id leads to
-//	outcomes  what became of the orders, as they ended
+//  1. Each new id gets the next table number, from 1, and a lead at that index in Table.leads.
+//  2. An order keeps the table number of its first id, in Entry.Number.
+//  3. The lead of each later id has the order's table number.
+//  4. When the order ends, its outcome is appended to Table.outcomes, and the lead of its first id
+//     gets the outcome's position.
+//
+// Entering an order reads no lead and no outcome. Almost all writes are appends, which cause few
+// cache misses. Only the lead of an order's first id is changed later.
 
-// lead is what an id leads to, and how it is found in its family.
+// lead links an id to its order, and to the previous id of its family.
 type lead struct {
-	// member is the id's place in its family, in the highest bits, and below that the number of the
-	// family's id that was noted before it, 0 if there is none.
+	// member has the id's Key.Member in the bits from memberShift up. The lower bits have the table
+	// number of the family's previous id, or 0 if there is none.
 	member uint32
-	// order is the number of the order that the id leads to, 0: none. Of the order's first id:
-	// ended and the order's outcome, or located and its slot, or its own number.
+	// order is the table number of the order that the id refers to, or 0 if there is no such order.
+	// In the lead of an order's first id, it can instead be the flag located plus the order's slot,
+	// or the flag ended plus the position of the order's outcome.
 	order uint32
 }
 
 const (
-	// memberShift is where an id's place in its family lies in a lead, MostIDs the highest number
-	// of an id: Limits are clamped so that there are no more.
+	// memberShift is the bit position of the member in lead.member. MostIDs is the highest table
+	// number, which must fit below those bits. Package book clamps its Limits accordingly.
 	memberShift = 26
 	MostIDs     = 1<<memberShift - 1
 	ended       = 1 << 31
 	located     = 1 << 30
-	// Amended, in an order's number: it got another id, price or quantity by a request.
+	// Amended is a flag in an order's table number. It means that a request has changed the order's
+	// client order id, price or quantity.
 	Amended = 1 << 31
-	// forwarded, in an outcome's number: it is no outcome, but says under which id an order went
-	// on. elsewhere: the order's ids are not in the present table.
+	// forwarded, as the Number of an Outcome, means that the order has not ended but was carried
+	// over to the next table. The Outcome then only holds the key of the order's id (forwardTo).
 	forwarded = 1 << 30
+	// elsewhere is a flag in the Number of an Outcome that comes from another table than the
+	// present one.
 	elsewhere = 1 << 29
-	// lastNumber is above all numbers, slots and outcomes.
+	// lastNumber is the mask that extracts a table number, a slot or an outcome's position from a
+	// value with the flags ended, located or Amended.
 	lastNumber = 1<<30 - 1
 )
 
-// Outcome is what became of an order. Snapshots and the files of older ids have its eight words as
-// they lie in memory.
+// Outcome records how an order ended. Snapshots and the files of older ids store its 64 bytes
+// unchanged, so its layout is fixed.
 type Outcome struct {
 	Price     int64
-	ID        uint64 // 0: the order was refused
-	Stop      int64  // of one with terms, or one that was refused
+	ID        uint64 // the order id, or 0 if the order was rejected
+	Stop      int64  // the stop price, or 0 if the order had none
 	Notional  int64
 	Open, Qty uint32
-	Details   uint32 // number of what the owner said of it besides
-	Number    uint32 // perhaps Amended; 0: this is the report of a mass cancel
-	// Why it ended or was refused; 0: it was filled, or cancelled at its owner's request.
+	Details   uint32 // the number under which package book stores the order's optional fields
+	Number    uint32 // the order's table number, possibly with Amended; 0 in the answer to a mass cancel
+	// Why is the book.Reason for which the order ended or was rejected. It is 0 if the order was
+	// filled, or was cancelled at its owner's request.
 	Why  uint64
-	Kind uint64 // session, instrument, side and so on, as the caller packs them
+	Kind uint64 // the session, instrument, side and so on, packed by levels.Kind.Word
 }
 
-// conclude lets the id with a number lead to a new outcome, and returns that to be filled.
+// conclude appends an outcome, and makes the id with a table number lead to it. It returns the
+// outcome, and the caller must set all its fields.
 func (t *Table) conclude(number uint32) *Outcome {
 	n := len(t.outcomes)
 	t.outcomes, t.leads[number&lastNumber].order = t.outcomes[:n+1], uint32(n)|ended
 	return &t.outcomes[n]
 }
 
-// follow is what the id with a number leads to: an open order that was located, an outcome, or
-// nothing.
+// follow returns what the id with a table number leads to: the slot of an open order for which
+// Locate was called, or an outcome. It returns 0 and nil if the id leads to neither.
 func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 	to := t.leads[number].order
 	if to != 0 && to&(ended|located) == 0 {
@@ -73,16 +84,19 @@ func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 	return 0, nil
 }
 
+// forwardTo returns a special Outcome, which says that an order was carried over under the key k.
 func forwardTo(k Key) Outcome {
 	return Outcome{Number: forwarded, ID: k.Lo, Qty: k.Hi, Open: uint32(k.Member)}
 }
 
-// Next is the key of the id under which the order went on, if the outcome says only that.
+// Next reports whether r only says that the order was carried over to the next table. If so, k is
+// the key of the order's id in that table.
 func (r *Outcome) Next() (k Key, ok bool) {
 	return Key{r.ID, r.Qty, uint8(r.Open) & 63}, r.Number == forwarded
 }
 
-// foreign is the outcome as others than its table see it.
+// foreign returns a copy of the outcome for use outside its own table. The table number has no
+// meaning there, so the flag elsewhere replaces it.
 func (r Outcome) foreign() Outcome {
 	r.Why &= 0xff
 	if r.Number != 0 && r.Number != forwarded {
@@ -91,21 +105,24 @@ func (r Outcome) foreign() Outcome {
 	return r
 }
 
-// Family is that of the table with an index, from 0.
+// Family returns Key.Lo and Key.Hi of the table's family with index i. The first index is 0.
 func (t *Table) Family(i int) (lo uint64, hi uint32) { return t.blocks[i+1].lo, t.blocks[i+1].hi }
 
-// EachOf calls f for the members of a family of which Record has a record.
+// EachOf calls f for each id in a family that Record would find, with the outcome that Record would
+// return. family is an index, as for Family.
 func (t *Table) EachOf(family int, f func(member uint8, r Outcome)) {
 	b := &t.blocks[family+1]
 	for n := b.last; n != 0; n = t.leads[n].member & MostIDs {
 		k := Key{b.lo, b.hi, uint8(t.leads[n].member >> memberShift)}
-		if r, left := t.record(n, k); left {
+		if r, found := t.record(n, k); found {
 			f(k.Member, r)
 		}
 	}
 }
 
-// Record is what a sealed table knows of an id; false: nothing, or the id itself was carried over.
+// Record returns what must be stored on disk for an id of a sealed table. r is the id's outcome, or
+// zero if the id leads to no outcome. found is false if the table does not have the id, or if the
+// id itself was carried over to the next table.
 func (t *Table) Record(k Key) (r Outcome, found bool) {
 	if n := t.number(k); n != 0 {
 		return t.record(n, k)

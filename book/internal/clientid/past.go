@@ -6,16 +6,17 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Past has the ids of the last days, so that a client can ask what became of an order. It always
-// has yesterday. It has the days before that as long as the later ones are small together, as those
-// of a weekend are. So only the oldest day can be large, or have forgotten tables.
+// Past keeps the ids of the last few days, so that a client can ask how an order ended. It always
+// keeps yesterday. It keeps an earlier day only if all later days together have at most smallDays
+// ids, as over a weekend. So only the oldest day can be large or have forgotten tables.
 type Past struct {
-	days []pastDay // the newest first
-	// details is the lowest number of details that today's orders have.
+	days []pastDay // newest first
+	// details is the lowest details number that today's orders can have. Package book stores the
+	// optional fields of orders under such numbers.
 	details uint32
 }
 
-// pastDay is a store that does not change any more, and the lowest number of its details.
+// pastDay has the ids of a day that has ended, and the lowest details number of that day's orders.
 type pastDay struct {
 	Store
 	details uint32
@@ -23,15 +24,17 @@ type pastDay struct {
 
 const (
 	maxPastDays = 7
-	// smallDays is how many ids small days have. Such a day is copied when it ends. A larger one
-	// keeps its table, and the next day takes another.
+	// smallDays is the most ids that a small day has. When a small day ends, its ids are copied
+	// into a table of just the right size. A larger day keeps its table, and the next day gets
+	// another one.
 	smallDays = 1 << 16
-	// pastFormat is the oldest format of snapshots that has all of a table.
+	// pastFormat is the snapshot format that EndDay uses to copy a table. This format stores all of
+	// a table's contents.
 	pastFormat = 9
 )
 
-// EndDay adds the day to the past. NewDay must follow. The next day's orders have details from a
-// number on.
+// EndDay adds today's ids to p, and drops the days that p no longer needs to keep. details is the
+// lowest details number that the next day's orders will have. The caller must call NewDay next.
 func (s *Store) EndDay(p *Past, details uint32) {
 	day := pastDay{Store{now: s.now, sealing: sealing{sealed: s.sealed, forgotten: s.forgotten}}, p.details}
 	p.days, p.details = slices.Insert(p.days, 0, day), details
@@ -51,7 +54,7 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 	if s.now.count > smallDays || s.sealed != nil {
 		s.now, s.sealed = s.takeSpare(), nil
-		s.spare = freed // otherwise each large day would need a new table for its first Seal
+		s.spare = freed // otherwise each large day would have to allocate a table for its first Seal
 		return
 	}
 	c := state.Codec{Format: pastFormat}
@@ -63,7 +66,8 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 }
 
-// weight is how many ids count against smallDays.
+// weight returns how many ids the day counts against smallDays. A day that has sealed a table is
+// never small.
 func (d *pastDay) weight() int {
 	if d.sealed != nil || len(d.forgotten) > 0 {
 		return smallDays + 1
@@ -71,7 +75,7 @@ func (d *pastDay) weight() int {
 	return d.now.count
 }
 
-// needs is the size of a table that can take this one's contents.
+// needs returns the size that a table must have to hold a copy of t. It returns 0 if t is nil.
 func (t *Table) needs() int {
 	if t == nil {
 		return 0
@@ -79,30 +83,32 @@ func (t *Table) needs() int {
 	return max(t.count+len(t.older), len(t.outcomes))
 }
 
-// EndNeedsSpare tells whether EndDay may soon have to make a table.
+// EndNeedsSpare reports whether EndDay may soon have to allocate a table of full size. The caller
+// can prevent that delay with Spare.
 func (s *Store) EndNeedsSpare(p *Past) bool {
 	return s.NeedsSpare() && s.now.count > smallDays/2 &&
 		(len(p.days) == 0 || p.days[len(p.days)-1].now.size() != s.now.size())
 }
 
-// Len is how many days there are.
+// Len returns the number of past days that are kept.
 func (p *Past) Len() int { return len(p.days) }
 
-// Outcome is what became of the last order that had an id; nil: that is not known. It is valid
-// until the next call.
+// Outcome returns the outcome of the newest order of a past day that had the client order id. It
+// returns nil if that outcome is not known. The result is valid until the next call.
 func (p *Past) Outcome(session uint16, id *ID) *Outcome {
 	for i := range p.days {
 		d := &p.days[i]
 		if _, r := d.Lead(session, id); r != nil && r.Number != 0 {
 			return r
-		} else if d.Look(session, id).State == WasOrder { // it lived on, under another id
+		} else if d.Look(session, id).State == WasOrder { // the order was still open when that day ended
 			return nil
 		}
 	}
 	return nil
 }
 
-// Oldest is the day that may have forgotten tables; nil: there is no day.
+// Oldest returns the oldest day, which is the only one that can have forgotten tables. It returns
+// nil if no day is kept.
 func (p *Past) Oldest() *Store {
 	if len(p.days) == 0 {
 		return nil
@@ -110,7 +116,8 @@ func (p *Past) Oldest() *Store {
 	return &p.days[len(p.days)-1].Store
 }
 
-// Details is the lowest number of details that an outcome may have.
+// Details returns the lowest details number that an outcome of a past day can have. Package book
+// must keep the optional fields of orders from that number on.
 func (p *Past) Details() uint32 {
 	if len(p.days) == 0 {
 		return p.details
@@ -120,7 +127,7 @@ func (p *Past) Details() uint32 {
 
 func noPass(*state.Codec) {}
 
-// Code is the section of the past.
+// Code writes or reads the snapshot section of the past days.
 func (p *Past) Code(c *state.Codec) {
 	c.Values(&p.details)
 	for i := range state.Each[uint8](c, len(p.days), maxPastDays, "past days") {
@@ -138,7 +145,7 @@ func (p *Past) Code(c *state.Codec) {
 	}
 }
 
-// SnapshotBytes is about what the section takes.
+// SnapshotBytes estimates the size of the snapshot section of the past days.
 func (p *Past) SnapshotBytes() (n int) {
 	for i := range p.days {
 		n += p.days[i].SnapshotBytes()
@@ -146,7 +153,8 @@ func (p *Past) SnapshotBytes() (n int) {
 	return n
 }
 
-// Hash takes the past into a rolling hash; ok is false if stop said so.
+// Hash adds the past days to the rolling hash h. It gives up and returns false if stop returns
+// true.
 func (p *Past) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := range p.days {
 		d := &p.days[i]

@@ -2,66 +2,85 @@ package clientid
 
 import "cmp"
 
-// sealing is the part of a store that is about older ids. book/session_id_seal.go describes its steps.
+// A day can have more ids than fit in memory, so older ids move to disk in these steps.
+// book/session_id_seal.go describes the commands that start them.
+//
+//  1. Seal sets the present table aside as the sealed table, and an empty table takes its place.
+//  2. Carry adds the current id of each open order to the new table. We say that the order is
+//     carried over.
+//  3. When all open orders are carried over, the sealed table stops changing, and the replica
+//     writes it to disk.
+//  4. Forget drops the sealed table. Only its mark stays, which is a value that identifies the
+//     table.
+//  5. When a command needs a forgotten id, Recall brings that id back for the one command.
+
+// sealing is the part of a Store that deals with ids outside the present table.
 type sealing struct {
-	sealed *Table // nil: none is
-	spare  *Table // for the next time; no part of the state
-	// last is the id of the newest order when the table was sealed, left how many open orders are
-	// not carried over yet.
+	sealed *Table // nil if no table is sealed
+	spare  *Table // a table for the next Seal, or nil; not part of the replicated state
+	// last is the highest order id at the time of the Seal. left counts the open orders that have
+	// not been carried over yet.
 	last uint64
 	left int
-	// carried is how many ids of the present table came from the sealed one.
+	// carried counts the ids that were copied from the sealed table to the present table.
 	carried   int
-	forgotten []uint64 // marks, the oldest first; appended to, never changed
+	forgotten []uint64 // the marks of the forgotten tables, oldest first; only ever appended to
 	recalled  []recalled
-	copy      Outcome // the last one that was asked for of the sealed table
+	copy      Outcome // holds the copy that was last returned for an outcome of an older table
 }
 
-// recalled is a forgotten id that the next command may ask for.
+// recalled is an id of a forgotten table that has been brought back for the next command.
 type recalled struct {
 	key     Key
-	outcome Outcome // zero: it leads to none
+	outcome Outcome // zero if the id leads to no outcome
 }
 
 const (
-	// MaxForgotten is how many tables a day can forget.
+	// MaxForgotten is the maximum number of tables that can be forgotten in one day.
 	MaxForgotten = 1 << 12
-	// RecallsAtOnce is how many ids a command has.
+	// RecallsAtOnce is how many ids can be recalled for one command. A command has at most two
+	// client order ids.
 	RecallsAtOnce = 2
 )
 
-// newDay drops everything but the memory.
+// newDay resets all fields, but keeps one table as the spare, so that its memory can be reused.
 func (s *sealing) newDay() { *s = sealing{spare: cmp.Or(s.sealed, s.spare)} }
 
-// New is how many ids have come since the last Seal, or today.
+// New returns how many ids have been added since the last Seal, or since the day began if there was
+// no Seal. Ids that were carried over do not count.
 func (s *Store) New() int { return s.now.count - s.carried }
 
-// Uncarried is how many open orders have their ids in the sealed table only.
+// Uncarried returns how many open orders must still be carried over from the sealed table.
 func (s *Store) Uncarried() int { return s.left }
 
-// Sealed is the sealed table, nil if there is none.
+// Sealed returns the sealed table, or nil if there is none.
 func (s *Store) Sealed() *Table { return s.sealed }
 
-// Forgotten are the marks of the tables that were dropped today, the oldest first.
+// Forgotten returns the marks of the tables that Forget has dropped today, oldest first.
 func (s *Store) Forgotten() []uint64 { return s.forgotten }
 
-// NeedsSpare tells whether Seal would have to make a table; Spare gives it one.
+// NeedsSpare reports whether the store has neither a spare table nor a sealed table that will
+// become the spare. The next Seal would then have to allocate a table.
 func (s *Store) NeedsSpare() bool { return s.sealed == nil && s.spare == nil }
-func (s *Store) Spare(t *Table)   { s.spare = t }
 
-// MaySeal tells whether Seal may be called.
+// Spare gives the store a table to use at the next Seal.
+func (s *Store) Spare(t *Table) { s.spare = t }
+
+// MaySeal reports whether Seal may be called now.
 func (s *Store) MaySeal() bool {
 	return s.sealed == nil && len(s.forgotten) < MaxForgotten && len(s.now.older) == 0
 }
 
-// Seal puts the present table aside. So many orders are open, the newest with the id last.
+// Seal makes the present table the sealed table, and starts an empty present table. mark identifies
+// the sealed table, last is the highest order id so far, and open is the number of open orders.
 func (s *Store) Seal(mark, last uint64, open int) {
 	s.now.mark = mark
 	s.sealed, s.now = s.now, s.takeSpare()
 	s.last, s.left, s.carried = last, open, 0
 }
 
-// takeSpare gives an empty table.
+// takeSpare returns an empty table. It reuses the spare table, unless there is none or a goroutine
+// still reads it.
 func (s *Store) takeSpare() *Table {
 	t := s.spare
 	s.spare = nil
@@ -72,7 +91,8 @@ func (s *Store) takeSpare() *Table {
 	return t
 }
 
-// CarryRequest notes the id of a request that is under way in the present table too.
+// CarryRequest copies the id of a mass cancel in progress from the sealed table to the present
+// table, so that KeepReport can store the answer later.
 func (s *Store) CarryRequest(session uint16, id *ID) {
 	if k := MakeKey(session, id); id[0] != 0 && s.sealed.number(k) != 0 && s.now.number(k) == 0 {
 		s.now.add(s.now.block(k), k, NotOrder, 0)
@@ -80,12 +100,16 @@ func (s *Store) CarryRequest(session uint16, id *ID) {
 	}
 }
 
-// InSealed tells whether the number of the open order with an id is of the sealed table.
+// InSealed reports whether an open order has not been carried over yet, so that e.Number still
+// refers to the sealed table. order is the order id.
 func (s *Store) InSealed(order uint64, e *Entry) bool {
 	return s.left > 0 && order <= s.last && e.carriedFrom != s.sealed.mark
 }
 
-// Carry carries over an order that is InSealed. It tells whether an id was noted.
+// Carry carries an open order over from the sealed table to the present table. It adds the order's
+// current id to the present table, and makes the order's ids in the sealed table forward to that
+// id. InSealed must be true for the order. Carry returns false if the order had no id in the sealed
+// table, so that no id was added.
 func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	e.carriedFrom = s.sealed.mark
 	s.left--
@@ -105,7 +129,8 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	return true
 }
 
-// toCarry is for how many ids the present table has to keep room.
+// toCarry returns an upper bound on the ids that Carry will still add. The present table must keep
+// room for them.
 func (s *sealing) toCarry() int {
 	if s.left == 0 {
 		return 0
@@ -113,7 +138,7 @@ func (s *sealing) toCarry() int {
 	return min(s.left, s.sealed.count-s.carried)
 }
 
-// numbersToCarry is the same for the ids that are numbers.
+// numbersToCarry is like toCarry, but counts only OUCH ids.
 func (s *sealing) numbersToCarry() int {
 	if s.left == 0 {
 		return 0
@@ -121,14 +146,16 @@ func (s *sealing) numbersToCarry() int {
 	return min(s.left, s.sealed.numbered)
 }
 
-// Forget drops the sealed table, if it has the mark and all orders are carried over.
+// Forget drops the sealed table, and keeps its memory as the spare. It does nothing unless the
+// table has the given mark and all open orders have been carried over.
 func (s *Store) Forget(mark uint64) {
 	if t := s.sealed; t != nil && s.left == 0 && t.mark == mark {
 		s.forgotten, s.sealed, s.spare, s.last = append(s.forgotten, mark), nil, t, 0
 	}
 }
 
-// Recall lets a forgotten id be found until EndRecall. What is in memory is newer, and stays.
+// Recall makes an id from a forgotten table known again, with the outcome r, until EndRecall is
+// called. It does nothing if the id is still in memory, because the data in memory is newer.
 func (s *Store) Recall(session uint16, id *ID, r Outcome) {
 	k := MakeKey(session, id)
 	if len(s.forgotten) > 0 && len(s.recalled) < RecallsAtOnce && id[0] != 0 && s.now.number(k) == 0 && !s.knows(k) {
@@ -136,10 +163,10 @@ func (s *Store) Recall(session uint16, id *ID, r Outcome) {
 	}
 }
 
-// EndRecall forgets the recalled ids again.
+// EndRecall drops the ids that Recall has added.
 func (s *Store) EndRecall() { s.recalled = s.recalled[:0] }
 
-// knows tells whether an id is recalled or sealed.
+// knows reports whether an id has been recalled or is in the sealed table.
 func (s *sealing) knows(k Key) bool {
 	return s.recalledAs(k) != nil || s.sealed != nil && s.sealed.blocks[s.sealed.block(k)].seen>>k.Member&1 != 0
 }

@@ -8,11 +8,12 @@ import (
 
 const tooMany = "ids: raise limits.client_ids"
 
-// Code is the section of the present table.
+// Code writes or reads the snapshot section of the present table.
 func (s *Store) Code(c *state.Codec) { s.now.code(c) }
 
-// code has the ids, family by family in the order in which those came; what each id leads to, in
-// the order in which they were noted; and the outcomes, as the orders ended.
+// code writes or reads a table in four parts: the blocks of the families, the ids from format 1,
+// the leads, and the outcomes. Each part keeps the order in which its elements were added. Formats
+// before 4 have no leads and no outcomes.
 func (t *Table) code(c *state.Codec) {
 	if c.Format >= 2 {
 		t.codeBlocks(c)
@@ -81,8 +82,10 @@ func readOldBlock(c *state.Codec) (b block) {
 	return b
 }
 
-// word is what a hash or a snapshot has of the lead of an id: no slot, and the place in the family
-// below how many ids ago the one before it was noted.
+// word encodes the lead of the id with a table number, for snapshots and hashes. The upper 32 bits
+// have l.order, but without a slot, because slots are not part of the replicated state. The next 26
+// bits have the distance to the table number of the family's previous id, or 0 if there is none.
+// The lowest 6 bits have the member.
 func (l lead) word(number uint32) uint64 {
 	if l.order&(ended|located) == located {
 		l.order = located
@@ -94,7 +97,8 @@ func (l lead) word(number uint32) uint64 {
 	return uint64(l.order)<<32 | uint64(ago)<<6 | uint64(l.member>>memberShift)
 }
 
-// setWord reads what word gave, and tells whether there can be such a lead.
+// setWord decodes a result of word into l. It returns false if w is not valid for that table
+// number.
 func (l *lead) setWord(w uint64, number uint32) bool {
 	ago := uint32(w) >> 6
 	if ago >= number {
@@ -107,9 +111,14 @@ func (l *lead) setWord(w uint64, number uint32) bool {
 	return true
 }
 
-// CodeOlder is the section of the older ids: the marks of the forgotten tables, that of the sealed
-// one (0: none), the progress with the open orders, what was recalled, and the sealed table. pass
-// codes the caller's part of the progress.
+// CodeOlder writes or reads the snapshot section for the ids outside the present table. The section
+// has these parts:
+//  1. the marks of the forgotten tables;
+//  2. the mark of the sealed table, or 0 if there is none;
+//  3. the progress in carrying open orders over, including the caller's part, which pass writes or
+//     reads;
+//  4. the recalled ids;
+//  5. the sealed table.
 func (s *Store) CodeOlder(c *state.Codec, pass func(*state.Codec)) {
 	s.codeMarks(c, pass)
 	if s.sealed != nil {
@@ -140,10 +149,12 @@ func (s *Store) codeMarks(c *state.Codec, pass func(*state.Codec)) {
 	}
 }
 
-// inSealed marks the number of an order that is not carried over, in a snapshot and in the hash.
+// inSealed is a flag in an order's table number, in snapshots and in the hash. It means that the
+// order has not been carried over yet, so the table number refers to the sealed table.
 const inSealed = 1 << 30
 
-// StoredNumber is an open order's number as those have it.
+// StoredNumber returns an open order's table number for snapshots and hashes. The result has the
+// flag inSealed if the order has not been carried over yet. order is the order id.
 func (s *Store) StoredNumber(order uint64, e *Entry) uint32 {
 	if s.InSealed(order, e) {
 		return e.Number | inSealed
@@ -151,8 +162,9 @@ func (s *Store) StoredNumber(order uint64, e *Entry) uint32 {
 	return e.Number
 }
 
-// Relinker gives a function that links the restored ids with an open order, which has its
-// StoredNumber. It must be called for each order, in the order of the snapshot.
+// Relinker returns a function that connects a restored open order with the restored tables of ids.
+// The caller must call that function for each open order, in the order of the snapshot. e.Number
+// must be the value that StoredNumber returned.
 func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *Entry, slot uint32) {
 	given := uint32(0)
 	return func(order uint64, session uint16, e *Entry, slot uint32) {
@@ -175,8 +187,11 @@ func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *E
 	}
 }
 
-// leadToOldOrder numbers an order of a format whose ids led nowhere. given counts such numbers:
-// there are at least as many ids as orders. The first format had the orders' ids only in them.
+// leadToOldOrder gives a table number to an open order from a snapshot before format 4. Those
+// formats have no leads, so this function creates one. *given counts the table numbers that were
+// assigned in this way. There are enough of them, because the table has at least as many ids as
+// orders. Format 1 stored an open order's id only in the order, so that id is first added to the
+// table.
 func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 	if c.Format == 1 && t.count+len(t.older) >= t.size() {
 		c.Fail("%w", state.NoRoom("too many "+tooMany))
@@ -197,7 +212,7 @@ func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 	t.leads[e.Number].order = e.Number
 }
 
-// SnapshotBytes is about what the sections take.
+// SnapshotBytes estimates the size of the store's snapshot sections.
 func (s *Store) SnapshotBytes() (n int) {
 	for _, t := range [...]*Table{s.now, s.sealed} {
 		if t != nil {
@@ -207,9 +222,11 @@ func (s *Store) SnapshotBytes() (n int) {
 	return n
 }
 
-// Hash takes the store into a rolling hash; ok is false if stop said so. Behind the present table
-// comes another section of the state, between, and then the older ids with their pass. Either is
-// nil under rules that do not have it.
+// Hash adds the store to the rolling hash h. It gives up and returns false if stop returns true.
+//
+// The sequence of the hashed data is fixed: the present table, then what between writes, and then
+// the older ids. between writes a part of the state that belongs to the caller, and pass is as for
+// CodeOlder. Each of them is nil under cluster versions that do not have its part.
 func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() bool) (_ uint64, ok bool) {
 	h, families, ok := s.now.hash(h, stop)
 	if between != nil {
@@ -226,8 +243,9 @@ func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() boo
 	return state.HashWords(h, families, uint64(s.now.count), uint64(s.now.numbered)), ok
 }
 
-// hash takes in what the ids lead to. Of their families it gives a sum, since snapshots of older
-// programs have them in another order.
+// hash adds the table's leads and outcomes to the rolling hash h. For the families, it returns the
+// sum of their hashes separately. A sum does not depend on the order of the families, which is
+// different in snapshots from older releases.
 func (t *Table) hash(h uint64, stop func() bool) (hash, families uint64, ok bool) {
 	for i, l := range t.leads[1 : t.count+1] {
 		if i%(8*state.ReadAtOnce) == 0 && stop() {

@@ -6,65 +6,77 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Store has the ids of the day: those in the present table, and older ones (seal.go).
+// Store holds the client order ids of the day. New ids go into the present table. Older ids may be
+// in a sealed table or on disk (seal.go).
 type Store struct {
-	// Limit is how many ids of FIX the present table may have, Places how many of all kinds.
+	// Limit is how many ids the present table may have, not counting the OUCH ids that AddNumber
+	// adds. Places is the limit for all ids together.
 	Limit, Places int
 	now           *Table
 	sealing
 }
 
-// Entry is what an open order has of its ids.
+// Entry is the part of an open order that belongs to this package.
 type Entry struct {
-	Name ID // its present id
-	// carriedFrom is the mark of the last table that it was carried over from, or that an earlier
-	// order in its slot was.
+	Name ID // the order's current client order id
+	// carriedFrom is the mark of the last sealed table from which the order was carried over. It is
+	// not reset when a slot is reused, so the value may come from an earlier order.
 	carriedFrom uint64
-	Number      uint32 // of its first id, by which its outcome is found, perhaps Amended; 0: none
+	// Number is the table number of the order's first id, under which the order's outcome will be
+	// stored. It may have the flag Amended. It is 0 if the table has no id of the order.
+	Number uint32
 }
 
-// NewStore makes a store for so many ids of all kinds, in the memory of an old one if that fits.
+// NewStore returns an empty store with room for size ids. It reuses the tables of old where it can.
 func NewStore(size int, old *Store) Store {
 	old.sealing.newDay()
 	return Store{now: NewTable(size, old.now), sealing: old.sealing}
 }
 
-// Touch writes once to the memory for so many ids.
+// Touch writes to the memory for the given number of ids, so that those ids cause no page faults
+// later. The store must be empty.
 func (s *Store) Touch(ids int) {
 	t, ids := s.now, min(ids, len(s.now.leads))
 	clear(t.leads[:ids])
-	clear(t.blocks[:ids/4]) // most are of families
+	clear(t.blocks[:ids/4]) // most ids share a block with others, so fewer blocks are needed
 	clear(t.behind[:ids/4])
 	clear(t.chains.Heads[:ids/4])
 	clear(t.outcomes[:ids])
 }
 
-// NewDay forgets all ids. TakeOver must follow for each open order.
+// NewDay forgets all ids. The caller must then call TakeOver for each open order.
 func (s *Store) NewDay() {
 	s.now.clear()
 	s.sealing.newDay()
 }
 
-// TakeOver notes the id of an open order in a table that does not have it.
+// TakeOver adds an open order's current id to the present table, and gives the order its new table
+// number. The table must not have the id yet.
 func (s *Store) TakeOver(session uint16, e *Entry) {
 	k := MakeKey(session, &e.Name)
 	e.Number = s.now.add(s.now.block(k), k, WasOrder, itself)
 }
 
-// Noted is how many ids of FIX the present table has, Left for how many more there is room.
+// Noted returns how many ids in the present table count against Limit.
 func (s *Store) Noted() int { return s.now.count - s.now.numbered + len(s.now.older) }
-func (s *Store) Left() int  { return s.Limit - s.Noted() - s.toCarry() }
 
-// Place is where an id is, or would be, in the present table.
+// Left returns how many more ids Limit allows, after room is reserved for the open orders that must
+// still be carried over from the sealed table.
+func (s *Store) Left() int { return s.Limit - s.Noted() - s.toCarry() }
+
+// Place is the result of Look. It has an id's state, and the position at which the id is or would
+// be stored in the present table.
 type Place struct {
 	key   Key
 	block uint32
 	State State
-	// Numbered ids are not looked up: their session knows which were used.
+	// Numbered is true for an OUCH id. Look does not search for such an id, because the session
+	// knows which UserRefNums it has used.
 	Numbered bool
 }
 
-// Look finds the place of a session's id; one that is empty is never seen.
+// Look returns the state and the position of a session's id. For an empty id and for an OUCH id,
+// the state is always NeverSeen.
 func (s *Store) Look(session uint16, id *ID) (p Place) {
 	if id[0] <= Numbered {
 		return Place{Numbered: id[0] == Numbered}
@@ -74,11 +86,12 @@ func (s *Store) Look(session uint16, id *ID) (p Place) {
 	if t.older != nil || s.sealed != nil || len(s.recalled) > 0 {
 		return s.lookEverywhere(k, session, id)
 	}
-	at := t.along(*t.chains.Head(familyHash(k.Lo, k.Hi)), k) // t.block, without its two calls
+	at := t.along(*t.chains.Head(familyHash(k.Lo, k.Hi)), k) // t.block, inlined by hand to save two calls
 	return Place{key: k, block: at, State: t.blocks[at].state(k.Member)}
 }
 
-// lookEverywhere is Look while some ids are not in the present table's blocks.
+// lookEverywhere is the general path of Look. Besides the present table's blocks, it searches the
+// ids from a snapshot of format 1, the sealed table and the recalled ids.
 func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
 	at, known := s.now.find(k, session, id)
 	if known == NeverSeen && s.knows(k) {
@@ -87,22 +100,25 @@ func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
 	return Place{key: k, block: at, State: known}
 }
 
-// Foresee prefetches what Look reads first.
+// Foresee prefetches the head of the hash chain that Look will read for an id.
 func (s *Store) Foresee(session uint16, id *ID) {
 	table.PrefetchOne(s.now.home(MakeKey(session, id)))
 }
 
-// AddOrder notes the id of a new order, and returns the order's number.
+// AddOrder adds the id of a new order, and returns the order's table number. p must come from Look.
 func (s *Store) AddOrder(p Place) uint32 { return s.now.add(p.block, p.key, WasOrder, itself) }
 
-// AddName notes a further id of the order with a number.
+// AddName adds a new id for an existing order, such as the id of a replacement. order is the
+// order's table number.
 func (s *Store) AddName(p Place, order uint32) { s.now.add(p.block, p.key, WasOrder, order) }
 
-// AddRequest notes the id of a request about the order with a number, 0: about none.
+// AddRequest adds the id of a request. order is the table number of the order that the request is
+// about, or 0 if there is no such order.
 func (s *Store) AddRequest(p Place, order uint32) { s.now.add(p.block, p.key, NotOrder, order) }
 
-// AddOver notes the id of a request that leads to an outcome. An outcome that the present table
-// does not have is copied into it: that of a refused order, or one of an older table.
+// AddOver adds an id that leads to the outcome over. This is the id of a rejected order, or of a
+// request about an order that has ended. If the outcome is not in the present table yet, AddOver
+// copies it there. That happens for a rejected order, and for an outcome from an older table.
 func (s *Store) AddOver(p Place, over *Outcome) {
 	if over.Number != 0 && over.Number&elsewhere == 0 {
 		s.AddRequest(p, over.Number)
@@ -115,8 +131,9 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 	s.now.keepIndexed()
 }
 
-// AddNumber notes the present id of an OUCH order that is being replaced, so that a request which
-// was under way finds the order. There is room for most such ids; later ones lead to no order.
+// AddNumber adds the current id of an OUCH order that is about to be replaced. A request that was
+// already in flight with that id can then still find the order. The table keeps up to most such
+// ids. If there is no room, AddNumber does nothing, and the old id leads to no order.
 func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	var id ID
 	copy(id[:8], e.Name[:])
@@ -132,27 +149,31 @@ func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	}
 }
 
-// Numbers returns how many ids AddNumber has noted.
+// Numbers returns how many OUCH ids count against the limit of AddNumber. This includes the room
+// that is reserved for such ids from the sealed table.
 func (s *Store) Numbers() int { return s.now.numbered + s.numbersToCarry() }
 
-// Locate lets an open order be found by ids that are not its present one.
+// Locate records an open order's slot, so that Lead finds the order by any of its ids. Without
+// Locate, only package levels can find the order, and only by its current id.
 func (s *Store) Locate(e *Entry, slot uint32) {
 	if number := e.Number & lastNumber; number != 0 {
 		s.now.leads[number].order = slot | located
 	}
 }
 
-// End returns the outcome of the order with a number, to be filled. Ended must follow.
+// End adds an outcome for the order with a table number, and returns it. The caller must set all
+// its fields, and then call Ended.
 func (s *Store) End(number uint32) *Outcome { return s.now.conclude(number) }
 
-// Ended is called when that outcome is filled.
+// Ended updates the index by order id, after the caller has filled in the outcome from End.
 func (s *Store) Ended() {
-	if len(s.now.outcomes) >= indexedFrom { // saves the call
+	if len(s.now.outcomes) >= indexedFrom { // keepIndexed checks this too, but the check here saves a call
 		s.now.keepIndexed()
 	}
 }
 
-// KeepReport lets a request's id lead to an outcome without a number, if the table has the id.
+// KeepReport stores the answer to a mass cancel under the request's id, as an outcome whose Number
+// is 0. It does nothing if the present table does not have the id.
 func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
 	if number := s.now.number(MakeKey(session, id)); number != 0 {
 		*s.now.conclude(number) = r
@@ -160,16 +181,19 @@ func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
 	}
 }
 
-// WasOrderLongAgo tells whether an id is of an order that ended before a snapshot of the first
-// formats was taken. Nothing else is known of such an order.
+// WasOrderLongAgo reports whether an id belongs to an order that had ended before a snapshot of
+// format 1, 2 or 3 was taken. Those formats have no outcomes, so nothing else is known about the
+// order.
 func (s *Store) WasOrderLongAgo(session uint16, id *ID) bool {
 	k := MakeKey(session, id)
 	_, known := s.now.find(k, session, id)
 	return id[0] != 0 && known == WasOrder && s.now.number(k) == 0
 }
 
-// Lead is what an id leads to, wherever it is: an open order that was located, or an outcome, which
-// is valid until the next call, or nothing.
+// Lead looks up an id among the recalled ids, in the present table and in the sealed table. If the
+// id's order is open and Locate was called for it, Lead returns its slot. If the id leads to an
+// outcome, Lead returns the outcome, which is valid until the next call. Otherwise it returns 0 and
+// nil.
 func (s *Store) Lead(session uint16, id *ID) (slot uint32, r *Outcome) {
 	k, next := MakeKey(session, id), false
 	r = s.recalledAs(k)

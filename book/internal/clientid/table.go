@@ -10,27 +10,33 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Table has client ids and the outcomes of their orders. Clients number their orders, so ids that
-// follow each other lie together: an id is split into a family (all of it but the last digit or
-// two) and a member (those digits), and one block has 64 bits for a family's members. So ids in
-// sequence take half a byte each, and some hundred of them one look into memory; ids without any
-// order take 40 bytes, and a look each.
+// Table holds client order ids and the outcomes of their orders.
 //
-// Blocks lie in the order in which their families came, and are found by chains. Nothing is deleted
-// before the day ends. So only memory for the ids that there are is ever touched, and a new day
-// clears none of it. A family is known by its last byte and 87 bits of a hash over session and the
-// rest: among a million ids a day two families agree by chance once in 10^14 days.
+// Most clients number their orders consecutively, and the table takes advantage of that. It splits
+// an id into a member, which is the last digit or two, and a family, which is the rest. One block
+// stores a family, with a bit for each of up to 64 members. To detect duplicates among consecutive
+// ids, the table therefore needs less than a byte for each id, and one cache miss for some hundred
+// ids. Random ids need 40 bytes and one cache miss each.
+//
+// New blocks are appended, and hash chains find them. Nothing is deleted until the whole table is
+// cleared. So the table touches only the memory that its ids need, and a new day does not have to
+// clear the blocks.
+//
+// The table does not store the text of an id. It identifies a family by its last byte and by an
+// 87-bit hash of the session and the other bytes. With a million ids a day, two families collide by
+// chance about once in 10^14 days.
 type Table struct {
-	blocks []block      // from 1
-	behind []uint32     // by block: the next one in its chain, 0 if it is the last
-	chains table.Chains // of blocks
-	used   int          // blocks in use
-	count  int          // ids
-	// leads are what the ids lead to, in the order in which they were noted, from 1. numbered is
-	// how many of the ids are numbers: those of OUCH orders that were replaced.
-	leads    []lead
+	blocks []block      // one block for each family, from index 1
+	behind []uint32     // for each block, the next block in its hash chain, or 0 at the end
+	chains table.Chains // the heads of the hash chains of blocks
+	used   int          // how many blocks are in use
+	count  int          // how many ids the table has
+	// leads links each id to its order. It is indexed by the id's table number, which counts the
+	// ids from 1 as they are added.
+	leads []lead
+	// numbered counts the OUCH ids that Store.AddNumber or Store.Carry has added.
 	numbered int
-	outcomes []Outcome // in the order in which the orders ended, from 1
+	outcomes []Outcome // appended as the orders end, from index 1
 	older    []olderID
 	byOrder  outcomeIndex
 	asked    askedTables
@@ -39,77 +45,88 @@ type Table struct {
 	holders atomic.Int32
 }
 
-// Mark tells a sealed table from all others.
+// Mark returns the value that identifies a sealed table. It is the same on all replicas.
 func (t *Table) Mark() uint64 { return t.mark }
 
-// Hold changes the count of the goroutines that read a sealed table.
+// Hold adds more, which may be negative, to the count of goroutines that read a sealed table. The
+// store does not reuse the table for a Seal or a new day while that count is above 0.
 func (t *Table) Hold(more int32) { t.holders.Add(more) }
 
-// block is a family, as snapshots have it. Invariant: seen is 0 in block 0 only, which is none's;
-// orders has no bit that seen has not.
+// block stores one family. seen and orders have one bit for each member. Snapshots store a block's
+// bytes unchanged, so its layout is fixed.
+//
+// Invariants: every bit in orders is also set in seen. Among the blocks in use, seen is never 0.
+// Block 0 stands for no family, and is all zero.
 type block struct {
 	lo     uint64
 	hi     uint32
-	last   uint32 // the number of the id that was noted last
+	last   uint32 // the table number of the family's newest id
 	seen   uint64
-	orders uint64 // those that are or were an order's
+	orders uint64 // the members that are or were the id of an order
 }
 
-// olderID is an id of which a snapshot of the first format had only a hash.
+// olderID is an id that was restored from a snapshot of format 1. That format stored only a hash of
+// the whole id, so the id's family is not known.
 type olderID struct {
 	lo    uint64
 	hi    uint32
 	state State
 }
 
-// State is what is known of an id.
+// State says whether an id has been used, and for what.
 type State uint8
 
 const (
 	NeverSeen State = iota
-	NotOrder        // an id of a request, or of an order that was refused
-	WasOrder        // or is
+	NotOrder        // the id of a request, or of a rejected order
+	WasOrder        // the id of an accepted order, which may still be open
 )
 
-// StoredBytes is the most that an id takes in a snapshot, IDBytes in memory: with a link and two
-// chains.
+// StoredBytes is the maximum size of one id in a snapshot. IDBytes is its maximum size in memory,
+// which also includes one chain link and two chain heads.
 const (
 	StoredBytes = int64(unsafe.Sizeof(lead{}) + unsafe.Sizeof(Outcome{}) + unsafe.Sizeof(block{}))
 	IDBytes     = StoredBytes + 3*4
 )
 
-// NewTable makes a table for so many ids of all kinds, in the memory of an old one if that fits.
+// NewTable returns an empty table with room for size ids. It reuses the memory of old if that has
+// the right size. old may be nil.
 func NewTable(size int, old *Table) *Table {
 	if old == nil {
 		old = new(Table)
 	}
 	n := size + 1
-	t := &Table{blocks: table.Make(n, old.blocks), behind: table.Make(n, old.behind), chains: table.NewChains(n, old.chains),
-		leads: table.Make(n, old.leads), outcomes: table.Make(n, old.outcomes[:cap(old.outcomes)]),
+	t := &Table{blocks: table.Make(n, old.blocks), behind: table.Make(n, old.behind),
+		chains: table.NewChains(n, old.chains),
+		leads:  table.Make(n, old.leads), outcomes: table.Make(n, old.outcomes[:cap(old.outcomes)]),
 		byOrder: newOutcomeIndex(n, old.byOrder)}
 	t.clear()
 	return t
 }
 
-// firstChains are in use from the day's start. Most stay empty for millions of ids, so that a new
-// family looks at no old block.
+// firstChains is how many hash chains an empty table uses. Even after millions of consecutive ids
+// most of these chains are empty, so adding a family rarely has to read an old block.
 const firstChains = 1 << 18
 
-// clear forgets all ids. What is behind the counts is written before it is read.
+// clear forgets all ids. It does not zero the blocks, leads and outcomes, because each of them is
+// written again before it is read.
 func (t *Table) clear() {
 	t.chains.Reset(firstChains)
 	t.used, t.count, t.numbered, t.outcomes, t.older = 0, 0, 0, t.outcomes[:1], nil
 	t.byOrder.clear()
 }
 
-// Len is how many ids the table has, and Families in how many families.
-func (t *Table) Len() int      { return t.count }
+// Len returns how many ids the table has.
+func (t *Table) Len() int { return t.count }
+
+// Families returns how many families of ids the table has.
 func (t *Table) Families() int { return t.used }
 
-// size is how many ids the table has room for.
+// size returns how many ids the table has room for.
 func (t *Table) size() int { return len(t.leads) - 1 }
 
-// find is the block of an id's family, 0 if there is none, and what is known of the id.
+// find returns the index of the block of an id's family, and the id's state. The index is 0 if the
+// table does not have the family.
 func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	at = t.block(k)
 	known = t.blocks[at].state(k.Member)
@@ -119,12 +136,14 @@ func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	return at, known
 }
 
-// state is what is known of a family's member. It relies on the block's invariant.
+// state returns the State of one member of the family. The sum of the two bits is the State,
+// because a bit is set in orders only if it is also set in seen.
 func (b *block) state(member uint8) State {
 	return State(b.seen>>(member&63)&1 + b.orders>>(member&63)&1)
 }
 
-// findOlder is needed until the day ends, and only in a market whose snapshot was that old.
+// findOlder returns an id's state from t.older. That list exists only after a snapshot of format 1
+// was restored, and only until the end of that day.
 func (t *Table) findOlder(session uint16, id *ID) State {
 	a, b, c, d, e := words(id)
 	lo, hi := hashTwice(a, b^uint64(session)*state.K4, c, d, e)
@@ -136,20 +155,23 @@ func (t *Table) findOlder(session uint16, id *ID) State {
 	return NeverSeen
 }
 
-// familyHash gives neighbouring chains to most families that differ in their last byte only.
+// familyHash returns the hash that selects a family's chain. Families that differ only in their
+// last byte mostly get neighbouring chains, which saves cache misses.
 func familyHash(lo uint64, hi uint32) uint32 {
 	return uint32(state.Fold(lo^salt[0], uint64(hi>>lastBits)^salt[1])) + hi&31
 }
 
-// home is the head of the chain that has a key's family.
+// home returns a pointer to the head of the hash chain that a key's family belongs to.
 func (t *Table) home(k Key) *uint32 { return t.chains.Head(familyHash(k.Lo, k.Hi)) }
 
-// block is that of a key's family, 0 if there is none.
+// block returns the index of the block of a key's family, or 0 if the table does not have the
+// family.
 func (t *Table) block(k Key) (at uint32) {
 	return t.along(*t.home(k), k)
 }
 
-// along is block for the chain that begins at a block.
+// along searches a hash chain for a key's family, starting at the block at. It returns the index of
+// the family's block, or 0 if the chain does not have the family.
 func (t *Table) along(at uint32, k Key) uint32 {
 	for ; at != 0; at = t.behind[at] {
 		if b := &t.blocks[at]; b.lo == k.Lo && b.hi == k.Hi {
@@ -159,7 +181,7 @@ func (t *Table) along(at uint32, k Key) uint32 {
 	return at
 }
 
-// begin makes the block of a family that has none.
+// begin adds a block for a new family, and returns its index.
 func (t *Table) begin(k Key) uint32 {
 	t.used++
 	at, head := uint32(t.used), t.home(k)
@@ -170,18 +192,21 @@ func (t *Table) begin(k Key) uint32 {
 			return familyHash(t.blocks[at].lo, t.blocks[at].hi), &t.behind[at]
 		}))
 	}
-	k.Hi++ // the next family of ids that count up
+	k.Hi++ // prefetch for the family that a client with consecutive ids will probably use next
 	t.foreseeBlock(*t.home(k))
 	return at
 }
 
-// foreseeBlock prefetches a block, which may be as old as the day.
+// foreseeBlock prefetches a block and its chain link. The block may be old, and so not in the
+// cache.
 func (t *Table) foreseeBlock(at uint32) {
 	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.behind[at]))
 }
 
-// add notes an id that find did not, in the block that it gave, and returns the id's number. The
-// id leads to the order with a number, or with itself to a new one.
+// add adds a new id with the state known, and returns the id's table number. at is the block that
+// find returned for the id. order is the table number of the order that the id refers to, or 0 if
+// there is none. For the first id of a new order, order is the special constant that follows this
+// function.
 func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32) {
 	if t.count == t.size() {
 		panic(table.Outgrown("limits.client_ids"))
@@ -202,17 +227,19 @@ func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32)
 	return number
 }
 
-// itself is no number of an order.
+// itself is a special value for the parameter order of Table.add. It means that the id is the first
+// id of a new order, so the order gets the id's table number.
 const itself = math.MaxUint32
 
-// number is under which number an id was noted, 0 if it was not.
+// number returns an id's table number, or 0 if the table does not have the id.
 func (t *Table) number(k Key) (n uint32) {
 	b := &t.blocks[t.block(k)]
 	if b.seen>>k.Member&1 == 0 {
 		return 0
 	}
-	// The leads of a family mostly lie close together, with one of a request between two, and each
-	// is found through the next only.
+	// The leads of a family form a linked list from the newest to the oldest, so each step could be
+	// a cache miss. They usually lie close together, with about one request's lead between two of
+	// them. So prefetch the range that the search will probably read.
 	const line = 8
 	for at := int(b.last); at > max(0, int(b.last)-2*bits.OnesCount64(b.seen>>k.Member)); at -= 2 * line {
 		table.Prefetch(unsafe.Pointer(&t.leads[at]), unsafe.Pointer(&t.leads[max(at-line, 0)]))

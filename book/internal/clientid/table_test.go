@@ -32,7 +32,8 @@ func TestIDsAreFoundWhileChainsAreSplit(t *testing.T) {
 	}
 }
 
-// A snapshot of the first format has only a hash of an id.
+// A snapshot of format 1 stores only a hash of each id. The store must still recognize such an id
+// as used.
 func TestIDsOfTheFirstFormatAreSeen(t *testing.T) {
 	s, before, other := NewStore(10, new(Store)), idOf("before"), idOf("other")
 	const lo, hi = 0xf0020a0bbf375dc4, 0xca4d3ef2

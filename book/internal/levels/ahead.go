@@ -2,12 +2,13 @@ package levels
 
 import "exchange/book/internal/table"
 
-// askedTables says how much of each table Ahead has added.
+// askedTables records, for each table of the store, how much of it Store.Ahead has already listed.
 type askedTables struct {
 	orders, terms, levels, owners, byName, due, nodes, idHeads, idLinks table.Asked
 }
 
-// Ahead adds the memory that more open orders take, unless an earlier call has added it.
+// Ahead appends to a the memory that the next open orders will use, so that the caller can have its
+// pages allocated early. It leaves out memory that an earlier call has listed.
 func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	asked := &s.asked
 	a = table.Next(a, s.orders, s.used, &asked.orders)

@@ -10,10 +10,12 @@ import (
 	"exchange/book/internal/clientid"
 )
 
-// What the hot path's structures were chosen from: `go test -bench Alternatives ./book`. Each does
-// the same work on the same keys, and says the same.
+// These benchmarks compare the data structures of the hot path with their alternatives. In each
+// benchmark, all alternatives do the same work on the same keys. To run them:
+//
+//	go test -run - -bench Alternatives ./book/internal/levels
 
-// priceIndex finds the level of a price, and the next better one when a level is new.
+// priceIndex finds the level at a price. When it inserts a level, it returns the next better level.
 type priceIndex interface {
 	find(key uint64) uint32
 	insert(key uint64, level uint32) (better uint32)
@@ -29,8 +31,8 @@ func (x *radixIndex) find(key uint64) uint32             { return x.nodes.find(&
 func (x *radixIndex) insert(key uint64, v uint32) uint32 { return x.nodes.insert(&x.l, key, v) }
 func (x *radixIndex) remove(key uint64)                  { x.nodes.remove(&x.l, key) }
 
-// flatIndex is an array over all prices there may be, and a bitmap of those that there are: memory
-// in proportion to the distance of prices.
+// flatIndex has an array with an element for every possible price, and a bitmap of the prices in
+// use. Its memory grows with the range of prices.
 type flatIndex struct {
 	base   uint64
 	levels []uint32
@@ -61,9 +63,10 @@ func (x *flatIndex) remove(key uint64) {
 	x.there[i/64] &^= 1 << (i % 64)
 }
 
-// sortedIndex is a sorted slice, best last, so that what happens near the best moves little.
+// sortedIndex is a sorted slice with the best price last, so that a change near the best price
+// moves few elements.
 type sortedIndex struct {
-	keys   []uint64 // inverted
+	keys   []uint64 // the bitwise complements of the keys, in ascending order
 	levels []uint32
 }
 
@@ -90,8 +93,7 @@ func (x *sortedIndex) remove(key uint64) {
 	x.keys, x.levels = slices.Delete(x.keys, i, i+1), slices.Delete(x.levels, i, i+1)
 }
 
-// mapIndex is Go's map beside a sorted slice of the prices, which the next better one is looked for
-// in.
+// mapIndex finds levels with a Go map. It also keeps a sorted slice, to find the next better level.
 type mapIndex struct {
 	levels map[uint64]uint32
 	sorted sortedIndex
@@ -112,8 +114,9 @@ func (x *mapIndex) remove(key uint64) {
 func BenchmarkAlternativesForPrices(b *testing.B) {
 	const base, steps = uint64(1) << 40, 1 << 16
 	for _, levels := range []int{100, 1_000, 20_000} {
-		// Orders come near the best more often than far from it; the best wanders. Each price is
-		// looked up, and its level made or taken away.
+		// The best price moves at random, and prices near it are more frequent than distant ones.
+		// The benchmark looks up each price, and then removes its level, or adds a level if there
+		// is none.
 		r := rand.New(rand.NewPCG(1, 3))
 		keys, mid := make([]uint64, steps), levels
 		for i := range keys {
@@ -133,7 +136,7 @@ func BenchmarkAlternativesForPrices(b *testing.B) {
 				x, sum := kind.make(), uint32(0)
 				for n := range b.N {
 					key := keys[n%steps]
-					for k := range uint64(3) { // most orders stand at prices where others do
+					for k := range uint64(3) { // extra lookups, because most real orders join an existing level
 						sum += x.find(key + k)
 					}
 					if x.find(key) != 0 {
@@ -150,7 +153,7 @@ func BenchmarkAlternativesForPrices(b *testing.B) {
 
 var alternativesSum uint32
 
-// nameIndex finds an order by its client's id.
+// nameIndex finds an order's slot by its client order id.
 type nameIndex interface {
 	add(id *clientid.ID, slot uint32)
 	find(id *clientid.ID) uint32
@@ -169,8 +172,9 @@ func (x *chainIndex) remove(_ *clientid.ID, slot uint32) {
 	x.s.used--
 }
 
-// openIndex is an open-addressed table of hash and slot with linear probing, ids shifted back when
-// one goes; the id itself is compared at the order.
+// openIndex is an open-addressing hash table with linear probing. An entry has only a hash and a
+// slot, so a lookup compares the client order id in the order itself. A removal shifts later
+// entries back into the gap.
 type openIndex struct {
 	entries []struct{ hash, slot uint32 }
 	orders  []Order
@@ -214,7 +218,7 @@ func (x *openIndex) remove(id *clientid.ID, _ uint32) {
 	x.entries[hole].slot = 0
 }
 
-// goIndex is Go's map from id to slot.
+// goIndex is a Go map from client order id to slot.
 type goIndex struct{ slots map[clientid.ID]uint32 }
 
 func (x *goIndex) add(id *clientid.ID, slot uint32) { x.slots[*id] = slot }
@@ -237,7 +241,7 @@ func BenchmarkAlternativesForNames(b *testing.B) {
 		} {
 			b.Run(fmt.Sprintf("%d/%s", live, kind.name), func(b *testing.B) {
 				x, r := kind.make(), rand.New(rand.NewPCG(1, 4))
-				ids := make([]clientid.ID, live+1) // by slot
+				ids := make([]clientid.ID, live+1) // indexed by slot
 				for slot := 1; slot <= live; slot++ {
 					ids[slot] = name(fmt.Sprint(slot))
 					x.add(&ids[slot], uint32(slot))

@@ -7,26 +7,35 @@ import (
 	"exchange/book/internal/table"
 )
 
-// idIndex has chains of slots by their orders' ids. Few clients name orders that way, so it has a
-// session's orders only from the first search for one of them on, or once indexedFrom orders were
-// open. A slot stays in its chain until it gets another order. The index is no part of the state:
-// what a search finds does not depend on when the index was made.
+// idIndex is a hash table that finds an order's slot by its order id. Few clients refer to orders
+// by order id, so the index is built lazily. A session's orders are added at the first search for
+// one of them. The orders of all sessions are added when about indexedFrom orders are open.
+//
+// A freed slot stays in its chain until a new order takes the slot. The index is not part of the
+// replicated state: the result of a search does not depend on when the index was built.
 type idIndex struct {
-	heads   []uint32                  // by the id's lowest bits: the first slot; 0 or endOfChain: none
-	behind  []uint32                  // by slot: the next one, or endOfChain; 0: the slot is in no chain
-	indexed *[math.MaxUint16 + 1]bool // by session; nil: none is
-	all     bool                      // all sessions are indexed
+	// heads has each chain's first slot, indexed by the lowest bits of the order id. An empty chain
+	// has 0 or endOfChain.
+	heads []uint32
+	// behind has, for each slot, the next slot in its chain or endOfChain. It has 0 if the slot is
+	// not in a chain.
+	behind  []uint32
+	indexed *[math.MaxUint16 + 1]bool // true for each indexed session; nil until the index is first built
+	all     bool                      // true if the orders of all sessions are indexed
 }
 
 const (
 	endOfChain = math.MaxUint32
-	// indexedFrom bounds how many orders one command indexes.
+	// indexedFrom is the number of open orders at which all sessions become indexed. This limits
+	// how many orders a single command may have to add to the index.
 	indexedFrom = 1 << 15
-	// mostIDChains bounds the pages that it may be the first to write to.
+	// mostIDChains limits the size of idIndex.heads, and so the page faults that one command can
+	// cause when it builds the index.
 	mostIDChains = 1 << 21
 )
 
-// newIDIndex makes an index for so many slots, in the memory of an old one if that fits.
+// newIDIndex returns an empty index for the given number of slots. It reuses each table of old that
+// has the right size.
 func newIDIndex(slots int, old idIndex) idIndex {
 	heads := min(mostIDChains, 1<<bits.Len(uint(slots)))
 	return idIndex{heads: table.Make(heads, old.heads), behind: table.Make(slots, old.behind)}
@@ -53,7 +62,8 @@ func (x *idIndex) unlink(slot uint32, id uint64) {
 	*at, x.behind[slot] = x.behind[slot], 0
 }
 
-// SetID gives the new order in a slot, which is a session's, its id.
+// SetID sets the order id of the new order o, which is in slot and belongs to session. It also
+// updates the index of order ids, if that index is in use.
 func (s *Store) SetID(slot uint32, o *Order, session uint16, id uint64) {
 	if s.byID.indexed != nil {
 		s.reindex(slot, session, id)
@@ -70,7 +80,8 @@ func (s *Store) reindex(slot uint32, session uint16, id uint64) {
 	}
 }
 
-// indexAllIfLarge is called when there are more orders than lately.
+// indexAllIfLarge indexes the orders of all sessions if at least indexedFrom orders are open. It is
+// called whenever the index of client order ids grows.
 func (s *Store) indexAllIfLarge() {
 	if !s.byID.all && s.used >= indexedFrom {
 		s.byID.all = true
@@ -78,7 +89,8 @@ func (s *Store) indexAllIfLarge() {
 	}
 }
 
-// index adds sessions to those that are indexed, and links all their slots that are in no chain.
+// index marks the given sessions as indexed. It then adds to the chains every slot of an indexed
+// session that is not yet in a chain.
 func (s *Store) index(sessions ...uint16) {
 	x := &s.byID
 	if x.indexed == nil {
@@ -94,7 +106,8 @@ func (s *Store) index(sessions ...uint16) {
 	}
 }
 
-// FindID is the slot of a session's open order with an id, 0 if there is none.
+// FindID returns the slot of the session's open order with an order id, or 0 if there is no such
+// order.
 func (s *Store) FindID(session uint16, id uint64) uint32 {
 	x := &s.byID
 	if !x.has(session) {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// However many orders are open, the first search of a session has at most indexedFrom to index.
+// However many orders are open, the first searches by order id must not have to add more than
+// indexedFrom orders to the index.
 func TestNoSearchIndexesALargeBook(t *testing.T) {
 	for _, orders := range []int{indexedFrom - 1, 3 * indexedFrom} {
 		s := NewStore(orders, 0, 0, new(Store))

@@ -2,10 +2,12 @@ package levels
 
 import "math"
 
-// Store.due is a binary heap of the orders that end at a time: the earliest first, of one time the
-// oldest order first. What comes off it does not depend on how it lies.
+// Store.due is a binary heap of the slots of the orders that have an expiry time. The earliest time
+// comes first, and at equal times the lowest order id comes first. No two orders compare equal, so
+// the sequence in which orders expire does not depend on the heap's layout.
 
-// NextDue is the order that expires first and its Expire; 0 and math.MaxInt64 if none does.
+// NextDue returns the slot and the expiry time of the order that expires first. It returns 0 and
+// math.MaxInt64 if no order has an expiry time.
 func (s *Store) NextDue() (slot uint32, at int64) {
 	if len(s.due) == 0 {
 		return 0, math.MaxInt64
@@ -13,7 +15,8 @@ func (s *Store) NextDue() (slot uint32, at int64) {
 	return s.due[0], s.terms[s.due[0]].Expire
 }
 
-// SetExpire sets when an order with terms ends; 0: never.
+// SetExpire sets an order's expiry time, and updates the heap. If at is 0, the order never expires.
+// The order must have HasTerms.
 func (s *Store) SetExpire(slot uint32, at int64) {
 	t := &s.terms[slot]
 	if i, last := int(t.due), len(s.due)-1; t.Expire != 0 {
@@ -33,7 +36,7 @@ func (s *Store) SetExpire(slot uint32, at int64) {
 	}
 }
 
-// sift moves an order up or down to its place in the heap.
+// sift moves the element at position i up or down to its correct position in the heap.
 func (s *Store) sift(i int) {
 	for ; i > 0 && s.before(i, (i-1)/2); i = (i - 1) / 2 {
 		s.swap(i, (i-1)/2)

@@ -8,17 +8,20 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Open orders are found by their client ids through chains that run through the orders. Ids that
-// follow each other are in neighbouring chains.
+// Store.byName is a hash table that finds open orders by session and client order id. Its chains
+// are linked through Order.sameChain. Consecutive client order ids usually go into neighbouring
+// chains, which saves cache misses.
 const (
-	// chainsPerOrder: with one, nearly every second cancel would look at an order that is not
-	// meant, far away in memory.
+	// chainsPerOrder is how many chains the table has for each open order. With only one, almost
+	// every second cancel would first read a wrong order, at the cost of a cache miss.
 	chainsPerOrder = 2
-	// joinShift says when there are too many chains: for less than one order in 1<<joinShift.
+	// joinShift says when the table shrinks: when it has more than 1<<joinShift chains for each
+	// open order.
 	joinShift = 3
 )
 
-// Find is the open order of a session with an id, 0 if there is none.
+// Find returns the slot of the session's open order whose current client order id is id. It returns
+// 0 if there is no such order.
 func (s *Store) Find(session uint16, id *clientid.ID) (slot uint32) {
 	for slot = *s.byName.Head(clientid.ChainHash(session, id)); slot != 0; slot = s.orders[slot].sameChain {
 		if o := &s.orders[slot]; clientid.Same(&o.Name, id) && o.Session == session {
@@ -28,14 +31,15 @@ func (s *Store) Find(session uint16, id *clientid.ID) (slot uint32) {
 	return slot
 }
 
-// Rename gives an order another id.
+// Rename changes an order's client order id, and updates the index.
 func (s *Store) Rename(slot uint32, id *clientid.ID) {
 	o := &s.orders[slot]
 	s.unname(slot, o)
 	s.name(slot, o, o.Session, id)
 }
 
-// name gives an id to an order that has none.
+// name sets an order's session and client order id, and adds the order to its hash chain. The order
+// must not be in a chain already.
 func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
 	clientid.Set(&o.Name, id)
 	o.Session, s.owners[slot] = session, session
@@ -48,7 +52,7 @@ func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
 	}
 }
 
-// unname takes an order's id out of its chain. The id can still be read.
+// unname removes an order from its hash chain. The order's Name does not change.
 func (s *Store) unname(slot uint32, o *Order) {
 	at := s.byName.Head(o.hash)
 	for *at != slot {
@@ -64,9 +68,10 @@ func (s *Store) chainLink(slot uint32) (hash uint32, next *uint32) {
 	return s.orders[slot].hash, &s.orders[slot].sameChain
 }
 
-// nameAll puts restored orders into their chains, and waits for the memory of all at one time. It
-// stops at an order whose id another one has, and returns that; nil: there is none.
-func (s *Store) nameAll(slots []uint32) (twin *Order) {
+// nameAll adds a batch of restored orders to their hash chains. It first prefetches for the whole
+// batch, so that the cache misses overlap. If an order has the same session and client order id as
+// another order, nameAll stops and returns that order. Otherwise it returns nil.
+func (s *Store) nameAll(slots []uint32) (duplicate *Order) {
 	for _, slot := range slots {
 		o := &s.orders[slot]
 		o.hash = clientid.ChainHash(o.Session, &o.Name)
@@ -85,9 +90,11 @@ func (s *Store) nameAll(slots []uint32) (twin *Order) {
 	return nil
 }
 
-// OfSession lists the slots of a session's open orders in dst, the oldest first; there are so many.
-// A list for each session would slow down every order. So it reads the owners of all slots, which
-// take a 64th of the orders' memory.
+// OfSession overwrites dst with the slots of a session's open orders, oldest first, and returns it.
+// open must be the number of those orders.
+//
+// A separate list for each session would slow down every order. So OfSession scans Store.owners,
+// which is only 1/64 of the size of the table of orders.
 func (s *Store) OfSession(session uint16, open int, dst []uint32) []uint32 {
 	dst = dst[:0]
 	for slot := 0; len(dst) < open; slot++ {
@@ -99,12 +106,12 @@ func (s *Store) OfSession(session uint16, open int, dst []uint32) []uint32 {
 		if s.Find(session, &s.orders[slot].Name) == uint32(slot) {
 			dst = append(dst, uint32(slot))
 		} else {
-			s.owners[slot] = 0 // its order has ended
+			s.owners[slot] = 0 // the slot is free, so later scans can skip it
 		}
 	}
 	slices.SortFunc(dst, s.OlderFirst)
 	return dst
 }
 
-// OlderFirst compares two orders by their ids.
+// OlderFirst compares the orders in two slots by order id, so that the older order sorts first.
 func (s *Store) OlderFirst(a, b uint32) int { return cmp.Compare(s.orders[a].ID, s.orders[b].ID) }

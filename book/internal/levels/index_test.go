@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// However a client makes its ids, about half an order stands before one in its chain, as if they
-// were spread by chance.
+// Hash chains must be short for all common styles of client order id. With random hashes, a lookup
+// would pass about half a wrong order on average. The test allows an average of one.
 func TestChainsAreShort(t *testing.T) {
 	for form, id := range map[string]func(n int, r *rand.Rand) string{
 		"numbers":        func(n int, _ *rand.Rand) string { return fmt.Sprint(n) },

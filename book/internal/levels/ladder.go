@@ -6,27 +6,29 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Ladder finds the level of a price, and the level next better than a new one, for one side of one
-// instrument. It is a radix tree of 64-way nodes over the price, as high as the prices present need
-// and no higher: a book whose prices lie within 4,096 ticks of each other has two nodes on the way
-// to a level, wherever those prices are in int64.
+// Ladder holds the price levels of one side of one instrument. The levels form a linked list that
+// begins at Best, and matching uses only that list.
 //
-// Matching never looks here: it follows the levels' own links from Best.
+// A radix tree finds the level at a given price, and the next better level when a new level is
+// added. The tree is indexed by the price's key (KeyOf). Each node has up to 64 children, and uses
+// six bits of the key, which we call a digit. The tree is only as high as the current prices
+// require. For example, if all prices lie in one aligned block of 4,096 ticks, a search visits at
+// most two nodes, however large the prices are.
 //
-// The tree's shape is a function of the prices present (no node is empty, the root has two children
-// or is a leaf), so a restored market has the same number of nodes left as the one it was taken
-// from.
+// The tree's shape depends only on the current prices: no node is empty, and the root is a leaf or
+// has at least two children. So a restored market has as many free nodes as the original market.
 type Ladder struct {
-	// base is a key below the root: keys that agree with it in the bits that are outside are in the
-	// tree's range.
+	// base is one of the keys that the root covers. outside is the mask of the key bits above the
+	// root's digit. The root covers a key if that key equals base in those bits.
 	base, outside uint64
-	// reach is the best level's key, inverted; 0 if there is no level.
+	// reach is the bitwise complement of the best level's key, or 0 if the tree is empty.
 	reach  uint64
 	root   uint32
 	height uint32
-	shift  uint32 // where the root's digit is in a key
+	shift  uint32 // the bit position of the root's digit in a key
 	Best   uint32
-	// Levels counts the prices, and hidden those of them that show nothing (shown.go).
+	// Levels counts the levels in the tree. hidden counts the levels that have only hidden orders
+	// (shown.go).
 	Levels, hidden uint32
 }
 
@@ -34,15 +36,17 @@ const (
 	digitBits  = 6
 	digitMask  = 1<<digitBits - 1
 	ladderWays = 1 << digitBits
-	// LadderHeight is the height of a tree over all of int64.
+	// LadderHeight is the greatest height of a ladder's tree. Such a tree covers all int64 prices.
 	LadderHeight = (64 + digitBits - 1) / digitBits
 )
 
-// touchedNodes are written to at the start, so that the first orders do not wait for their memory.
+// touchedNodes is how many nodes newNodePool writes to, so that the first orders cause no page
+// faults in the table of nodes.
 const touchedNodes = 1 << 10
 
-// node has a bit for each child there is, and for each one that has only hidden levels. A leaf's
-// children are levels, another node's are nodes.
+// node is a node of a ladder's tree. present has one bit for each child that exists. hidden has one
+// bit for each child that leads only to levels without visible orders. The children of a leaf are
+// indexes of levels, and the children of any other node are indexes of nodes.
 type node struct {
 	present, hidden uint64
 	child           [ladderWays]uint32
@@ -51,11 +55,12 @@ type node struct {
 type nodePool struct {
 	nodes []node
 	free  []uint32
-	kept  int // of the free ones so many are beyond the bounds; negative: so many are missing
+	kept  int // how many free nodes the market's bound makes unavailable; see Store.KeepNodes
 }
 
-// newNodePool has, besides the n asked for, what one insertion may take, so that a restored market
-// can put in its last order with all n taken.
+// newNodePool returns a pool of n nodes, plus a reserve of 2*LadderHeight nodes, which is enough
+// for any one insertion. With the reserve, a restored market can insert its last order even if it
+// uses all n nodes.
 func newNodePool(n int, old nodePool) nodePool {
 	n += 2 * LadderHeight
 	p := nodePool{nodes: table.Make(n+1, old.nodes), free: make([]uint32, n)}
@@ -66,10 +71,11 @@ func newNodePool(n int, old nodePool) nodePool {
 	return p
 }
 
-// room tells whether any one new level is sure to find its nodes among the n asked for.
+// room reports whether there are enough nodes for a new level at any price, without the reserve.
 func (p *nodePool) room() bool { return len(p.free)-p.kept >= 4*LadderHeight }
 
-// last tells whether any one new level is sure to find its nodes at all, when so many are kept.
+// last reports whether there are enough nodes for a new level at any price, if the reserve may be
+// used too. kept is how many of the free nodes must not be used.
 func (p *nodePool) last(kept int) bool { return len(p.free)-kept >= 2*LadderHeight }
 
 func (p *nodePool) take() uint32 {
@@ -81,33 +87,33 @@ func (p *nodePool) take() uint32 {
 	return n
 }
 
-// release gives back a node without children.
+// release returns a node to the pool. The caller must empty the node before the next take.
 func (p *nodePool) release(n uint32) { p.free = append(p.free, n) }
 
-// find is the level of key, 0 if there is none.
+// find returns the index of the level with a key, or 0 if there is no such level.
 func (p *nodePool) find(l *Ladder, key uint64) uint32 {
 	return p.nodes[p.leaf(l, key)].child[key&digitMask]
 }
 
-// setHeight sets the height, from 1, and what follows from it.
+// setHeight sets the tree's height, which must be at least 1, and the fields derived from it.
 func (l *Ladder) setHeight(height uint32) {
 	l.height, l.shift, l.outside = height, digitBits*(height-1), ^uint64(0)<<(digitBits*height)
 }
 
-// leaf is the node that has, or would have, the level of a key, 0 if there is none.
+// leaf returns the index of the leaf that covers a key, or 0 if the tree has no such leaf.
 func (p *nodePool) leaf(l *Ladder, key uint64) uint32 {
 	if (key^l.base)&l.outside != 0 {
 		return 0
 	}
 	n := l.root
 	for shift := l.shift; shift != 0; shift -= digitBits {
-		n = p.nodes[n].child[key>>(shift&63)&digitMask] // node 0 has no children
+		n = p.nodes[n].child[key>>(shift&63)&digitMask] // node 0 has no children, so n stays 0 after a miss
 	}
 	return n
 }
 
-// insert adds a level under a key that is not there, and returns the level next better, 0 if the
-// new one is the best.
+// insert adds a level under a key that is not yet in the tree. It returns the next better level, or
+// 0 if the new level is the best.
 func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	if key > ^l.reach {
 		better = p.before(l, key)
@@ -140,16 +146,17 @@ func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	return better
 }
 
-// before is the level next better than a key that the tree has not. There must be one.
+// before returns the level with the highest key below key, which is the next better level. Such a
+// level must exist, and key must not be in the tree.
 func (p *nodePool) before(l *Ladder, key uint64) uint32 {
-	// The lowest node on the key's way that has children before it, and these.
+	// Find the deepest node on the key's path that has children with lower digits than the key's.
 	nodes := p.nodes
-	aside, asideShift, children := l.root, l.shift, nodes[l.root].present
+	branch, branchShift, children := l.root, l.shift, nodes[l.root].present
 	if (key^l.base)&l.outside == 0 {
 		for n, shift := l.root, l.shift; ; shift -= digitBits {
 			nd, d := &nodes[n], key>>(shift&63)&digitMask
 			if before := nd.present & (1<<d - 1); before != 0 {
-				aside, asideShift, children = n, shift, before
+				branch, branchShift, children = n, shift, before
 			}
 			n = nd.child[d]
 			if n == 0 {
@@ -157,18 +164,21 @@ func (p *nodePool) before(l *Ladder, key uint64) uint32 {
 			}
 		}
 	}
-	for aside = nodes[aside].last(children); asideShift != 0; asideShift -= digitBits {
-		aside = nodes[aside].last(nodes[aside].present)
+	// Descend from the last of those children to a level, and always take the last child.
+	for branch = nodes[branch].last(children); branchShift != 0; branchShift -= digitBits {
+		branch = nodes[branch].last(nodes[branch].present)
 	}
-	return aside
+	return branch
 }
 
-// last is the child of the highest of some bits.
-func (n *node) last(of uint64) uint32 { return n.child[(bits.Len64(of)-1)&digitMask] }
+// last returns the child that belongs to the highest set bit in mask.
+func (n *node) last(mask uint64) uint32 { return n.child[(bits.Len64(mask)-1)&digitMask] }
 
-// remove takes out a key that is there.
+// remove deletes a key from the tree, and frees the nodes that are no longer needed. The key must
+// be in the tree.
 func (p *nodePool) remove(l *Ladder, key uint64) {
-	// The lowest node on the way that has other children stays; those below it go.
+	// Find the deepest node on the key's path that has more than one child. That node stays, and
+	// the nodes below it on the path are freed.
 	var stays *node
 	var staysShift uint32
 	nodes := p.nodes
@@ -182,7 +192,7 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 		}
 		n = nd.child[key>>(shift&63)&digitMask]
 	}
-	if stays == nil { // the root is a leaf
+	if stays == nil { // the key is the only one in the tree, so the root is a leaf
 		nodes[l.root].takeOut(key & digitMask)
 		p.release(l.root)
 		*l = Ladder{reach: l.reach, Best: l.Best}
@@ -194,7 +204,7 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 		p.release(n)
 		n = nodes[n].takeOut(key >> (shift & 63) & digitMask)
 	}
-	// A root with a single child goes too.
+	// While the root is not a leaf and has only one child, that child becomes the root.
 	for nd := &nodes[l.root]; l.shift != 0 && nd.present&(nd.present-1) == 0; nd = &nodes[l.root] {
 		d, shift := uint64(bits.TrailingZeros64(nd.present))&digitMask, l.shift&63
 		p.release(l.root)
@@ -203,7 +213,7 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 	}
 }
 
-// takeOut takes a child from a node, and gives it.
+// takeOut removes the child with a digit from the node, and returns that child.
 func (n *node) takeOut(digit uint64) (child uint32) {
 	child, n.child[digit] = n.child[digit], 0
 	n.present, n.hidden = n.present&^(1<<digit), n.hidden&^(1<<digit)

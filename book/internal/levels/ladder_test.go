@@ -10,8 +10,8 @@ import (
 
 const buy, sell = 0, 1
 
-// TestLadder compares the ladder with a sorted slice, over prices near and as far apart as int64
-// allows.
+// TestLadder compares the ladder's tree with a sorted slice. It uses prices that are close
+// together, and prices that span the whole range of int64.
 func TestLadder(t *testing.T) {
 	price := map[string]func(r *rand.Rand) int64{
 		"near":     func(r *rand.Rand) int64 { return 1000 + int64(r.IntN(300)) },
@@ -53,7 +53,7 @@ func TestLadder(t *testing.T) {
 					}
 					l.reach = 0
 					if len(keys) > 0 {
-						l.reach = ^keys[0] // as the level's maker keeps it
+						l.reach = ^keys[0] // outside this test, addLevel and removeLevel maintain reach
 					}
 					if i%100 == 0 {
 						leaves, nodes := p.countLeaves(&l)
@@ -62,7 +62,8 @@ func TestLadder(t *testing.T) {
 						}
 					}
 				}
-				// The shape follows from the keys alone, not from how they came.
+				// The tree's shape must depend only on its keys, and not on the order of insertions
+				// and removals.
 				_, nodes := p.countLeaves(&l)
 				q := newNodePool(20_000, nodePool{})
 				var again Ladder

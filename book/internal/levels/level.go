@@ -1,32 +1,43 @@
 package levels
 
-// Level is one price in one of an instrument's ladders: its orders in the order in which they
-// trade, between the levels next better and next worse. In the book, those that are shown stand
-// before those that are hidden. Invariant: it has at least one order, Qty is the sum of their open
-// quantities, Shown of what is seen of them; Head to LastSeen are the seen orders, Seen in number.
+// Level is the queue of the orders at one price in one ladder, in order of priority. In the InBook
+// ladders, the visible orders come before the hidden orders. In the other ladders, all orders count
+// as visible.
+//
+// Invariants:
+//   - A level has at least one order.
+//   - Qty is the sum of the open quantities, and Shown is the sum of the displayed quantities.
+//   - The visible orders are those from slot Head to slot LastSeen, and Seen is their count.
 type Level struct {
 	Price      int64
 	Qty, Shown int64
-	Stamp      uint64 // index of the command that last changed what is shown of it
+	Stamp      uint64 // the index of the last command that changed the level's displayed quantity
 	Count      uint32
 	Tail       uint32
 	Seen       uint32
 	LastSeen   uint32
 	Head       uint32
-	// Better and Worse are the neighbouring levels; Worse also links free ones.
+	// Better and Worse are the indexes of the neighbouring levels, or 0 at the ends of the ladder.
+	// Worse also links the free levels.
 	Better, Worse uint32
-	Ladder        uint8 // which of the instrument's
-	hidden        bool  // it counts as a level that shows nothing
+	Ladder        uint8 // the number of the ladder that the level is in, such as InBook+side
+	hidden        bool  // true if the level is counted in Ladder.hidden (shown.go)
 }
 
-// An instrument has ten ladders that are numbered by what waits in them plus the side: the book;
-// all-or-none orders, which others need not wait for; stops by their stop prices; the market
-// orders of a call; and the orders that wait for the closing call. The last two kinds have the
-// price 0.
+// These constants number an instrument's ladders. The first five are pairs: add the side (0 for
+// buy, 1 for sell) to get the number of a ladder.
+//   - InBook has the order book.
+//   - AllOrNones has the all-or-none orders, which an incoming order may skip.
+//   - Stopped has the stops that have not triggered, by stop price.
+//   - AtMarket has the market orders of a call phase, all at price 0.
+//   - ForClose has the orders that wait for the closing call phase, all at price 0.
 //
-// Three more ladders are queues of incoming orders of both sides: the order whose matching has
-// paused, the stops that were reached, and other orders that are not matched yet. A queue is one
-// level of the price 0. It takes no node, so there is always room for it.
+// The other three ladders are queues of incoming orders, with both sides together:
+//   - Paused has the order whose matching continues in a later command.
+//   - Elected has the stops that have triggered.
+//   - Arrived has the other orders that have not been matched yet.
+//
+// A queue is a single level at price 0. It needs no ladder node, so there is always room for it.
 const (
 	InBook     = 0
 	AllOrNones = 2
@@ -39,8 +50,9 @@ const (
 	Ladders    = 13
 )
 
-// KeyOf orders the prices of a ladder best first; of stops the one that is reached first is best:
-// the lowest buy, the highest sell.
+// KeyOf converts a price to its sort key in a ladder. A lower key means a better price. In a ladder
+// of stops, the best price is the one that triggers first: the lowest for buys, and the highest for
+// sells.
 func KeyOf(ladder uint8, price int64) uint64 {
 	key := uint64(price) ^ 1<<63
 	if (ladder^ladder>>2)&1 == 0 {
@@ -49,13 +61,14 @@ func KeyOf(ladder uint8, price int64) uint64 {
 	return key
 }
 
-// LevelAt is the level of a price in a ladder, 0 if there is none.
+// LevelAt returns the index of the level at a price in a ladder, or 0 if there is no such level.
 func (s *Store) LevelAt(instrument uint16, ladder uint8, price int64) uint32 {
 	return s.nodes.find(&s.ladders[instrument][ladder], KeyOf(ladder, price))
 }
 
-// Enqueue puts an order behind those of its kind at a price of a ladder, making the level if it is
-// the first there. stamp, here and below, becomes the level's if what is shown of it changes.
+// Enqueue adds an order to the level at a price, and creates the level if necessary. A visible
+// order goes after the last visible order, and a hidden order goes to the end. If the level's
+// displayed quantity changes, stamp becomes its Stamp.
 func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	o := &s.orders[slot]
 	l, key := &s.ladders[o.Instrument][ladder], KeyOf(ladder, price)
@@ -66,18 +79,19 @@ func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	lv := &s.levels[o.Level]
 	lv.Qty += int64(o.Open)
 	lv.Count++
-	behind := lv.Tail
+	prev := lv.Tail
 	if shown := s.shown(slot, o, lv); shown != 0 {
 		lv.Shown, lv.Seen, lv.Stamp = lv.Shown+int64(shown), lv.Seen+1, stamp
-		behind, lv.LastSeen = lv.LastSeen, slot
+		prev, lv.LastSeen = lv.LastSeen, slot
 	}
-	s.insert(slot, o, lv, behind)
+	s.insert(slot, o, lv, prev)
 	if lv.Seen == 0 || l.hidden != 0 {
 		s.noteHidden(l, lv)
 	}
 }
 
-// shown is what an order adds to its level's Shown. Outside the book all orders count in full.
+// shown returns how much an order adds to its level's Shown. Outside the InBook ladders, this is
+// always the whole open quantity.
 func (s *Store) shown(slot uint32, o *Order, lv *Level) uint32 {
 	switch {
 	case lv.Ladder >= AllOrNones:
@@ -88,13 +102,14 @@ func (s *Store) shown(slot uint32, o *Order, lv *Level) uint32 {
 	return s.Slice(slot)
 }
 
-// insert puts an order into a level's queue behind another (0: at the front).
-func (s *Store) insert(slot uint32, o *Order, lv *Level, behind uint32) {
+// insert links an order into a level's queue, after the order in the slot prev. If prev is 0,
+// the order goes to the front.
+func (s *Store) insert(slot uint32, o *Order, lv *Level, prev uint32) {
 	link := &lv.Head
-	if behind != 0 {
-		link = &s.orders[behind].Next
+	if prev != 0 {
+		link = &s.orders[prev].Next
 	}
-	o.Prev, o.Next, *link = behind, *link, slot
+	o.Prev, o.Next, *link = prev, *link, slot
 	if o.Next != 0 {
 		s.orders[o.Next].Prev = slot
 	} else {
@@ -102,9 +117,9 @@ func (s *Store) insert(slot uint32, o *Order, lv *Level, behind uint32) {
 	}
 }
 
-// remove takes an order out of a level's queue.
+// remove unlinks an order from a level's queue. It does not change the level's sums and counts.
 func (s *Store) remove(slot uint32, o *Order, lv *Level) {
-	s.orders[o.Prev].Next = o.Next // of slot 0 if there is none: nobody looks at those
+	s.orders[o.Prev].Next = o.Next // without a neighbour, this writes to slot 0, which is harmless
 	s.orders[o.Next].Prev = o.Prev
 	if lv.Head == slot {
 		lv.Head = o.Next
@@ -117,8 +132,8 @@ func (s *Store) remove(slot uint32, o *Order, lv *Level) {
 	}
 }
 
-// Dequeue takes an order out of its level, and the level out of its ladder if it was the last
-// there. The order's fields keep their values.
+// Dequeue removes an order from its level, and removes the level if it becomes empty. The order's
+// fields do not change. If the level's displayed quantity changes, stamp becomes its Stamp.
 func (s *Store) Dequeue(slot uint32, stamp uint64) {
 	o := &s.orders[slot]
 	lv := &s.levels[o.Level]
@@ -137,8 +152,9 @@ func (s *Store) Dequeue(slot uint32, stamp uint64) {
 	}
 }
 
-// Lower takes a part off what an order has open, where it stands. Of an iceberg a fill takes what
-// is shown, anything else first what is not. It returns by how much the level's Shown fell.
+// Lower reduces an order's open quantity by off, and the order keeps its place in the queue. For an
+// iceberg, a fill reduces the displayed part, and any other reduction takes the hidden part first.
+// Lower returns how much the level's Shown fell. If it fell, stamp becomes the level's Stamp.
 func (s *Store) Lower(slot, off uint32, fill bool, stamp uint64) (seen uint32) {
 	o := &s.orders[slot]
 	lv := &s.levels[o.Level]
@@ -158,7 +174,8 @@ func (s *Store) Lower(slot, off uint32, fill bool, stamp uint64) (seen uint32) {
 	return seen
 }
 
-// Refresh shows the next part of an iceberg, at the back of those that are seen at its price.
+// Refresh displays the next part of an iceberg, and moves the order after the last visible order at
+// its price.
 func (s *Store) Refresh(slot uint32) {
 	o, t := &s.orders[slot], &s.terms[slot]
 	lv := &s.levels[o.Level]
@@ -170,10 +187,11 @@ func (s *Store) Refresh(slot uint32) {
 	lv.LastSeen = slot
 }
 
-// IsStopped tells whether a ladder has stops.
+// IsStopped reports whether a ladder is one of the two that hold untriggered stops.
 func IsStopped(ladder uint8) bool { return ladder&^1 == Stopped }
 
-// PriceIn is the price of an order's level in a ladder.
+// PriceIn returns the price at which an order is queued in a ladder: its limit price, its stop
+// price or 0, depending on the ladder.
 func PriceIn(ladder uint8, limit, stop int64) int64 {
 	switch {
 	case ladder >= AtMarket:
@@ -184,7 +202,7 @@ func PriceIn(ladder uint8, limit, stop int64) int64 {
 	return limit
 }
 
-// addLevel makes a level that has no orders yet, and links it with its neighbours.
+// addLevel creates an empty level, and links it between its neighbours in the ladder.
 func (s *Store) addLevel(l *Ladder, key uint64, ladder uint8, price int64) (index uint32) {
 	if ladder >= Paused {
 		return s.queueLevel(l, ladder)
@@ -205,7 +223,8 @@ func (s *Store) addLevel(l *Ladder, key uint64, ladder uint8, price int64) (inde
 	return index
 }
 
-// queueLevel is the only level of a queue, which it makes if the queue is empty.
+// queueLevel returns the single level of the ladder Paused, Elected or Arrived. It creates that
+// level if the ladder is empty.
 func (s *Store) queueLevel(l *Ladder, ladder uint8) uint32 {
 	if l.Best == 0 {
 		l.Best, s.freeLevel = s.freeLevel, s.levels[s.freeLevel].Worse

@@ -6,43 +6,53 @@ import (
 	"exchange/book/internal/table"
 )
 
-// What a command touches of a large market lies in some ten places of memory far from each other,
-// and most are found only through one another: a name's chain, the order in it, that order's
-// neighbours and level; or a price's way down its ladder. Waiting for each in turn is most of the
-// time that a command takes once hundreds of thousands of orders rest. When commands come in
-// numbers, the caller asks for what those behind the present one will touch, one step of the way at
-// a time, so that no step waits for what the one before has asked for:
+// In a large market, a command touches about ten distant places in memory, and most of them are
+// found only through one another. For example, a hash chain leads to an order, and the order leads
+// to its neighbours and its level. With hundreds of thousands of resting orders, these cache misses
+// take most of a command's time.
 //
-//  1. the places of its ids: its own in the table of ids, and the head of the chain of the order it
-//     names; on its way in, its ladders
-//  2. the first order of that chain; on its way in, the leaf of its ladder, and the level of those
-//     that it will trade with
-//  3. the next one of the chain, if that is not it; on its way in, the level it will stand at, and
-//     the order it will meet first
-//  4. the order's neighbours and level; on its way in, the order it will stand behind, and the
-//     chain of who it meets
+// So when the caller has a batch of commands, it prefetches memory for the commands that follow the
+// current one. It does this in four steps, and executes other commands between the steps. Each step
+// therefore finds in the cache what the previous step has prefetched.
 //
-// Nothing of it is part of the state: between a step and the next another command may change all
-// that was found, and then it was in vain.
+// For a request about an open order, such as a cancel, the steps prefetch:
+//  1. the head of the hash chain of the order's client order id;
+//  2. the first order in that chain;
+//  3. the second order in that chain, if the first order has a different hash;
+//  4. the order's level, and its neighbours in the queue.
+//
+// For a new order, the steps prefetch:
+//  1. the head of the hash chain of its client order id, and the instrument's two InBook ladders;
+//  2. the leaf for its price, and the best level of the other side if the order crosses that level;
+//  3. the level at its price, and the first order that it will trade with;
+//  4. the order that it will be queued after, and the hash chain of the order that it will trade
+//     with.
+//
+// Prefetching does not affect the replicated state. A command that executes between two steps may
+// change what a step has found, and then the prefetch is merely wasted.
 
-// Ahead is what is known of a request before its turn. The caller fills the exported fields.
+// Ahead holds what the prefetch steps know about a command that has not been executed yet. The
+// caller sets the exported fields.
 type Ahead struct {
-	Hash uint32 // clientid.ChainHash of the order that it names, or enters
-	// Names: it is about an open order. Enters: it enters one in an Instrument that has ladders.
+	Hash uint32 // the clientid.ChainHash of the order that the command enters or refers to
+	// Names is true for a request about an open order. Enters is true for a new order, and
+	// Instrument and Side must then be valid.
 	Names, Enters bool
 	AnyPrice      bool
 	Side          uint8
 	Instrument    uint16
 	Price         int64
 
-	slot uint32 // the order it names, or one of the same chain, 0 if none is known
-	// the level of those that one on its way in will trade with, then the first of them; 0 if none
+	slot uint32 // the order that the request refers to, or another in its hash chain; 0 if unknown
+	// meets is the level that a new order will trade with first, or 0 if there is none. Step 3
+	// replaces it with the slot of that level's first order.
 	meets uint32
-	leaf  *uint32 // where its level will be found
-	level uint32  // where it will stand, 0 if it is not known
+	leaf  *uint32 // points to the leaf's entry for the new order's price
+	level uint32  // the level at which the new order would rest; 0 if unknown
 }
 
-// ForeseeChains is step 1.
+// ForeseeChains is prefetch step 1. It prefetches the head of the order's hash chain and, for a new
+// order, the instrument's InBook ladders.
 func (s *Store) ForeseeChains(a *Ahead) {
 	table.PrefetchOne(s.byName.Head(a.Hash))
 	if a.Enters {
@@ -51,7 +61,8 @@ func (s *Store) ForeseeChains(a *Ahead) {
 	}
 }
 
-// ForeseeOrder is step 2.
+// ForeseeOrder is prefetch step 2. For a new order, it prefetches the leaf for its price and the
+// level that it will trade with. For a request, it prefetches the first order in the hash chain.
 func (s *Store) ForeseeOrder(a *Ahead) {
 	switch {
 	case a.Enters:
@@ -72,14 +83,16 @@ func (s *Store) prefetchOrder(slot uint32) uint32 {
 	return slot
 }
 
-// ForeseeNext is step 3.
+// ForeseeNext is prefetch step 3. For a new order, it prefetches the order's own level and the
+// first order that it will trade with. For a request, it prefetches the second order in the hash
+// chain if the first one has a different hash.
 func (s *Store) ForeseeNext(a *Ahead) {
 	switch {
 	case a.Enters:
 		if a.meets != 0 {
 			a.meets = s.prefetchOrder(s.levels[a.meets].Head)
 		}
-		if int(*a.leaf) < len(s.levels) { // the leaf may have become a node that has nodes
+		if int(*a.leaf) < len(s.levels) { // since step 2, the leaf may have been reused as an inner node
 			a.level = *a.leaf
 			table.PrefetchOne(&s.levels[a.level])
 		}
@@ -88,7 +101,9 @@ func (s *Store) ForeseeNext(a *Ahead) {
 	}
 }
 
-// ForeseeNeighbours is step 4.
+// ForeseeNeighbours is prefetch step 4. For a new order, it prefetches the last visible order at
+// its price, and the index entries of the order that it will trade with. For a request, it
+// prefetches the order's neighbours and level.
 func (s *Store) ForeseeNeighbours(a *Ahead) {
 	switch {
 	case a.Enters:
@@ -99,7 +114,7 @@ func (s *Store) ForeseeNeighbours(a *Ahead) {
 	case a.slot != 0:
 		o := &s.orders[a.slot]
 		table.Prefetch(unsafe.Pointer(&s.orders[o.Prev]), unsafe.Pointer(&s.orders[o.Next]))
-		// the next order will have its slot
+		// After a cancel, the next new order reuses this slot and writes to its entry in owners.
 		table.Prefetch(unsafe.Pointer(&s.levels[o.Level]), unsafe.Pointer(&s.owners[a.slot]))
 	}
 }

@@ -7,78 +7,89 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Marks are an order's conditions (lowest four bits), HasTerms, and its self-trade prevention.
+// Marks are the flag bits of an order. The lowest four bits are its conditions, the next bit is
+// HasTerms, and the highest three bits are its self-trade prevention mode.
 type Marks uint8
 
 const (
-	// Unseen orders are not on the feed, nor in the depth: all-or-none and hidden ones.
-	Unseen   Marks = 1<<2 | 1<<3
+	// Unseen has the bits of the conditions hidden and all-or-none. An order with either bit does
+	// not appear in the feed or in the depth.
+	Unseen Marks = 1<<2 | 1<<3
+	// HasTerms is set if the order uses the Terms of its slot.
 	HasTerms Marks = 1 << 4
 )
 
-// Kind is what an order never changes, but for its TIF and Marks.
+// Kind has the small fields that classify an order. It must be exactly 8 bytes long, because Word
+// converts it to a uint64.
 type Kind struct {
 	Session, Instrument uint16
 	Side, Type, TIF     uint8 // Side is 0 for a buy, 1 for a sell
 	Marks               Marks
 }
 
-// Word is the kind as an outcome keeps it, and KindOf reads that.
-func (k Kind) Word() uint64   { return *(*uint64)(unsafe.Pointer(&k)) }
+// Word packs the kind into 8 bytes, for clientid.Outcome.Kind.
+func (k Kind) Word() uint64 { return *(*uint64)(unsafe.Pointer(&k)) }
+
+// KindOf unpacks the result of Word.
 func KindOf(word uint64) Kind { return *(*Kind)(unsafe.Pointer(&word)) }
 
-// Core is what every order has. Snapshots have it as it lies in memory. Quantities are 32 bits
-// because the feed's are. Invariant while the order rests: 0 < Open <= Qty.
+// Core has the fields that every order uses. Snapshots store its bytes unchanged, so its layout is
+// fixed. Quantities have 32 bits, as in the feed. Invariant: 0 < Open <= Qty while the order rests.
 type Core struct {
 	ID, Ref   uint64
-	Price     int64 // its limit; of a Budget its sum
-	Notional  int64 // sum of price x quantity over its fills
+	Price     int64 // the limit price in ticks; for a budget order, the budget
+	Notional  int64 // the sum of price times quantity over the order's fills
 	Open, Qty uint32
 	Kind
 }
 
-// Order is two cache lines: what matching touches, and the client id.
+// Order is an open order. It fills two cache lines: the first has the fields that matching uses,
+// and the second has the client order id.
 type Order struct {
 	Core
-	// Next and Prev are the neighbours in the level's queue (slots, 0: none). Next also links free
-	// slots, and orders whose stop was reached.
+	// Next and Prev are the slots of the neighbours in the level's queue, or 0 at its ends. Next
+	// also links the free slots and, under older rules, the triggered stops.
 	Next, Prev uint32
 	Level      uint32
-	// FeeBound is the highest rate that its fills are charged, in millionths.
+	// FeeBound is the highest fee rate that the order's fills can be charged, in millionths.
 	FeeBound int32
 	clientid.Entry
-	// hash is that of the Name, sameChain the next order (slot, 0: none) in its chain.
+	// hash is the clientid.ChainHash of Name. sameChain is the slot of the next order in the same
+	// hash chain, or 0 at the end of the chain.
 	hash, sameChain uint32
 }
 
-// Terms is what only the orders with HasTerms have.
+// Terms has the fields that most orders do not need. Only orders with HasTerms use them.
 type Terms struct {
-	Stop, Trail int64 // ticks
-	Expire      int64 // ns since the Unix epoch, 0: it does not
-	// ToldStop and ToldPrice are the stop price and the limit that the owner was told last: a
-	// trailing stop moves both without a word.
+	Stop, Trail int64 // the stop price and the trailing distance, in ticks
+	Expire      int64 // in ns since the Unix epoch; 0 if the order never expires
+	// ToldStop and ToldPrice are the stop price and the limit price that were last reported to the
+	// owner. The current prices may differ, because a trailing stop moves without a report.
 	ToldStop, ToldPrice int64
-	// Display is how much is shown at a time, Shown what is now; 0: no iceberg.
+	// Display is an iceberg's display size, or 0 if the order is not an iceberg. Shown is the
+	// quantity that the iceberg displays now.
 	Display, Shown uint32
-	// due is where it stands in the heap of what expires. Older and Newer are its neighbours among
-	// the trailing stops (slots, 0: none).
-	due          uint32
+	// due is the order's position in the expiry heap, Store.due.
+	due uint32
+	// Older and Newer are the slots of the neighbours in a list of trailing stops, or 0 at its
+	// ends.
 	Older, Newer uint32
-	Details      uint32 // number of what its owner said besides, 0: nothing
-	// Prevented is how many lots self-trade prevention has taken off an order of OUCH.
+	Details      uint32 // the number under which package book stores the optional fields, or 0
+	// Prevented is how many lots self-trade prevention has taken off the order. It is counted only
+	// for OUCH orders.
 	Prevented uint32
-	// Valued is the least price, in units, at which the order counts as open value. Snapshots and
-	// hashes have it only if it is not 0.
+	// Valued is the lowest price at which the order counts towards its participant's open value. It
+	// is in units of price, not in ticks. Snapshots and hashes include it only if it is not 0.
 	Valued uint32
 }
 
-// TermsOf is Terms for an order of the store that is known by its address.
+// TermsOf is like Terms, but takes a pointer to the order. o must point into this store.
 func (s *Store) TermsOf(o *Order) *Terms {
 	return &s.terms[(uintptr(unsafe.Pointer(o))-uintptr(unsafe.Pointer(&s.orders[0])))/unsafe.Sizeof(*o)]
 }
 
-// Take gives a slot for an order that comes in, and the order its id. Its other fields may have any
-// values.
+// Take allocates a slot for an incoming order, and sets the order's session and client order id.
+// The other fields may hold old values, so the caller must set them.
 func (s *Store) Take(session uint16, id *clientid.ID) (slot uint32, o *Order) {
 	slot, o = s.take()
 	s.name(slot, o, session, id)
@@ -98,7 +109,8 @@ func (s *Store) take() (slot uint32, o *Order) {
 	return slot, o
 }
 
-// Release gives back the slot of an order that is in no ladder.
+// Release frees an order's slot, and removes the order's expiry time and client order id from the
+// indexes. The order must not be in a ladder.
 func (s *Store) Release(slot uint32) {
 	o := &s.orders[slot]
 	if o.Marks&HasTerms != 0 && s.terms[slot].Expire != 0 {
@@ -109,8 +121,8 @@ func (s *Store) Release(slot uint32) {
 	s.used--
 }
 
-// Slice is how much of a resting order can trade before others at its price have their turn: what
-// an iceberg shows, all of any other.
+// Slice returns how much of a resting order can trade before the next order at its price trades.
+// This is the displayed part of an iceberg, and the whole open quantity of any other order.
 func (s *Store) Slice(slot uint32) uint32 {
 	o := &s.orders[slot]
 	if o.Marks&HasTerms != 0 && s.terms[slot].Display != 0 {

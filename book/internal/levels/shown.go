@@ -2,13 +2,15 @@ package levels
 
 import "math/bits"
 
-// A firm may fill a side with levels that have only hidden orders. So the ladder's tree marks its
-// parts that show nothing, and the next shown level is found without a walk over them. A ladder
-// without such levels has no marks, and pays nothing for them.
+// A firm could fill one side of a book with levels that have only hidden orders. A search for the
+// next visible level must not walk over all of them. So each node of a ladder's tree marks the
+// children that lead only to such levels, in node.hidden. A ladder without such levels has no
+// marks, and spends no time on them.
 
 func (n *node) allHidden() bool { return n.hidden == n.present }
 
-// noteHidden brings the marks up to date after a level was made, changed or removed.
+// noteHidden updates the ladder's count of hidden levels and the marks in its tree, after a level
+// was added, changed or removed.
 func (s *Store) noteHidden(l *Ladder, lv *Level) {
 	if hidden := lv.Seen == 0 && lv.Count != 0; hidden && !lv.hidden {
 		l.hidden, lv.hidden = l.hidden+1, true
@@ -20,7 +22,8 @@ func (s *Store) noteHidden(l *Ladder, lv *Level) {
 	}
 }
 
-// mark sets the marks on the way to a key, and reports whether the node shows nothing.
+// mark updates the hidden marks on the path from node n down to a key. hidden is the state of the
+// key's level. mark reports whether all levels below n are hidden.
 func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	nd, digit := &p.nodes[n], key>>shift&digitMask
 	if nd.child[digit] == 0 {
@@ -35,7 +38,8 @@ func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	return nd.allHidden()
 }
 
-// ShownFrom is the first level of a ladder that shows something, from a level on; 0: there is none.
+// ShownFrom returns index if that level has a visible order, and otherwise the next worse level
+// that has one. It returns 0 if there is no such level.
 func (s *Store) ShownFrom(l *Ladder, index uint32) uint32 {
 	if lv := &s.levels[index]; lv.hidden {
 		return s.nodes.shownFrom(l.root, l.shift, KeyOf(lv.Ladder, lv.Price))
@@ -43,8 +47,9 @@ func (s *Store) ShownFrom(l *Ladder, index uint32) uint32 {
 	return index
 }
 
-// shownFrom is the first shown level below a node whose digits from there on are at least the
-// key's.
+// shownFrom returns the first level below node n that has a visible order and whose key is not
+// lower than key. It returns 0 if there is none. It compares only the digits at bit position shift
+// and below.
 func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	nd, first := &p.nodes[n], key>>shift&digitMask
 	for shown := nd.present &^ nd.hidden &^ (1<<first - 1); shown != 0; shown &= shown - 1 {
@@ -61,8 +66,8 @@ func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	return 0
 }
 
-// ShowsNear reports whether a ladder shows a level in the node that a price belongs to. A level at
-// that price then needs no new node.
+// ShowsNear reports whether the leaf that covers a price has a level with a visible order. If so, a
+// level at that price needs no new node.
 func (s *Store) ShowsNear(instrument uint16, ladder uint8, price int64) bool {
 	leaf := &s.nodes.nodes[s.nodes.leaf(&s.ladders[instrument][ladder], KeyOf(ladder, price))]
 	return !leaf.allHidden()

@@ -8,21 +8,26 @@ import (
 	"exchange/book/internal/state"
 )
 
-// What an order without terms takes in a snapshot, and what its terms take.
+// StoredBytes is the size of an order in a snapshot, without its Terms. StoredTermsBytes is the
+// most that its Terms add.
 const (
 	StoredBytes      = int64(unsafe.Sizeof(Core{})) + clientid.Len + 1 + 8 + 4
 	StoredTermsBytes = 7*8 + 4
 )
 
-// withValued is a bit of an order's stored ladder: its terms end with Valued.
+// withValued is a flag in the byte that stores an order's ladder. If it is set, Terms.Valued
+// follows the order's other terms.
 const withValued = 1 << 7
 
-// namedAtOnce is how many restored orders join their chains together.
+// namedAtOnce is how many restored orders are added to the index of client order ids in one batch.
 const namedAtOnce = 64
 
-// Code is the section of the orders, ladder by ladder in the order in which they would trade. Of a
-// restored order the caller checks Session, Type and TIF, and gives it to ids.Relinker. open is how
-// many orders to expect. stamp is for the first format, which has none.
+// Code writes or reads the snapshot section of the open orders. The section lists the orders ladder
+// by ladder, in order of priority.
+//
+// When Code reads, open is the expected number of orders, and sizes the index of client order ids.
+// Format 1 has no Level.Stamp, so its levels get stamp. Afterwards the caller must check each
+// order's Session, Type and TIF, and pass the order to the function from ids.Relinker.
 func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64) {
 	orders := state.Each[uint64](c, s.used, len(s.orders)-2, "open orders: raise limits.orders")
 	if c.Reading {
@@ -42,7 +47,8 @@ func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64
 	}
 }
 
-// CodeFeeBounds writes or reads each order's FeeBound, from 0 to most. Code has come before.
+// CodeFeeBounds writes or reads each order's FeeBound, which must be between 0 and most. It must be
+// called after Code.
 func (s *Store) CodeFeeBounds(c *state.Codec, most int32) {
 	for slot := range s.All {
 		o := &s.orders[slot]
@@ -93,8 +99,8 @@ func codeOrder(c *state.Codec, o *Order, t *Terms, ladder *uint8, stamp *uint64,
 func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 	unnamed := make([]uint32, 0, namedAtOnce)
 	name := func() {
-		if twin := s.nameAll(unnamed); twin != nil {
-			c.Fail("order %d has another's id", twin.ID)
+		if duplicate := s.nameAll(unnamed); duplicate != nil {
+			c.Fail("order %d has another's id", duplicate.ID)
 		}
 		unnamed = unnamed[:0]
 	}
@@ -124,12 +130,13 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 	}
 	name()
 	if s.byID.all {
-		s.index() // restored orders do not pass SetID
+		s.index() // restored orders do not go through SetID, so index them here
 	}
 }
 
-// Hash takes the orders into a rolling hash; ok is false if stop said so. Without ids it leaves out
-// sessions, times and client ids.
+// Hash adds the open orders to the rolling hash h. It gives up and returns false if stop returns
+// true. If ids is nil, Hash covers only the ladders, order ids, prices and quantities, and leaves
+// out fields such as sessions, expiry times and client order ids.
 func (s *Store) Hash(h uint64, ids *clientid.Store, stop func() bool) (hash uint64, ok bool) {
 	read := 0
 	for number := 1; number < len(s.ladders); number++ {

@@ -1,10 +1,12 @@
-// Package levels stores the open orders of all instruments: in queues at price levels, the levels
-// in ladders, with indexes by client id and by expiry. Store is the whole of it, with its snapshot
-// section and its hash. The package knows no protocol and no matching rule.
+// Package levels stores the open orders of all instruments. The orders at one price form a queue,
+// which is a level. The levels of one side, sorted by price, form a ladder. Indexes find an order
+// by client order id, by order id and by expiry time. Store holds all this, and has its own
+// snapshot section and hash. The package knows no protocol and no matching rule.
 //
-// An order is named by its slot and a level by its index. Both begin at 1, are reused, and are no
-// part of the state. Callers change an order's links and open quantity only through this package
-// while the order is in a ladder.
+// Callers refer to an order by its slot, which is its position in the table of orders, and to a
+// level by its index. Slots and indexes begin at 1 and are reused. They are not part of the
+// replicated state. While an order is in a ladder, callers must change its links and its open
+// quantity only through this package.
 package levels
 
 import (
@@ -13,30 +15,36 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Store holds orders, levels and ladders in tables without pointers.
+// Store holds orders, levels and ladders. The elements of its tables contain no pointers.
 type Store struct {
 	orders []Order
 	terms  []Terms
-	levels []Level // as many as orders, so there is always one for an order that rests
-	// free and freeLevel are the first unused ones; those behind linked never were used.
+	levels []Level // has as many elements as orders, so a resting order never lacks a level
+	// free and freeLevel are the heads of the lists of free slots and free levels.
 	free, freeLevel uint32
-	used, linked    int
-	nodes           nodePool
-	ladders         [][Ladders]Ladder // by instrument, from 1
-	byName          table.Chains
-	// owners is by slot the session of its order, or of the last one that it had, or 0.
+	// used counts the slots that are taken. Slots and levels above the index linked have never been
+	// used, and are not yet in the free lists.
+	used, linked int
+	nodes        nodePool
+	ladders      [][Ladders]Ladder // indexed by instrument number, from 1
+	// byName finds open orders by client order id (index.go).
+	byName table.Chains
+	// owners has, for each slot, the session of the order in that slot. For a free slot, it has the
+	// session of the last order or 0.
 	owners []uint16
-	due    []uint32 // expiry.go
+	due    []uint32 // the heap of the orders that have an expiry time (expiry.go)
 	byID   idIndex
 	asked  askedTables
 }
 
-// OrderBytes is the memory of an order: with its level, its chains, its place among those that
-// expire, and its owner.
-const OrderBytes = int64(unsafe.Sizeof(Order{})+unsafe.Sizeof(Terms{})+unsafe.Sizeof(Level{})) + 4*(chainsPerOrder+2) + 2
+// OrderBytes is how much memory one order needs. It includes the order's level, and its entries in
+// the indexes, in the expiry heap and in Store.owners.
+const OrderBytes = int64(unsafe.Sizeof(Order{})+unsafe.Sizeof(Terms{})+unsafe.Sizeof(Level{})) +
+	4*(chainsPerOrder+2) + 2
 
-// NewStore makes a store, in the memory of an old one if that fits. It has one slot more than
-// orders may rest: the incoming order's.
+// NewStore returns an empty store for the given numbers of resting orders, ladder nodes and
+// instruments. It has one extra slot for the incoming order. It reuses each table of old that has
+// the right size.
 func NewStore(resting, nodes, instruments int, old *Store) Store {
 	n := resting + 2
 	s := Store{
@@ -49,7 +57,8 @@ func NewStore(resting, nodes, instruments int, old *Store) Store {
 	return s
 }
 
-// Touch writes once to the memory for so many orders, in a store that was not used.
+// Touch writes to the memory for the given number of orders, so that those orders cause no page
+// faults later. The store must not have been used yet.
 func (s *Store) Touch(orders int) {
 	s.link(max(0, orders-s.linked))
 	clear(s.terms[:min(orders, len(s.terms))])
@@ -57,11 +66,11 @@ func (s *Store) Touch(orders int) {
 	clear(s.byName.Heads[:min(chainsPerOrder*orders, len(s.byName.Heads))])
 }
 
-// linkedAtOnce is how many slots become free at a time. It is small, because the order that finds
-// no free slot waits for that.
+// linkedAtOnce is how many unused slots join the free list when that list is empty. It is small,
+// because an incoming order has to wait for this work.
 const linkedAtOnce = 16
 
-// link frees so many slots and levels that were never used, as far as there are any.
+// link adds up to n slots and n levels that have never been used to the free lists.
 func (s *Store) link(n int) {
 	last := min(s.linked+n, len(s.orders)-1)
 	for i := last; i > s.linked; i-- {
@@ -71,24 +80,29 @@ func (s *Store) link(n int) {
 	s.linked = last
 }
 
-// AddInstrument makes the ladders of the next instrument.
+// AddInstrument adds empty ladders for the next instrument number.
 func (s *Store) AddInstrument() { s.ladders = append(s.ladders, [Ladders]Ladder{}) }
 
-// Len is how many slots are taken.
+// Len returns how many slots are taken.
 func (s *Store) Len() int { return s.used }
 
-// At, Terms and Level give what is stored. Slot 0 and level 0 have no price, id or orders.
-func (s *Store) At(slot uint32) *Order     { return &s.orders[slot] }
-func (s *Store) Terms(slot uint32) *Terms  { return &s.terms[slot] }
+// At returns the order in a slot. Slot 0 stands for no order, and its price and order id are 0.
+func (s *Store) At(slot uint32) *Order { return &s.orders[slot] }
+
+// Terms returns the terms of the order in a slot. They are valid only if the order has HasTerms.
+func (s *Store) Terms(slot uint32) *Terms { return &s.terms[slot] }
+
+// Level returns the level with an index. Index 0 stands for no level, and has no price or orders.
 func (s *Store) Level(index uint32) *Level { return &s.levels[index] }
 
-// Of gives an instrument's ladders.
+// Of returns an instrument's ladders.
 func (s *Store) Of(instrument uint16) *[Ladders]Ladder { return &s.ladders[instrument] }
 
-// First is the order that stands first in a ladder, 0 if there is none.
+// First returns the slot of the first order in a ladder, or 0 if the ladder is empty.
 func (s *Store) First(l *Ladder) uint32 { return s.levels[l.Best].Head }
 
-// After is the order behind another in a ladder, over levels, 0 if it is the last.
+// After returns the slot of the next order in the same ladder, which may be at the next level. It
+// returns 0 after the ladder's last order.
 func (s *Store) After(slot uint32) uint32 {
 	o := &s.orders[slot]
 	if o.Next != 0 {
@@ -97,7 +111,8 @@ func (s *Store) After(slot uint32) uint32 {
 	return s.levels[s.levels[o.Level].Worse].Head
 }
 
-// All yields the orders of all ladders, each ladder in the order in which they would trade.
+// All yields the slots of the orders in all ladders. Within each ladder, the order with the highest
+// priority comes first.
 func (s *Store) All(yield func(slot uint32) bool) {
 	for i := range len(s.ladders) * Ladders {
 		for slot := s.First(&s.ladders[i/Ladders][i%Ladders]); slot != 0; slot = s.After(slot) {
@@ -108,14 +123,16 @@ func (s *Store) All(yield func(slot uint32) bool) {
 	}
 }
 
-// KeepNodes sets how many nodes of the ladders are beyond the bounds; negative: are missing.
+// KeepNodes makes n free ladder nodes unavailable. n is the size of this replica's node table minus
+// the market's bound on nodes, so that replicas with different tables accept the same orders. n is
+// negative if the table is smaller than the bound.
 func (s *Store) KeepNodes(n int) { s.nodes.kept = n }
 
-// HasRoom tells whether a new level is within the bounds, wherever its price is. LastRoom tells
-// whether it would find its nodes in the reserve behind the bounds.
-func (s *Store) HasRoom() bool  { return s.nodes.room() }
+// HasRoom reports whether the bound on nodes allows one more level, whatever its price is.
+func (s *Store) HasRoom() bool { return s.nodes.room() }
+
+// LastRoom is like HasRoom, but also counts the small reserve of nodes beyond the bound.
 func (s *Store) LastRoom() bool { return s.nodes.last(s.nodes.kept) }
 
-// NodesLeft returns how many price nodes are free within the bounds, besides those that HasRoom
-// keeps.
+// NodesLeft returns how many more ladder nodes can be used before HasRoom returns false.
 func (s *Store) NodesLeft() int { return len(s.nodes.free) - s.nodes.kept - 4*LadderHeight }

@@ -15,7 +15,7 @@ func name(s string) (id clientid.ID) {
 	return id
 }
 
-// countLeaves counts a ladder's levels and nodes from the root.
+// countLeaves walks a ladder's tree, and returns how many levels and nodes it has.
 func (p *nodePool) countLeaves(l *Ladder) (levels, nodes int) {
 	var walk func(n, height uint32)
 	walk = func(n, height uint32) {
@@ -41,8 +41,9 @@ func (p *nodePool) countLeaves(l *Ladder) (levels, nodes int) {
 	return levels, nodes
 }
 
-// Orders come and go at random. No slot, level or node is lost, and each index has exactly the open
-// orders. Package book checks the queues and their sums, under the rules of matching.
+// The test adds, renames and removes orders at random. No slot, level or node may leak, and the
+// indexes must agree with the open orders. The tests of package book check the levels' queues and
+// sums.
 func TestStoreLosesNothing(t *testing.T) {
 	r, s := rand.New(rand.NewPCG(1, 2)), NewStore(300, 4000, 2, new(Store))
 	s.AddInstrument()
@@ -86,7 +87,7 @@ func (s *Store) checkPools(open int) error {
 				return fmt.Errorf("ladder %d: the next shown level from %d is not found", i, s.levels[at].Price)
 			}
 		}
-		if i%Ladders >= Paused { // a queue has no tree
+		if i%Ladders >= Paused { // Paused, Elected and Arrived have no tree
 			levels += linked
 			continue
 		}
@@ -108,7 +109,8 @@ func (s *Store) checkPools(open int) error {
 	return nil
 }
 
-// checkIndexes takes the open orders, the oldest first.
+// checkIndexes checks Find, OfSession and the expiry heap against open, which must have the slots
+// of all open orders, oldest first.
 func (s *Store) checkIndexes(open []uint32) error {
 	first, expiring, of := uint32(0), 0, map[uint16][]uint32{}
 	for _, slot := range open {

@@ -8,43 +8,56 @@ import (
 	"exchange/book/internal/state"
 )
 
-// MaxNumbers is how many numbers there are for instruments. A number is never used again.
+// MaxNumbers is how many instrument numbers exist. A number is never given to a different
+// instrument.
 const MaxNumbers = math.MaxUint16
 
-// Entry is what version 12 of the rules adds to an instrument. A number keeps its Name, Symbol,
-// Decimals, Tick and Lot for ever, so that whatever names the number keeps its meaning.
+// Entry has the fields of an instrument that were added in cluster version 12 or later.
+//
+// An instrument number keeps its Name, Symbol, Decimals, Tick and Lot for ever, so that stored
+// reports with that number keep their meaning. A change of the tick or lot size therefore gives the
+// instrument a new number. Each number of an instrument is called a revision.
 type Entry struct {
 	Name, Base, Quote string
 	EntryNumbers
-	// Complete: a record has set the entry. HaltedWithMarket: it trades again when the market does.
+	// Complete is true once a change record has set the entry's fields. HaltedWithMarket is true if
+	// the instrument is halted only because the whole market is, and so resumes with the market.
 	Complete, HaltedWithMarket bool
-	// Before are the day's trades under earlier numbers, in units of price and quantity.
+	// Before has the statistics of the instrument's earlier revisions for this day. They are in
+	// units of price and quantity, not in ticks and lots.
 	Before Statistics
-	// MinValue is from version 14 of the rules, and has a section of its own.
+	// MinValue is the lowest value that an order may have. It exists from cluster version 14 on,
+	// and has its own snapshot section.
 	MinValue int64
-	// Set has a section of its own in snapshots.
+	// Set records when an operator set the reference price. Package book stores it in a separate
+	// snapshot section.
 	Set SetPrice
 }
 
-// EntryNumbers are in snapshots as they lie in memory.
+// EntryNumbers has the numeric fields of an Entry. Snapshots store its bytes unchanged, so its
+// layout is fixed.
 type EntryNumbers struct {
 	Decimals, ReferencePrice int64
-	// PendingTick and PendingLot hold from the next day; 0: nothing changes then.
+	// PendingTick and PendingLot take effect when the next day begins. They are 0 if no change is
+	// pending.
 	PendingTick, PendingLot int64
 	Revision                uint32
-	// Locate is the number of the first revision, Next that of the next one; 0: there is none.
+	// Locate is the instrument number of the first revision. Next is the instrument number of the
+	// next revision, or 0 if this is the newest revision.
 	Locate, Next uint16
 }
 
-// index is derived from the tables. Its maps have the newest number of each name, retired or not.
+// index has the lookup maps and counts that Reindex derives from the tables of Data. Each map gives
+// the newest number for a name, even if that number is retired.
 type index struct {
 	names, symbols, participants map[string]uint16
 	listed, pending              int
-	// Revised tells whether any instrument has a Next.
+	// Revised is true if any instrument has more than one revision.
 	Revised bool
 }
 
-// Reindex derives the index, after a snapshot has been read.
+// Reindex rebuilds the maps and counts that snapshots do not store. It must be called after a
+// snapshot has been read.
 func (d *Data) Reindex() {
 	d.index = index{names: map[string]uint16{}, symbols: map[string]uint16{}, participants: map[string]uint16{}}
 	for number := 1; number < len(d.Instruments); number++ {
@@ -65,16 +78,22 @@ func (d *Data) noteNames(number uint16) {
 	d.names[d.Entries[number].Name], d.symbols[d.Instruments[number].Symbol] = number, number
 }
 
-// NumListed is how many instruments are not retired. NumbersLeft is how many numbers are neither
-// used nor needed for a pending tick or lot.
-func (d *Data) NumListed() int   { return d.listed }
+// NumListed returns how many instruments are not retired.
+func (d *Data) NumListed() int { return d.listed }
+
+// NumbersLeft returns how many instrument numbers are neither used nor reserved for a pending
+// change of a tick or lot size.
 func (d *Data) NumbersLeft() int { return MaxNumbers - (len(d.Instruments) - 1) - d.pending }
 
-// LastNamed and LastWithSymbol give the newest number, which may be retired; 0: there is none.
-func (d *Data) LastNamed(name string) uint16        { return d.names[name] }
+// LastNamed returns the newest instrument number with a name, even if that number is retired. It
+// returns 0 if there is none.
+func (d *Data) LastNamed(name string) uint16 { return d.names[name] }
+
+// LastWithSymbol is like LastNamed, but looks up a feed symbol.
 func (d *Data) LastWithSymbol(symbol string) uint16 { return d.symbols[symbol] }
 
-// BySymbol finds the number of a listed instrument by its name or its symbol.
+// BySymbol returns the number of the instrument with the given name, or else with the given feed
+// symbol. It ignores retired instruments, and returns false if it finds no instrument.
 func (d *Data) BySymbol(symbol string) (uint16, bool) {
 	if number := d.names[symbol]; number != 0 && !d.Instruments[number].Retired {
 		return number, true
@@ -85,7 +104,7 @@ func (d *Data) BySymbol(symbol string) (uint16, bool) {
 	return 0, false
 }
 
-// Current is the number of an instrument's last revision.
+// Current returns the number of the newest revision of the instrument with the given number.
 func (d *Data) Current(number uint16) uint16 {
 	for int(number) < len(d.Entries) && d.Entries[number].Next != 0 {
 		number = d.Entries[number].Next
@@ -93,22 +112,24 @@ func (d *Data) Current(number uint16) uint16 {
 	return number
 }
 
-// Succeeds tells whether a number is of the instrument that had the old number: a revision of it,
-// or a listing under its name after it was removed.
+// Succeeds reports whether number refers to the same instrument as old. This is true if both are
+// revisions of one instrument. It is also true if old was removed, and number is listed under the
+// same name.
 func (d *Data) Succeeds(number, old uint16) bool {
 	number, old = d.Current(number), d.Current(old)
 	return number == old || int(max(number, old)) < len(d.Entries) && d.Instruments[old].Retired &&
 		d.Entries[number].Name == d.Entries[old].Name
 }
 
-// SetPending sets the tick and lot of the next day; 0: they stay.
+// SetPending sets the tick and lot size that take effect on the next day. If both are 0, no change
+// is pending any more.
 func (d *Data) SetPending(number uint16, tick, lot int64) {
 	e := &d.Entries[number]
 	d.pending += int(state.Flag(tick != 0)) - int(state.Flag(e.PendingTick != 0))
 	e.PendingTick, e.PendingLot = tick, lot
 }
 
-// Retire ends the listing under a number.
+// Retire marks an instrument number as retired and halted, and drops its pending change.
 func (d *Data) Retire(number uint16) {
 	l := &d.Instruments[number]
 	d.SetPending(number, 0, 0)
@@ -116,13 +137,15 @@ func (d *Data) Retire(number uint16) {
 	l.Retired, l.State, d.Entries[number].HaltedWithMarket = true, 'H', false
 }
 
-// Relist takes Retire back. The number must be the newest of its name and of its symbol.
+// Relist lists a retired instrument number again, but leaves it halted. The number must be the
+// newest one with its name, and the newest one with its symbol.
 func (d *Data) Relist(number uint16) {
 	d.Instruments[number].Retired = false
 	d.listed++
 }
 
-// Revise retires a number, and lists its instrument under a new one with another tick and lot.
+// Revise retires the instrument number old, and lists the same instrument under a new number with
+// the given tick and lot size. It returns the new number.
 func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	in, e := d.Instruments[old].Instrument, d.Entries[old]
 	in.Tick, in.Lot = tick, lot
@@ -134,8 +157,9 @@ func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	return number
 }
 
-// Inherit gives a revision the trades of the revision before it. It returns their last price in the
-// new ticks; 0: there is none, or it is off the new tick.
+// Inherit copies the day's statistics from the revision old to the next revision, number. It
+// returns the last price of old in the ticks of the new revision. It returns 0 if there is no last
+// price, or if that price is not a multiple of the new tick size.
 func (d *Data) Inherit(old, number uint16) (last int64) {
 	l, before := &d.Instruments[number], d.InUnits(old)
 	d.Entries[number].Before = before
@@ -148,10 +172,12 @@ func (d *Data) Inherit(old, number uint16) (last int64) {
 	return last
 }
 
-// LastParticipant is the number of a participant, which may be retired; 0: there is none.
+// LastParticipant returns the number of the participant with a name, even if that participant is
+// retired. It returns 0 if there is none.
 func (d *Data) LastParticipant(name string) uint16 { return d.participants[name] }
 
-// ByName finds the number of a participant that is not retired.
+// ByName returns the number of the participant with a name. It returns false if there is none, or
+// if the participant is retired.
 func (d *Data) ByName(name string) (uint16, bool) {
 	if number := d.participants[name]; number != 0 && !d.Participants[number].Retired {
 		return number, true
@@ -159,7 +185,7 @@ func (d *Data) ByName(name string) (uint16, bool) {
 	return 0, false
 }
 
-// ReuseParticipant gives the number of a retired participant to another one.
+// ReuseParticipant gives a retired participant's number to a new participant with the given name.
 func (d *Data) ReuseParticipant(number uint16, name *clientid.ID) {
 	if old := &d.Participants[number]; !old.Replaced {
 		delete(d.participants, string(clientid.Bytes(&old.Name)))
@@ -168,7 +194,8 @@ func (d *Data) ReuseParticipant(number uint16, name *clientid.ID) {
 	d.participants[string(clientid.Bytes(name))] = number
 }
 
-// CodeEntries is the section of what version 12 of the rules adds. Code has come before.
+// CodeEntries writes or reads the fields of instruments and participants that cluster version 12
+// added. It must be called after Code.
 func (d *Data) CodeEntries(c *state.Codec) {
 	for i := 1; i < len(d.Instruments); i++ {
 		e := &d.Entries[i]
@@ -187,7 +214,8 @@ func (d *Data) CodeEntries(c *state.Codec) {
 	}
 }
 
-// HashEntries takes the same into a rolling hash; ok is false if stop said so.
+// HashEntries adds the fields of CodeEntries, and each MinValue, to the rolling hash h. It gives up
+// and returns false if stop returns true.
 func (d *Data) HashEntries(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := 1; i < len(d.Instruments); i++ {
 		if i%state.ReadAtOnce == 0 && stop() {
@@ -195,7 +223,8 @@ func (d *Data) HashEntries(h uint64, stop func() bool) (_ uint64, ok bool) {
 		}
 		e := &d.Entries[i]
 		h = state.HashWords(state.HashTexts(h, e.Name, e.Base, e.Quote), state.Words(&e.EntryNumbers)...)
-		h = state.HashWords(h, state.Flag(e.Complete)<<2|state.Flag(e.HaltedWithMarket)<<1|state.Flag(d.Instruments[i].Retired))
+		h = state.HashWords(h,
+			state.Flag(e.Complete)<<2|state.Flag(e.HaltedWithMarket)<<1|state.Flag(d.Instruments[i].Retired))
 		if e.Revision > 1 {
 			h = state.HashWords(h, state.Words(&e.Before)...)
 		}
@@ -209,7 +238,8 @@ func (d *Data) HashEntries(h uint64, stop func() bool) (_ uint64, ok bool) {
 	return h, true
 }
 
-// MinValuesSection is the section of the entries' MinValues. HashEntries has them.
+// MinValuesSection returns the snapshot section with each instrument's MinValue. The section is
+// marked Large, because HashEntries already hashes these values.
 func (d *Data) MinValuesSection() state.Section {
 	empty := !slices.ContainsFunc(d.Entries, func(e Entry) bool { return e.MinValue != 0 })
 	return state.Section{Name: "min values", Empty: empty, Large: true, Code: func(c *state.Codec) {

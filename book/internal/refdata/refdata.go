@@ -1,5 +1,5 @@
-// Package refdata keeps a market's reference data: instruments, with the statistics of their day,
-// and participants. Data is the whole of it, with its snapshot section and its hash.
+// Package refdata keeps a market's instruments, with their statistics of the day, and its
+// participants. Data holds all this, and has its own snapshot sections and hashes.
 package refdata
 
 import (
@@ -11,44 +11,50 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The feed's bounds of a quantity in shares, and of a price in 1/10,000.
+// MaxShares and MaxFeedPrice are the largest quantity and the highest price that the feed can
+// carry. They are in units of quantity and price, not in lots and ticks.
 const (
 	MaxShares    = math.MaxUint32
 	MaxFeedPrice = 2_000_000_000
 )
 
-// Instrument is what is listed.
+// Instrument has the basic settings and the trading state of an instrument.
 type Instrument struct {
 	Symbol string
-	// Tick in 1/10,000, Lot in shares.
+	// Tick is in units of price, and Lot is in units of quantity. These units are 1/10,000 of the
+	// currency and one share, unless Entry.Decimals sets others.
 	Tick, Lot int64
-	// State is ITCH's trading state: 'T' or 'H'.
+	// State is the trading state as in ITCH: 'T' for trading, or 'H' for halted.
 	State byte
 }
 
-// Listed is an instrument with the bounds of its orders, in ticks and lots.
+// Listed is an instrument with its statistics of the day. MaxPrice and MaxQty are the highest price
+// and the largest quantity of an order, in ticks and lots.
 type Listed struct {
 	Instrument
 	MaxPrice, MaxQty int64
 	Day              Statistics
-	// Retired: it was removed, or goes on under another number. Its State is 'H'.
+	// Retired is true if the instrument was removed, or continues under a new instrument number.
+	// State is then 'H'.
 	Retired bool
 }
 
-// Participant is a firm. Orders of one Group, which is the number of a member, may be kept from
-// trading with each other. So may those of one Label that is not empty.
+// Participant is a trading firm or a customer. Self-trade prevention applies between participants
+// that have the same Group, or the same Label if that is not empty. Group is the participant number
+// of one of the group's members.
 type Participant struct {
 	Name    clientid.ID
 	Group   uint16
 	Label   string
 	Retired bool
-	// Replaced: it is retired, and another person has got its name. Since is the index of the
-	// command that has added it, or 0 under older rules.
+	// Replaced is true if the participant is retired, and its name has been given to a new person.
 	Replaced bool
-	Since    uint64
+	// Since is the index of the command that added the participant. It is 0 if the participant was
+	// added under older rules.
+	Since uint64
 }
 
-// PersonsSection returns the section with each participant's Since and Replaced.
+// PersonsSection returns the snapshot section with each participant's Since and Replaced.
 func (d *Data) PersonsSection() state.Section {
 	used := slices.ContainsFunc(d.Participants, func(p Participant) bool { return p.Since != 0 })
 	return state.Section{Name: "persons", Empty: !used, Code: func(c *state.Codec) {
@@ -58,7 +64,8 @@ func (d *Data) PersonsSection() state.Section {
 	}}
 }
 
-// Data has instruments and participants by number; 0 is none.
+// Data holds the instruments and the participants. Instruments and Entries are indexed by
+// instrument number, and Participants by participant number. Element 0 of each is not used.
 type Data struct {
 	Instruments  []Listed
 	Entries      []Entry
@@ -67,21 +74,22 @@ type Data struct {
 	index
 }
 
-// New has room for so many participants. No order has more than maxQty lots.
+// New returns empty reference data with room for the given number of participants. maxQty is the
+// largest quantity of an order in any instrument, in lots.
 func New(participants int, maxQty int64) Data {
-	d := Data{Instruments: make([]Listed, 1), Entries: make([]Entry, 1), Participants: make([]Participant, 1, participants+1),
-		maxQty: maxQty}
+	d := Data{Instruments: make([]Listed, 1), Entries: make([]Entry, 1),
+		Participants: make([]Participant, 1, participants+1), maxQty: maxQty}
 	d.Reindex()
 	return d
 }
 
-// Has tells whether a number is an instrument's.
+// Has reports whether an instrument number has been assigned. The instrument may be retired.
 func (d *Data) Has(instrument uint16) bool {
 	return instrument != 0 && int(instrument) < len(d.Instruments)
 }
 
-// List adds an instrument whose Tick and Lot are above 0, and returns its number. A number must be
-// left.
+// List adds an instrument, and returns its instrument number. The caller must check that Tick and
+// Lot are above 0, and that an instrument number is left.
 func (d *Data) List(in Instrument, e Entry) uint16 {
 	number := uint16(len(d.Instruments))
 	e.Locate = cmp.Or(e.Locate, number)
@@ -96,19 +104,22 @@ func (d *Data) bound(l *Listed) {
 	l.MaxPrice, l.MaxQty = MaxFeedPrice/l.Tick, min(d.maxQty, MaxShares/l.Lot)
 }
 
-// AddParticipant adds one to the group of a member, or with the member 0 to a group of its own. It
-// returns false if there is no room.
+// AddParticipant adds a participant to the self-trade prevention group of the participant member.
+// If member is 0, the new participant gets a group of its own. AddParticipant returns false if
+// there is no room.
 func (d *Data) AddParticipant(name *clientid.ID, member uint16) bool {
 	n := len(d.Participants)
 	if n < cap(d.Participants) {
-		d.Participants = append(d.Participants, Participant{Name: *name, Group: cmp.Or(d.Participants[member].Group, uint16(n))})
+		d.Participants = append(d.Participants,
+			Participant{Name: *name, Group: cmp.Or(d.Participants[member].Group, uint16(n))})
 		d.participants[string(clientid.Bytes(name))] = uint16(n)
 	}
 	return n < len(d.Participants)
 }
 
-// Code is the section of the reference data. The first format has no statistics and no groups.
-// At most so many instruments are read, and Reindex must follow.
+// Code writes or reads the snapshot section of the instruments and participants. Format 1 has no
+// statistics and no groups. When Code reads, it fails if the snapshot has more instruments than the
+// given limit, and the caller must call Reindex afterwards.
 func (d *Data) Code(c *state.Codec, instruments int) {
 	for i := range state.Each[uint32](c, len(d.Instruments)-1, instruments, "instruments") {
 		l := state.Element(c, &d.Instruments, i)
@@ -139,7 +150,7 @@ func (d *Data) Code(c *state.Codec, instruments int) {
 	}
 }
 
-// Hash takes the reference data into a rolling hash.
+// Hash adds the fields that Code stores to the rolling hash h.
 func (d *Data) Hash(h uint64) uint64 {
 	for i := 1; i < len(d.Instruments); i++ {
 		l := &d.Instruments[i]

@@ -5,18 +5,19 @@ import (
 	"math/bits"
 )
 
-// Statistics are an instrument's trades of the day. Prices in ticks, quantities in lots; all 0
-// before the day's first trade, except Last, which stays over days. Snapshots have them as they lie
-// in memory.
+// Statistics summarizes an instrument's trades of the day. In Listed.Day, prices are in ticks and
+// quantities are in lots. All fields are 0 before the day's first trade, except Last and LastQty,
+// which keep their values from earlier days. Snapshots store the bytes unchanged, so the layout is
+// fixed.
 type Statistics struct {
 	Last, LastQty   int64
 	Open, High, Low int64
 	Trades, Volume  uint64
-	// NotionalHi, NotionalLo: the sum of price times quantity, 128 bits.
+	// NotionalHi and NotionalLo are the two halves of the 128-bit sum of price times quantity.
 	NotionalHi, NotionalLo uint64
 }
 
-// Traded counts a trade.
+// Traded adds a trade to the instrument's statistics of the day.
 func (l *Listed) Traded(price int64, qty uint32) {
 	s := &l.Day
 	if s.Trades == 0 {
@@ -27,12 +28,14 @@ func (l *Listed) Traded(price int64, qty uint32) {
 	s.Trades++
 	s.Volume += uint64(qty)
 	var carry uint64
-	// the product fits: see MaxShares and MaxFeedPrice
+	// The product fits in 64 bits, because price is at most MaxFeedPrice and qty is at most
+	// MaxShares.
 	s.NotionalLo, carry = bits.Add64(s.NotionalLo, uint64(price)*uint64(qty), 0)
 	s.NotionalHi += carry
 }
 
-// NewDay forgets all but the last trade of each instrument.
+// NewDay resets the statistics of all instruments, except Last and LastQty. A reference price that
+// an operator has set stays in effect if no trade has followed it.
 func (d *Data) NewDay() {
 	for i := range d.Instruments {
 		if set := &d.Entries[i].Set; d.PriceIsSet(uint16(i)) {
@@ -46,21 +49,24 @@ func (d *Data) NewDay() {
 	}
 }
 
-// SetPrice says when an operator has set an instrument's reference price: after the match number
-// Match, and after so many of the day's Trades that stand.
+// SetPrice records when an operator set an instrument's reference price. Given is true if that has
+// happened. Match is the last match number at that time. Trades counts the instrument's trades of
+// the day before that time, without those that were cancelled.
 type SetPrice struct {
 	Given         bool
 	Match, Trades uint64
 }
 
-// PriceIsSet reports whether an operator has set the reference price, and no later trade stands.
+// PriceIsSet reports whether an operator has set the reference price, and the instrument has had no
+// trade since then. Cancelled trades do not count.
 func (d *Data) PriceIsSet(number uint16) bool {
 	e := &d.Entries[number]
 	return e.Set.Given && e.Set.Trades == e.Before.Trades+d.Instruments[number].Day.Trades
 }
 
-// LastPrice is the price of an instrument's last trade, in units and not in ticks; 0: none, or
-// PriceIsSet. That trade may be of an earlier revision, and off the tick.
+// LastPrice returns an instrument's last price, in units of price and not in ticks. It returns 0 if
+// there is no last trade, or if PriceIsSet is true. The trade may belong to an earlier revision, so
+// the price need not be a multiple of the current tick size.
 func (d *Data) LastPrice(number uint16) int64 {
 	if d.PriceIsSet(number) {
 		return 0
@@ -68,8 +74,9 @@ func (d *Data) LastPrice(number uint16) int64 {
 	return cmp.Or(d.Instruments[number].Day.Last*d.Instruments[number].Tick, d.Entries[number].Before.Last)
 }
 
-// InUnits are an instrument's trades of the day under all of its revisions, in units of price and
-// quantity.
+// InUnits returns the day's statistics of an instrument number together with its earlier revisions.
+// The result is in units of price and quantity, because the revisions have different ticks and
+// lots.
 func (d *Data) InUnits(number uint16) Statistics {
 	l, s := &d.Instruments[number], d.Entries[number].Before
 	day := &l.Day

@@ -7,15 +7,15 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Text is a text that the market keeps under a name, and does not interpret.
+// Text is a string that the market stores under a name, and does not interpret.
 type Text struct{ Name, Text string }
 
 func (t Text) hash() uint64 { return state.HashTexts(state.Seed, t.Name, t.Text) }
 
-// Texts are ordered by name. None is empty.
+// Texts is a set of named texts. All is sorted by name, and has no empty text.
 type Texts struct {
 	All []Text
-	// Sum is the sum of their hashes, so that the state's hash need not read them.
+	// Sum is the sum of the hashes of all texts, so that the state hash does not have to read them.
 	Sum uint64
 }
 
@@ -23,7 +23,7 @@ func (t *Texts) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(t.All, name, func(e Text, name string) int { return strings.Compare(e.Name, name) })
 }
 
-// Get is the text of a name; empty: there is none.
+// Get returns the text with a name, or "" if there is none.
 func (t *Texts) Get(name string) string {
 	if at, found := t.find(name); found {
 		return t.All[at].Text
@@ -31,7 +31,8 @@ func (t *Texts) Get(name string) string {
 	return ""
 }
 
-// Set sets the text of a name; an empty one deletes it. It tells whether that was a change.
+// Set stores a text under a name, or deletes the name if the text is empty. It reports whether
+// anything changed.
 func (t *Texts) Set(name, text string) (changed bool) {
 	at, found := t.find(name)
 	if found {
@@ -46,7 +47,8 @@ func (t *Texts) Set(name, text string) (changed bool) {
 	return changed || !found && text != ""
 }
 
-// Code writes or reads at most so many texts.
+// Code writes or reads the texts. When it reads, it fails if there are more than most texts. what
+// names the texts in error messages.
 func (t *Texts) Code(c *state.Codec, most int, what string) {
 	for i := range state.Each[uint32](c, len(t.All), most, what) {
 		e := state.Element(c, &t.All, i-1)

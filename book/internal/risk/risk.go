@@ -1,5 +1,5 @@
-// Package risk has the arithmetic of price bands and of money, and each participant's exposure. It
-// decides nothing: the market compares the figures with its limits.
+// Package risk provides the arithmetic for price bands and money values, and keeps each
+// participant's positions. It only computes figures. Package book compares them with the limits.
 package risk
 
 import (
@@ -7,17 +7,18 @@ import (
 	"math/bits"
 )
 
-// Band is a range of prices in ticks. Its edges are inside.
+// Band is a range of prices in ticks. It includes Low and High.
 type Band struct{ Low, High int64 }
 
-// Any has all prices.
+// Any is the band that contains every price.
 var Any = Band{0, math.MaxInt64}
 
 // Whole is 100 % in basis points.
 const Whole = 10_000
 
-// Around is the band of so many basis points, but at least so many ticks, on each side of a
-// reference. It is Any without a reference, or without a width.
+// Around returns a band that is centred on a reference price. Its width on each side is basisPoints
+// of that price, or ticks if that is wider. Around returns Any if reference is 0, or if both widths
+// are 0.
 func Around(reference, basisPoints, ticks int64) Band {
 	if reference == 0 || basisPoints|ticks == 0 {
 		return Any
@@ -26,17 +27,18 @@ func Around(reference, basisPoints, ticks int64) Band {
 	return Band{max(reference-width, 0), reference + width}
 }
 
-// Has tells whether a price is inside.
+// Has reports whether a price is inside the band.
 func (b Band) Has(price int64) bool { return b.Low <= price && price <= b.High }
 
-// And has the prices that are inside both bands.
+// And returns the intersection of two bands.
 func (b Band) And(o Band) Band { return Band{max(b.Low, o.Low), min(b.High, o.High)} }
 
-// MoneyDecimals is the unit of values, which makes instruments with other decimals comparable.
+// MoneyDecimals is the number of decimals in all money values. With this common unit, the values of
+// instruments with different decimals can be added and compared.
 const MoneyDecimals = 4
 
-// Shift multiplies n, which is not negative, by a power of ten from -18 to 18. It rounds down, and
-// gives at most math.MaxInt64.
+// Shift returns n times 10 to the power of digits. It rounds down, and returns math.MaxInt64 if the
+// result would overflow. n must not be negative, and digits must be between -18 and 18.
 func Shift(n int64, digits int) int64 {
 	switch {
 	case digits == 0:
@@ -49,22 +51,25 @@ func Shift(n int64, digits int) int64 {
 	return n * powers[digits]
 }
 
-// Power is 10 to the power of digits, from 0 to 18.
+// Power returns 10 to the power of digits, which must be between 0 and 18.
 func Power(digits int) int64 { return powers[digits] }
 
-var powers = [...]int64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
+var powers = [...]int64{
+	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
+}
 
-// Sum is a sum of values in 128 bits. It is never negative.
+// Sum is a 128-bit sum of money values. Callers must not let it become negative.
 type Sum struct{ Hi, Lo uint64 }
 
-// Add adds a value, which may be negative.
+// Add adds a value to the sum. The value may be negative.
 func (s *Sum) Add(value int64) {
 	var carry uint64
 	s.Lo, carry = bits.Add64(s.Lo, uint64(value), 0)
 	s.Hi += uint64(value>>63) + carry
 }
 
-// Plus is the sum with a value, but at most math.MaxInt64.
+// Plus returns the sum plus value, or math.MaxInt64 if that does not fit in an int64. It does not
+// change the sum.
 func (s Sum) Plus(value int64) int64 {
 	s.Add(value)
 	if s.Hi != 0 || s.Lo > math.MaxInt64 {
@@ -73,19 +78,20 @@ func (s Sum) Plus(value int64) int64 {
 	return int64(s.Lo)
 }
 
-// Position is what a participant has in one instrument, in units of quantity. Net is the day's buys
-// less its sells. Open is the quantity of the open buys and of the open sells.
+// Position is a participant's position in one instrument, in units of quantity and not in lots. Net
+// is the quantity bought today minus the quantity sold today. Open is the quantity of the open
+// orders, indexed by side.
 type Position struct {
 	Net  int64
 	Open [2]int64
 }
 
-// Positions are those of one instrument, by participant. Memory is taken a page at a time, for the
-// participants that use the instrument.
+// Positions holds the positions in one instrument, indexed by participant number. It allocates
+// memory for pageLen participants at a time, when one of them first uses the instrument.
 type Positions struct{ pages []*[pageLen]Holding }
 
-// Holding is a Position with the number of the open orders, and of the all-or-none orders and the
-// stops among them.
+// Holding is a Position plus counts of the participant's open orders in the instrument. Orders
+// counts all of them, including those that AllOrNone and Stops count.
 type Holding struct {
 	Position
 	Orders, AllOrNone, Stops int32
@@ -93,7 +99,8 @@ type Holding struct {
 
 const pageLen = 16
 
-// Of gives a participant's position, to be changed.
+// Of returns a pointer to a participant's holding, so that the caller can change it. It allocates
+// the holding if necessary.
 func (p *Positions) Of(participant uint16) *Holding {
 	page := int(participant / pageLen)
 	if page >= len(p.pages) || p.pages[page] == nil {
@@ -109,7 +116,7 @@ func (p *Positions) grow(page int) {
 	p.pages[page] = new([pageLen]Holding)
 }
 
-// Get reads a participant's position.
+// Get returns a copy of a participant's holding. Unlike Of, it never allocates.
 func (p *Positions) Get(participant uint16) Holding {
 	if page := int(participant / pageLen); page < len(p.pages) && p.pages[page] != nil {
 		return p.pages[page][participant%pageLen]
@@ -117,7 +124,7 @@ func (p *Positions) Get(participant uint16) Holding {
 	return Holding{}
 }
 
-// Held yields the positions whose Net is not 0, by participant.
+// Held yields each position whose Net is not 0, in ascending order of participant number.
 func (p *Positions) Held(yield func(uint16, *Position) bool) {
 	for i, page := range p.pages {
 		for k := 0; page != nil && k < pageLen; k++ {

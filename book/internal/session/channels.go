@@ -2,20 +2,23 @@ package session
 
 import "exchange/book/internal/state"
 
-// maxChannels is how many channels a session of OUCH has: the index is a byte. Channel 0 is the
-// session itself. The others are made together, when the session first uses one, and stay.
+// maxChannels is how many channels an OUCH session can have, because a channel's index (UserRefIdx)
+// is one byte. Channel 0 uses the session's own fields. The other channels are allocated together
+// when the session first uses one of them, and are never freed.
 const maxChannels = 256
 
-// Channel has the lowest number that may be used in it, and whether its orders are refused.
+// Channel is the state of one OUCH channel. Next is the lowest UserRefNum that the client may still
+// use. If Disabled is true, new orders in the channel are rejected.
 type Channel struct {
 	Next     uint64
 	Disabled bool
 }
 
-// fresh is a channel as it is made. Snapshots and hashes leave such channels out.
+// fresh is the initial state of a channel. Snapshots and hashes leave out channels in this state.
 var fresh = Channel{Next: 1}
 
-// Channel gives a channel; nil for channel 0, or if the session has used no other so far.
+// Channel returns the session's channel with an index. It returns nil for index 0, and if the
+// session has no channels allocated.
 func (s *State) Channel(index uint8) *Channel {
 	if index == 0 || s.channels == nil {
 		return nil
@@ -23,7 +26,8 @@ func (s *State) Channel(index uint8) *Channel {
 	return &s.channels[index]
 }
 
-// OpenChannels lets a session have channels, if it has none and there is room.
+// OpenChannels allocates channels for a session that has none yet. It returns false if the table
+// has no room for them.
 func (t *Table) OpenChannels(s *State) (ok bool) {
 	if n := len(t.channels); s.channels == nil && n < cap(t.channels) {
 		t.channels = t.channels[:n+1]
@@ -35,7 +39,8 @@ func (t *Table) OpenChannels(s *State) (ok bool) {
 	return s.channels != nil
 }
 
-// RenewNumbers lets the sessions of OUCH begin at 1 again. Who was refused orders still is.
+// RenewNumbers resets the next UserRefNum to 1 in every channel of every OUCH session. A disabled
+// session or channel stays disabled.
 func (t *Table) RenewNumbers() {
 	for i := range t.All {
 		s := &t.All[i]
@@ -48,7 +53,8 @@ func (t *Table) RenewNumbers() {
 	}
 }
 
-// usedChannels lists the channels that are not fresh, rising.
+// usedChannels returns the indexes of the channels that are not in their initial state, in
+// ascending order.
 func (s *State) usedChannels() (used []uint8) {
 	for i := 1; s.channels != nil && i < maxChannels; i++ {
 		if s.channels[i] != fresh {
@@ -58,7 +64,8 @@ func (s *State) usedChannels() (used []uint8) {
 	return used
 }
 
-// codeChannels has whether a session has channels, and then those that are used.
+// codeChannels writes or reads whether a session has channels, and then each channel that is not in
+// its initial state.
 func (t *Table) codeChannels(c *state.Codec, s *State) {
 	has, used, last := s.channels != nil, s.usedChannels(), uint8(0)
 	c.Values(&has)

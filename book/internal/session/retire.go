@@ -2,7 +2,9 @@ package session
 
 import "slices"
 
-// Copy lets a drop-copy session get the copies of its participant again, or no longer.
+// Copy starts or stops the copies for the drop-copy session with a session number. If gets is true,
+// the session receives copies of its participant's reports. Copy has no effect on other kinds of
+// session.
 func (t *Table) Copy(number uint16, gets bool) {
 	f := &t.firms[t.All[number].Participant]
 	f.drops = slices.DeleteFunc(f.drops, func(n uint16) bool { return n == number })
@@ -11,21 +13,25 @@ func (t *Table) Copy(number uint16, gets bool) {
 	}
 }
 
-// insertRising keeps a list in the order that it has in a restored table.
+// insertRising inserts a session number into a sorted list. A restored table has its lists in
+// ascending order, so a running table must keep the same order.
 func insertRising(list []uint16, number uint16) []uint16 {
 	at, _ := slices.BinarySearch(list, number)
 	return slices.Insert(list, at, number)
 }
 
-// Of lists the sessions of a participant.
+// Of returns the session numbers of a participant's sessions.
 func (t *Table) Of(participant uint16) []uint16 { return t.firms[participant].sessions }
 
-// MayBecome tells whether a session's number can go to a session of a protocol. Channels stay with
-// a number, and only OUCH has them.
+// MayBecome reports whether this session's number can be reused for a session with the given
+// protocol. Allocated channels stay with the session number, and only OUCH sessions may have
+// channels.
 func (s *State) MayBecome(protocol uint8) bool { return s.channels == nil || protocol == OUCH }
 
-// Reuse is Add under the number of a session that has no connection, orders or copies. The count
-// of Logons goes on, so that no command of an old connection is taken for one of a new connection.
+// Reuse is like Add, but gives the new session an old session number. The old session must have no
+// connection and no open orders, and must not receive drop copies. Logons and Epoch keep their
+// values, so that a late command from an old connection cannot be mistaken for a command from a new
+// connection.
 func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, flags uint8) {
 	s := &t.All[number]
 	f := &t.firms[s.Participant]
@@ -39,7 +45,8 @@ func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, 
 	t.Copy(number, true)
 }
 
-// TakeNumbers lets a new session of OUCH go on with the UserRefNums of an old one.
+// TakeNumbers makes a new OUCH session continue the UserRefNums of an old session. The two sessions
+// swap their channels.
 func (s *State) TakeNumbers(old *State) {
 	s.Expect(old.NextIn)
 	s.channels, old.channels = old.channels, s.channels

@@ -1,6 +1,7 @@
-// Package session keeps the sessions of FIX and OUCH: their sequence numbers and channels, their
-// shares of the day's client ids, and which of them get drop copies. Table is the whole of it, with
-// its snapshot section and its hash. Package book decides which messages follow.
+// Package session keeps the state of FIX, OUCH and REST sessions: their sequence numbers and
+// channels, how much of their share of the day's client order ids they have used, and which of them
+// get drop copies. Table holds all this, and has its own snapshot section and hash. Package book
+// decides which messages a session gets.
 package session
 
 import (
@@ -8,13 +9,14 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The protocols of a session.
+// FIX, OUCH and Web are the values of State.Protocol. Web stands for REST.
 const FIX, OUCH, Web = 1, 2, 3
 
-// DropCopy in a session's Flags: it gets copies of the reports to its participant.
+// DropCopy is a bit in State.Flags. A session with this bit gets copies of its participant's
+// reports.
 const DropCopy uint8 = 1 << 0
 
-// State is all that is kept of a session. book.Session explains the first fields.
+// State is the state of one session. book.Session documents the fields from Name to OpenOrders.
 type State struct {
 	Name                   string
 	Participant, Heartbeat uint16
@@ -23,64 +25,75 @@ type State struct {
 	Epoch                  uint32
 	NextIn, NextOut        uint64
 	OpenOrders             int
-	// Details is the number of what it said last of its next order, Said how many details it has
-	// added today.
+	// Details is the number under which package book stores the optional fields that the session
+	// last sent for an order. Said counts the entries that the session has added to that table of
+	// details today.
 	Details, Said uint32
-	// Numbers counts the former numbers of its OUCH orders that were noted since its share was
-	// renewed.
+	// Numbers counts the UserRefNums of replaced OUCH orders that the market was asked to remember
+	// for this session since the last RenewShares.
 	Numbers uint32
-	// before is what NextIn would be if it had made no request today.
+	// before is the value that NextIn would have without the requests since the last RenewShares.
+	// The difference between the two counts those requests, so an order updates no extra counter.
 	before   uint64
-	channels *[maxChannels]Channel // nil: it has used only channel 0
-	// Logons counts its Logons. Proof is what the last one that was taken brought.
+	channels *[maxChannels]Channel // nil if the session has used only channel 0
+	// Logons counts the session's Logon commands.
 	Logons uint32
-	Proof  clientid.ID
+	// Proof comes from the ClientID of an accepted Logon. With it, a new leader recognizes a
+	// password that has already been checked.
+	Proof clientid.ID
 }
 
-// IsFIX, IsOUCH and IsWeb tell the protocol.
-func (s *State) IsFIX() bool  { return s.Protocol == FIX }
-func (s *State) IsOUCH() bool { return s.Protocol == OUCH }
-func (s *State) IsWeb() bool  { return s.Protocol == Web }
+// IsFIX reports whether the session uses FIX.
+func (s *State) IsFIX() bool { return s.Protocol == FIX }
 
-// Requests is how many the session has made since its share was renewed.
+// IsOUCH reports whether the session uses OUCH.
+func (s *State) IsOUCH() bool { return s.Protocol == OUCH }
+
+// IsWeb reports whether the session uses REST.
+func (s *State) IsWeb() bool { return s.Protocol == Web }
+
+// Requests returns how many requests the session has made since the last RenewShares. These count
+// against its share of client order ids. The result has no meaning for an OUCH session.
 func (s *State) Requests() uint64 { return s.NextIn - s.before }
 
-// NoRequest takes back the count of the last inbound message.
+// NoRequest excludes the last inbound message from the count of Requests.
 func (s *State) NoRequest() { s.before++ }
 
-// Expect sets the inbound number expected next, which is no request.
+// Expect sets the next expected inbound sequence number, without changing the count of Requests.
 func (s *State) Expect(next uint64) {
 	s.before += next - s.NextIn
 	s.NextIn = next
 }
 
-// Table has all sessions.
+// Table holds all sessions.
 type Table struct {
-	All      []State // by number; 0 is none
-	firms    []firm  // by participant
-	drops    bool    // a session gets copies
+	All      []State // indexed by session number; element 0 is not used
+	firms    []firm  // indexed by participant number
+	drops    bool    // true once any session has been set up to get drop copies
 	channels [][maxChannels]Channel
 }
 
-// firm lists the sessions of a participant, and those of them that get copies.
+// firm lists a participant's session numbers. drops has only the sessions that get drop copies.
 type firm struct{ sessions, drops []uint16 }
 
-// NewTable has room for so many sessions, participants, and sessions with channels.
+// NewTable returns an empty table with room for the given numbers of sessions and participants.
+// channels is how many OUCH sessions can use channels other than 0.
 func NewTable(sessions, participants, channels int) Table {
 	return Table{All: make([]State, 1, sessions+1), firms: make([]firm, participants+1),
 		channels: make([][maxChannels]Channel, 0, channels)}
 }
 
-// Add adds a session and returns its number; 0: there is no room.
+// Add adds a session, and returns its session number. It returns 0 if the table is full.
 func (t *Table) Add(name string, participant uint16, protocol, flags uint8) uint16 {
 	if len(t.All) == cap(t.All) {
 		return 0
 	}
-	t.All = append(t.All, State{Name: name, Participant: participant, Protocol: protocol, Flags: flags, NextIn: 1, NextOut: 1, before: 1})
+	t.All = append(t.All, State{Name: name, Participant: participant, Protocol: protocol, Flags: flags,
+		NextIn: 1, NextOut: 1, before: 1})
 	return t.list(uint16(len(t.All) - 1))
 }
 
-// list notes a session with its participant.
+// list adds a session to its participant's lists, and returns number unchanged.
 func (t *Table) list(number uint16) uint16 {
 	f := &t.firms[t.All[number].Participant]
 	f.sessions = append(f.sessions, number)
@@ -90,16 +103,21 @@ func (t *Table) list(number uint16) uint16 {
 	return number
 }
 
-// HasDropCopies tells whether any session gets copies. DropCopies lists those that get the reports
-// to a session.
-func (t *Table) HasDropCopies() bool           { return t.drops }
-func (t *Table) DropCopies(of uint16) []uint16 { return t.firms[t.All[of].Participant].drops }
+// HasDropCopies reports whether any session may get drop copies. It stays true after Copy has
+// stopped the last such session.
+func (t *Table) HasDropCopies() bool { return t.drops }
 
-// Siblings lists the sessions of a session's participant, with that session.
-func (t *Table) Siblings(of uint16) []uint16 { return t.firms[t.All[of].Participant].sessions }
+// DropCopies returns the sessions that get copies of the reports for the given session.
+func (t *Table) DropCopies(session uint16) []uint16 { return t.firms[t.All[session].Participant].drops }
 
-// OpenOrders is how many orders the participant of a session has open.
-func (t *Table) OpenOrders(of uint16) int { return t.OpenOrdersOf(t.All[of].Participant) }
+// Siblings returns all sessions that belong to the same participant as the given session, including
+// that session.
+func (t *Table) Siblings(session uint16) []uint16 {
+	return t.firms[t.All[session].Participant].sessions
+}
+
+// OpenOrders returns how many open orders the given session's participant has, in all its sessions.
+func (t *Table) OpenOrders(session uint16) int { return t.OpenOrdersOf(t.All[session].Participant) }
 
 // OpenOrdersOf returns how many orders a participant has open.
 func (t *Table) OpenOrdersOf(participant uint16) (open int) {
@@ -109,7 +127,8 @@ func (t *Table) OpenOrdersOf(participant uint16) (open int) {
 	return open
 }
 
-// RenewShares gives all sessions their whole shares of the client ids, and perhaps of the details.
+// RenewShares resets each session's count of used client order ids, so that it has its whole share
+// again. If details is true, RenewShares also resets each session's count of added details (Said).
 func (t *Table) RenewShares(details bool) {
 	for i := range t.All {
 		s := &t.All[i]
@@ -120,13 +139,13 @@ func (t *Table) RenewShares(details bool) {
 	}
 }
 
-// Use is what a participant's sessions have used of the tables of client ids, details and former
-// OUCH numbers.
+// Use is how much a participant's sessions have used of three shared tables: the client order ids,
+// the details of orders, and the UserRefNums of replaced OUCH orders.
 type Use struct{ IDs, Details, Numbers uint64 }
 
-// Used returns the Use of a session's participant.
-func (t *Table) Used(of uint16) (u Use) {
-	for _, number := range t.Siblings(of) {
+// Used returns the total Use of the participant that a session belongs to.
+func (t *Table) Used(session uint16) (u Use) {
+	for _, number := range t.Siblings(session) {
 		s := &t.All[number]
 		if !s.IsOUCH() {
 			u.IDs += s.Requests()
@@ -137,7 +156,8 @@ func (t *Table) Used(of uint16) (u Use) {
 	return u
 }
 
-// Code is the section of the sessions. There are so many participants.
+// Code writes or reads the snapshot section of the sessions. participants is the highest valid
+// participant number.
 func (t *Table) Code(c *state.Codec, participants int) {
 	for i := range state.Each[uint32](c, len(t.All)-1, cap(t.All)-1, "sessions") {
 		s := state.Element(c, &t.All, i)
@@ -164,7 +184,8 @@ func (t *Table) Code(c *state.Codec, participants int) {
 	}
 }
 
-// Hash takes the sessions into a rolling hash, with their shares if the rules have those.
+// Hash adds the sessions to the rolling hash h. If shares is true, it includes each session's
+// Requests and Said, which older cluster versions do not hash.
 func (t *Table) Hash(h uint64, shares bool) uint64 {
 	for i := 1; i < len(t.All); i++ {
 		s := &t.All[i]
@@ -175,7 +196,7 @@ func (t *Table) Hash(h uint64, shares bool) uint64 {
 		if shares {
 			h = state.HashWords(h, s.Requests(), uint64(s.Said))
 		}
-		if s.channels != nil { // that counts too: others may have found no room
+		if s.channels != nil { // even unused channels matter, because they take room from other sessions
 			h = state.HashWords(h, maxChannels)
 		}
 		for _, index := range s.usedChannels() {

@@ -1,5 +1,6 @@
-// Package sorted has a list of values in the order of their keys. It lies in small chunks, so no
-// change moves much memory, and the garbage collector has few pointers to follow.
+// Package sorted provides a list of values that is sorted by key. The list is stored in small
+// chunks, so an insertion or a deletion moves little memory, and the garbage collector has few
+// pointers to follow.
 package sorted
 
 import (
@@ -12,13 +13,13 @@ import (
 	"exchange/book/internal/state"
 )
 
-// chunkLen is how many values a chunk has at most.
+// chunkLen is the maximum number of values in a chunk.
 const chunkLen = 64
 
-// List has values with different keys. The zero value is empty. A pointer to a value is valid until
-// the next Insert or Delete.
+// List holds values under unique keys, in ascending order. The zero value is an empty list. A
+// pointer to a value is valid until the next Insert or Delete.
 type List[T any] struct {
-	chunks []chunk[T] // none is empty
+	chunks []chunk[T] // no chunk is empty
 	len    int
 }
 
@@ -27,10 +28,11 @@ type chunk[T any] struct {
 	values []T
 }
 
-// Len is how many values there are.
+// Len returns the number of values.
 func (l *List[T]) Len() int { return l.len }
 
-// search is the place of the first key that is not below key, or the end of the last chunk.
+// search returns the chunk c and the index i in that chunk at which key is stored. If the list does
+// not have the key, search returns the position at which to insert it.
 func (l *List[T]) search(key uint64) (c, i int, found bool) {
 	if l.len == 0 {
 		return 0, 0, false
@@ -40,7 +42,7 @@ func (l *List[T]) search(key uint64) (c, i int, found bool) {
 	return c, i, found
 }
 
-// Find is the value of a key; nil: there is none.
+// Find returns a pointer to the value with a key, or nil if the list does not have the key.
 func (l *List[T]) Find(key uint64) *T {
 	if c, i, found := l.search(key); found {
 		return &l.chunks[c].values[i]
@@ -48,13 +50,14 @@ func (l *List[T]) Find(key uint64) *T {
 	return nil
 }
 
-// Insert adds a value under a key that the list does not have.
+// Insert adds a copy of value under key. The list must not have that key already.
 func (l *List[T]) Insert(key uint64, value *T) {
 	c, i, _ := l.search(key)
 	if l.len == 0 {
 		l.chunks = append(l.chunks, newChunk[T]())
 	} else if full := &l.chunks[c]; len(full.keys) == chunkLen {
-		// Most keys are the highest so far: then the full chunk stays full.
+		// Split the full chunk in the middle, or at the new key if that comes later. Most new keys
+		// are the highest so far, and then the old chunk stays full.
 		next, at := newChunk[T](), max(i, chunkLen/2)
 		next.keys, next.values = append(next.keys, full.keys[at:]...), append(next.values, full.values[at:]...)
 		full.keys, full.values = full.keys[:at], full.values[:at]
@@ -70,7 +73,7 @@ func (l *List[T]) Insert(key uint64, value *T) {
 
 func newChunk[T any]() chunk[T] { return chunk[T]{make([]uint64, 0, chunkLen), make([]T, 0, chunkLen)} }
 
-// Delete removes the value of a key, if there is one.
+// Delete removes a key and its value. It does nothing if the list does not have the key.
 func (l *List[T]) Delete(key uint64) {
 	c, i, found := l.search(key)
 	if !found {
@@ -82,13 +85,13 @@ func (l *List[T]) Delete(key uint64) {
 	switch {
 	case len(k.keys) == 0:
 		l.chunks = slices.Delete(l.chunks, c, c+1)
-	case len(k.keys) < cap(k.keys)/8 && c < len(l.chunks)-1: // a few old values keep no whole chunk
+	case len(k.keys) < cap(k.keys)/8 && c < len(l.chunks)-1: // shrink a chunk that is nearly empty
 		k.keys, k.values = slices.Clone(k.keys), slices.Clone(k.values)
 	}
 }
 
-// Above yields the keys above a key with their values, the lowest first. The list must not change
-// meanwhile.
+// Above yields all keys greater than key with their values, in ascending order. The list must not
+// change during the iteration.
 func (l *List[T]) Above(key uint64) iter.Seq2[uint64, *T] {
 	return func(yield func(uint64, *T) bool) {
 		c, i, found := l.search(key)
@@ -105,7 +108,8 @@ func (l *List[T]) Above(key uint64) iter.Seq2[uint64, *T] {
 	}
 }
 
-// Below is Above for the keys below a key, the highest first.
+// Below yields all keys less than key with their values, in descending order. The list must not
+// change during the iteration.
 func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
 	return func(yield func(uint64, *T) bool) {
 		c, end, _ := l.search(key)
@@ -120,14 +124,16 @@ func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
 	}
 }
 
-// split divides a value, which is a struct of whole words. Its last word is younger than the format
-// of Code, so CodeLastWords has it, and Hash only if it is not 0.
+// split divides a value into its last 8-byte word and the bytes before that word. T must be a
+// struct of whole words. The last word was added after the format of Code was fixed. So
+// CodeLastWords stores it separately, and Hash includes it only if it is not 0.
 func split[T any](value *T) (stored []byte, last *uint64) {
 	words := state.Words(value)
 	return unsafe.Slice((*byte)(unsafe.Pointer(value)), 8*(len(words)-1)), &words[len(words)-1]
 }
 
-// CodeLastWords writes or reads the last word of each value, after Code.
+// CodeLastWords writes or reads the last 8 bytes of each value, which Code leaves out. It must be
+// called after Code.
 func (l *List[T]) CodeLastWords(c *state.Codec) {
 	for _, value := range l.Above(0) {
 		_, last := split(value)
@@ -135,8 +141,9 @@ func (l *List[T]) CodeLastWords(c *state.Codec) {
 	}
 }
 
-// Code writes or reads the values. what names them in errors. key is called for each value that is
-// read, and returns 0 for one that is impossible.
+// Code writes or reads the values, without their last 8 bytes. The keys are not stored: when Code
+// reads, it calls key to compute each value's key. key must return 0 for an invalid value. what
+// names the values in error messages.
 func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	var value T
 	chunk, at, last := 0, 0, uint64(0)
@@ -162,7 +169,7 @@ func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	}
 }
 
-// Hash takes the values into a rolling hash; false: stop said so.
+// Hash adds the values to the rolling hash *h. It gives up and returns false if stop returns true.
 func (l *List[T]) Hash(h *uint64, stop func() bool) bool {
 	for _, k := range l.chunks {
 		if stop() {

@@ -1,7 +1,8 @@
-// Package state has what all parts of a market's state use for their snapshot sections and hashes.
+// Package state provides the snapshot encoding and the hash functions that all parts of a market's
+// state use.
 //
-// A part describes its section once, in a method Code that passes each field to a Codec. The same
-// method writes the section and reads it, so the two directions cannot differ.
+// Each part describes its snapshot section once, in a method Code that passes each field to a
+// Codec. The same method both writes and reads the section, so the two directions always agree.
 package state
 
 import (
@@ -14,37 +15,39 @@ import (
 	"unsafe"
 )
 
-// ReadAtOnce is how many items a reader of the whole state takes before it asks whether to stop.
+// ReadAtOnce is how many items a snapshot or a hash of the state processes between two calls of its
+// stop function.
 const ReadAtOnce = 128
 
 var errStopped = errors.New("stopped")
 
-// Codec writes values to a snapshot, or reads them from one, as they lie in memory (little endian).
-// After the first error it reads only zeros, and Each yields nothing.
+// Codec writes values to a snapshot, or reads them from a snapshot. It copies each value's bytes as
+// they are in memory, which is little-endian. After the first error, all reads return zeros, and
+// Each yields nothing.
 type Codec struct {
-	// Format is the snapshot's format, from 1.
+	// Format is the version of the snapshot format. The first version is 1.
 	Format  int
 	Reading bool
-	// Bytes is what was written, or what is left to read.
+	// Bytes has the output so far when the Codec writes, and the remaining input when it reads.
 	Bytes []byte
-	// Stop is asked now and then whether to give up; nil: never.
+	// Stop, if it is not nil, is called regularly by Each. If it returns true, the Codec fails.
 	Stop func() bool
 	Err  error
 }
 
-// Fail notes an error, unless there is one already.
+// Fail sets Err to a formatted error, unless Err is already set.
 func (c *Codec) Fail(format string, args ...any) {
 	if c.Err == nil {
 		c.Err = fmt.Errorf(format, args...)
 	}
 }
 
-// NoRoom is the failure of a snapshot that has more items than the reader's tables can hold.
+// NoRoom is the error for a snapshot that has more items than the reader's tables can hold.
 type NoRoom string
 
 func (n NoRoom) Error() string { return string(n) }
 
-// Raw writes b, or fills it.
+// Raw writes the bytes of b, or reads len(b) bytes into b.
 func (c *Codec) Raw(b []byte) {
 	switch {
 	case !c.Reading:
@@ -59,7 +62,8 @@ func (c *Codec) Raw(b []byte) {
 
 // Value writes or reads an integer, or an array or a struct of integers without padding.
 func Value[T any](c *Codec, p *T) {
-	// The market stands still while it is written, so the usual case is a store without a call.
+	// The market executes no commands while a snapshot is written, so writing must be fast. If the
+	// buffer has room, store the value directly, without a function call.
 	if at, size := len(c.Bytes), int(unsafe.Sizeof(*p)); !c.Reading && size <= cap(c.Bytes)-at {
 		*(*T)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(c.Bytes)), at)) = *p
 		c.Bytes = c.Bytes[:at+size]
@@ -68,8 +72,8 @@ func Value[T any](c *Codec, p *T) {
 	}
 }
 
-// Values is a slower Value for each of the pointers. It also takes bools, and strings of up to 255
-// bytes.
+// Values writes or reads the value at each pointer. It is slower than Value, but also supports
+// bools, and strings of up to 255 bytes.
 func (c *Codec) Values(pointers ...any) {
 	for _, p := range pointers {
 		switch p := p.(type) {
@@ -101,24 +105,27 @@ type unsigned interface {
 	uint8 | uint16 | uint32 | uint64
 }
 
-// Count writes n as a T, or reads a T. It returns the number.
+// Count writes n as an integer of type T, or reads such an integer. It returns the value that it
+// wrote or read, limited to math.MaxInt32.
 func Count[T unsigned](c *Codec, n int) int {
 	v := T(n)
 	Value(c, &v)
 	return int(min(uint64(v), math.MaxInt32))
 }
 
-// Sized writes b behind its length, or reads such bytes. It returns the bytes.
+// Sized writes the length of b as a T, followed by b. When the Codec reads, Sized ignores b and
+// reads such a length and its bytes. It returns the bytes that it wrote or read.
 func Sized[T unsigned](c *Codec, b []byte) []byte {
 	if n := Count[T](c, len(b)); c.Reading {
-		b = make([]byte, min(n, len(c.Bytes)+1)) // one too many is enough to fail
+		b = make([]byte, min(n, len(c.Bytes)+1)) // limits the allocation; one excess byte still makes Raw fail
 	}
 	c.Raw(b)
 	return b
 }
 
-// Each writes or reads a count as Count does, and yields the numbers from 1 to the count. A count
-// that is read must not be above most; what names the items in that error.
+// Each writes or reads the length n of a list, as Count does. It returns an iterator over the
+// numbers from 1 to that length, which ends at the first error. If a length that is read is greater
+// than most, the Codec fails with NoRoom. what names the items in that error.
 func Each[T unsigned](c *Codec, n, most int, what string) iter.Seq[int] {
 	n = Count[T](c, n)
 	if c.Reading && n > most {
@@ -135,7 +142,8 @@ func Each[T unsigned](c *Codec, n, most int, what string) iter.Seq[int] {
 	}
 }
 
-// Element is list[i]. When the list is being read, the element is appended first.
+// Element returns a pointer to element i of a list. When the Codec reads, Element first appends a
+// zero element to the list, so i should be the list's previous length.
 func Element[T any](c *Codec, list *[]T, i int) *T {
 	if c.Reading {
 		*list = append(*list, *new(T))
@@ -143,16 +151,20 @@ func Element[T any](c *Codec, list *[]T, i int) *T {
 	return &(*list)[i]
 }
 
-// Section is a part of the state that a snapshot has under its name, unless it is Empty.
+// Section is an optional part of a snapshot, which is stored under its name. A section with Empty
+// set is not written.
 type Section struct {
 	Name  string
 	Empty bool
 	Code  func(*Codec)
-	// Large: HashOf leaves it out. Its owner hashes it, without a copy.
+	// Large makes HashOf skip the section. The section's owner hashes the data directly, which
+	// avoids a large copy.
 	Large bool
 }
 
-// Sections writes or reads the rest of a snapshot: of each section its name, length and bytes.
+// Sections writes or reads the named sections with which a snapshot ends. Each section is stored as
+// its name, its length and its bytes. A snapshot may lack any section, but its sections must be in
+// the same order as the arguments. An unknown section is an error.
 func (c *Codec) Sections(all ...Section) {
 	for _, s := range all {
 		rest, name := c.Bytes, s.Name
@@ -185,10 +197,10 @@ func (c *Codec) Sections(all ...Section) {
 	}
 }
 
-// hashFormat is the Format of a Codec that writes for a hash.
+// hashFormat is the Format of the Codec in HashOf. It is higher than every real format.
 const hashFormat = math.MaxInt
 
-// HashOf takes what code writes into a rolling hash.
+// HashOf calls code with a Codec that writes, and adds the written bytes to the rolling hash h.
 func HashOf(h uint64, code func(*Codec)) uint64 {
 	c := Codec{Format: hashFormat}
 	code(&c)

@@ -6,7 +6,8 @@ import (
 	"unsafe"
 )
 
-// The constants of the hashes.
+// K0 to K5 are the mixing constants of the hash functions. State hashes and stored keys depend on
+// them, so they must not change.
 const (
 	K0 = 0xa0761d6478bd642f
 	K1 = 0xe7037ed1a0b428db
@@ -14,17 +15,17 @@ const (
 	K3 = 0x589965cc75374cc3
 	K4 = 0x1d8e4e27c47d124f
 	K5 = 0xeb44accab455d165
-	// Seed is where a rolling hash begins.
+	// Seed is the initial value of a rolling hash.
 	Seed = K4
 )
 
-// Fold multiplies two words, and combines the halves of the product.
+// Fold returns the upper half of the 128-bit product of a and b, XORed with the lower half.
 func Fold(a, b uint64) uint64 {
 	hi, lo := bits.Mul64(a, b)
 	return hi ^ lo
 }
 
-// HashBytes takes a string of bytes, and its length, into a rolling hash.
+// HashBytes adds b and its length to the rolling hash h.
 func HashBytes(h uint64, b []byte) uint64 {
 	h = Fold(h^uint64(len(b)), K5) + K2
 	for len(b) >= 16 {
@@ -36,7 +37,7 @@ func HashBytes(h uint64, b []byte) uint64 {
 	return Fold(h^binary.LittleEndian.Uint64(tail[:]), binary.LittleEndian.Uint64(tail[8:])^K1) + K4
 }
 
-// HashTexts is HashBytes for each of the texts.
+// HashTexts adds each string to the rolling hash h, as HashBytes does.
 func HashTexts(h uint64, texts ...string) uint64 {
 	for _, text := range texts {
 		h = HashBytes(h, unsafe.Slice(unsafe.StringData(text), len(text)))
@@ -44,7 +45,7 @@ func HashTexts(h uint64, texts ...string) uint64 {
 	return h
 }
 
-// HashWords takes numbers into a rolling hash.
+// HashWords adds each word to the rolling hash h.
 func HashWords(h uint64, words ...uint64) uint64 {
 	for _, w := range words {
 		h = Fold(h^w, K1) + K0
@@ -52,12 +53,13 @@ func HashWords(h uint64, words ...uint64) uint64 {
 	return h
 }
 
-// Words are a struct of whole words, as it lies in memory.
+// Words returns the memory of *p as a slice of 8-byte words, without a copy. The size of T must be
+// a multiple of 8.
 func Words[T any](p *T) []uint64 {
 	return unsafe.Slice((*uint64)(unsafe.Pointer(p)), unsafe.Sizeof(*p)/8)
 }
 
-// Flag is 1 for true.
+// Flag returns 1 for true, and 0 for false.
 func Flag(set bool) uint64 {
 	if set {
 		return 1

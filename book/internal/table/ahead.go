@@ -2,31 +2,34 @@ package table
 
 import "unsafe"
 
-// Ahead lists memory of tables that will soon be written to for the first time. The first writer
-// of a page waits for the system to supply it, which can take milliseconds in a virtual machine.
+// Ahead lists parts of tables that will soon be written for the first time. The first write to a
+// page waits until the kernel has allocated the page, which can take milliseconds in a virtual
+// machine. Fault allocates the listed pages before they are needed.
 type Ahead []Span
 
-// Span is a part of a table.
+// Span is a range of memory in a table.
 type Span struct {
 	At    unsafe.Pointer
 	Bytes uintptr
 }
 
-// Asked is how many bytes from the start of one table have been added to an Ahead. With it, each
-// page is asked for once. It must begin at 0 again whenever Make returns the table.
+// Asked records how many bytes from the start of one table have been added to an Ahead, so that no
+// page is added twice. The caller must reset it to 0 whenever Make returns the table.
 type Asked uintptr
 
-// Next adds at least a large page's worth of a table, from the element front on.
+// Next appends to a the part of table t that ends at least one large page after the element with
+// index front, or at the end of t. It leaves out the bytes that asked already covers.
 func Next[T any](a Ahead, t []T, front int, asked *Asked) Ahead {
 	return upTo(a, t, uintptr(front)*unsafe.Sizeof(*new(T))+largePage, asked)
 }
 
-// Whole adds all of a table.
+// Whole appends to a all of table t that asked does not cover yet.
 func Whole[T any](a Ahead, t []T, asked *Asked) Ahead {
 	return upTo(a, t, uintptr(cap(t))*unsafe.Sizeof(*new(T)), asked)
 }
 
-// upTo adds the first bytes of a table, and the rest of the large page in which they end.
+// upTo appends to a the part of table t from the offset *asked to the offset bytes, and updates
+// asked. It rounds the end up to the boundary of a large page, but not beyond the end of t.
 func upTo[T any](a Ahead, t []T, bytes uintptr, asked *Asked) Ahead {
 	start, from := unsafe.Pointer(unsafe.SliceData(t)), uintptr(*asked)
 	toPageEnd := -(uintptr(start) + bytes) & (largePage - 1)
@@ -38,8 +41,8 @@ func upTo[T any](a Ahead, t []T, bytes uintptr, asked *Asked) Ahead {
 	return append(a, Span{unsafe.Add(start, from), to - from})
 }
 
-// Fault has the system give the pages. It neither reads nor writes them, so any goroutine may call
-// it while the tables are used.
+// Fault makes the kernel allocate the listed pages. It does not read or write their contents, so
+// any goroutine may call it while the tables are in use.
 func (a Ahead) Fault() {
 	for _, s := range a {
 		populate(s.At, s.Bytes)

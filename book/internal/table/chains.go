@@ -2,44 +2,52 @@ package table
 
 import "math/bits"
 
-// Chains are the heads of hash chains, which run through the entries of another table. They are
-// hashed linearly: one chain at a time is split in two or joined with another. So the chains in use
-// follow the number of entries, however many there may be at most, and stay in the cache.
+// Chains holds the heads of the chains of a hash table. The entries and their links are in another
+// table, which the caller owns.
+//
+// Chains uses linear hashing: it grows by splitting one chain in two, and shrinks by joining two
+// chains. So the number of chains in use follows the current number of entries and not the
+// capacity, and the heads in use are more likely to be in the cache.
 type Chains struct {
-	Heads []uint32 // entries, 0: none; only the first Count are in use
+	Heads []uint32 // each chain's first entry, or 0 if it is empty; only the first Count are in use
 	Count uint32
-	mask  uint32 // the largest power of two not above Count, less one
+	mask  uint32 // 2^k - 1, where 2^k is the largest power of two that is at most Count
 }
 
-// FewestChains are always in use.
+// FewestChains is the minimum number of chains in use.
 const FewestChains = 64
 
-// NewChains has room for n chains. Reset must follow.
+// NewChains allocates room for at least n chains, and reuses the memory of old if it has the right
+// size. The caller must call Reset before it uses the chains.
 func NewChains(n int, old Chains) Chains {
 	return Chains{Heads: Make(max(FewestChains, 1<<bits.Len(uint(n-1))), old.Heads)}
 }
 
-// Reset leaves so many empty chains, as far as there is room.
+// Reset empties the table, and puts count chains in use. It uses at least FewestChains, and at most
+// len(c.Heads).
 func (c *Chains) Reset(count int) {
 	count = max(FewestChains, min(count, len(c.Heads)))
 	c.Count, c.mask = uint32(count), 1<<(bits.Len(uint(count))-1)-1
 	clear(c.Heads[:count])
 }
 
-// Head is the head of a hash's chain.
+// Head returns a pointer to the head of the chain that a hash belongs to.
 func (c *Chains) Head(hash uint32) *uint32 {
 	i := hash & (2*c.mask + 1)
-	split := uint32((uint64(i) - uint64(c.Count)) >> 63) // no branch: it could not be predicted
+	// split is 1 if i < c.Count, and otherwise 0. A branch here would often be mispredicted.
+	split := uint32((uint64(i) - uint64(c.Count)) >> 63)
 	return &c.Heads[i&(c.mask|-split)]
 }
 
-// Short tells whether there are fewer chains than wanted, and room for another.
+// Short reports whether fewer than wanted chains are in use, and there is room for another chain.
 func (c *Chains) Short(wanted int) bool { return wanted > int(c.Count) && int(c.Count) < len(c.Heads) }
 
-// A Link gives an entry's hash, and where it names the next entry of its chain.
+// A Link returns an entry's hash, and a pointer to the field that holds the next entry of its
+// chain.
 type Link func(entry uint32) (hash uint32, next *uint32)
 
-// Split makes one chain more. It returns the first entry that the next Split will read.
+// Split adds a chain, by splitting an existing chain in two. It returns the first entry that the
+// next Split will read, so that the caller can prefetch that entry.
 func (c *Chains) Split(link Link) (ahead uint32) {
 	to, wide := &c.Heads[c.Count], 2*c.mask+1
 	*to = 0

@@ -4,7 +4,8 @@ package table
 
 import "unsafe"
 
-// Prefetch asks for two cache lines and waits for neither. Any address will do, nil too.
+// Prefetch starts to load the cache lines at a and b, and does not wait for them. Any address is
+// safe, even nil.
 //
 //go:noescape
 func Prefetch(a, b unsafe.Pointer)

@@ -4,5 +4,5 @@ package table
 
 import "unsafe"
 
-// Prefetch is nothing where it is not known how.
+// Prefetch does nothing on this architecture.
 func Prefetch(_, _ unsafe.Pointer) {}

@@ -1,9 +1,9 @@
-// Package table has the memory of a market's large tables, and the hash chains that index them.
+// Package table allocates a market's large tables, and provides the hash chains that index them.
 //
-// Tables are made for the limits and never grow, so that no order waits for one to be copied. What
-// lies in a table is taken from its front on, and what is behind that was never written to: the
-// system gives memory for a page when it is first written to. So a market takes as much as it has
-// had orders and ids at one time.
+// A table is allocated at the size that the limits require, and never grows, so no order waits
+// while a table is copied. Each table fills from its start, and the kernel allocates a page only
+// when that page is first written. So a market's real memory use depends on the most orders and
+// client order ids that it has had at one time, and not on its limits.
 package table
 
 import (
@@ -12,8 +12,9 @@ import (
 	"unsafe"
 )
 
-// Make makes a table, for which the system uses large pages where it can. An old one that is
-// as long is emptied and used again.
+// Make returns a table of n zero elements. If old has length n, Make clears old and returns it.
+// Otherwise Make allocates a new table, and asks the kernel for large pages if the table is big
+// enough.
 func Make[T any](n int, old []T) []T {
 	size := uintptr(n) * unsafe.Sizeof(*new(T))
 	if len(old) == n {
@@ -30,14 +31,15 @@ func Make[T any](n int, old []T) []T {
 	return t
 }
 
-// largePage is what the system gives at a time then, in bytes.
+// largePage is the size in bytes of a large page, which Linux calls a transparent huge page.
 const largePage = 2 << 20
 
-// ErrTooSmall is book.ErrTables.
+// ErrTooSmall means that a table has no room for what the market must store. Package book exports
+// it as ErrTables.
 var ErrTooSmall = errors.New("book: the tables are too small for this market")
 
-// Outgrown names the setting that made a table too small.
+// Outgrown returns an error that wraps ErrTooSmall, and names the setting that must be raised.
 func Outgrown(setting string) error { return fmt.Errorf("%w: raise %s", ErrTooSmall, setting) }
 
-// PrefetchOne is Prefetch for one address.
+// PrefetchOne starts to load the cache line at p, and does not wait for it.
 func PrefetchOne[T any](p *T) { Prefetch(unsafe.Pointer(p), unsafe.Pointer(p)) }

@@ -6,7 +6,8 @@ import (
 	"unsafe"
 )
 
-// A table may end at the end of a large page, or inside one.
+// Make must clear a reused table completely, whether or not the table ends at the boundary of a
+// large page.
 func TestAnOldTableIsEmptied(t *testing.T) {
 	for _, n := range []int{100, 2 * largePage, 2*largePage + 100, 4 * largePage} {
 		old := Make[byte](n, nil)
@@ -19,7 +20,8 @@ func TestAnOldTableIsEmptied(t *testing.T) {
 	}
 }
 
-// While a table fills, the spans follow each other without a gap or an overlap, and stay ahead.
+// While a table fills, the spans from Next must follow each other without a gap or an overlap. They
+// must reach at least one large page beyond the used part, or to the end of the table.
 func TestEachPageIsAskedForOnce(t *testing.T) {
 	for _, words := range []int{0, 100, largePage / 8, 5*largePage/8 + 77} {
 		all, asked, end := Make[uint64](words, nil), Asked(0), uintptr(0)

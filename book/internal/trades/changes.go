@@ -2,18 +2,20 @@ package trades
 
 import "exchange/book/internal/state"
 
-// Change is a cancel or a correction. A trade and its corrections are a chain, which keeps the
-// place and the time of its first trade. Snapshots have a Change as it lies in memory.
+// Change records a trade cancel or a correction. A trade and its corrections form a chain. The
+// chain keeps the time of its first trade, and that trade's position in the sequence of trades.
+// Snapshots store a Change's bytes unchanged, so its layout is fixed.
 type Change struct {
-	// Original is the match number of the chain's first trade, and Time is its time.
+	// Original and Time are the match number and the time of the chain's first trade.
 	Original uint64
 	Time     int64
-	// Match, Price and Qty are those of the new trade; 0: the change is a cancel.
+	// Match, Price and Qty describe the new trade of a correction. They are 0 for a trade cancel.
 	Match      uint64
 	Price, Qty int64
 }
 
-// AddChange notes a change. Those that are not noted count at their own place.
+// AddChange records a trade cancel or a correction. Older rules do not call it, and a correction
+// then counts as a new trade at its own position.
 func (s *Store) AddChange(c Change) {
 	if s.changeOf == nil {
 		s.changeOf = map[uint64]int{}
@@ -25,8 +27,9 @@ func (s *Store) AddChange(c Change) {
 	s.changes = append(s.changes, c)
 }
 
-// Origin returns the match number and the time of the first trade of a trade's chain. If the trade
-// was never changed, it returns the trade's own number and 0.
+// Origin returns the match number and the time of the original trade that a trade corrects,
+// directly or through other corrections. For an original trade that was changed, it returns that
+// trade's own values. If no change was recorded for the trade, it returns match and 0.
 func (s *Store) Origin(match uint64) (original uint64, time int64) {
 	if i, changed := s.changeOf[match]; changed {
 		return s.changes[i].Original, s.changes[i].Time
@@ -34,7 +37,9 @@ func (s *Store) Origin(match uint64) (original uint64, time int64) {
 	return match, 0
 }
 
-// Standing returns the price and the quantity that stand in a trade's place; qty 0: nothing does.
+// Standing returns the price and the quantity that count at t's position in the sequence of trades.
+// If t was corrected, these are the values of its newest correction. qty is 0 if nothing counts
+// there: t was cancelled, or t is a correction that counts at the original trade's position.
 func (s *Store) Standing(t *Trade) (price, qty int64) {
 	if t.Cancelled == 0 && t.Code == 0 {
 		return t.Price, int64(t.Qty)
@@ -52,7 +57,7 @@ func (s *Store) standingChanged(t *Trade) (price, qty int64) {
 	return t.Price, int64(t.Qty)
 }
 
-// CodeChanges writes or reads the changes.
+// CodeChanges writes or reads the changes that AddChange has recorded.
 func (s *Store) CodeChanges(c *state.Codec) {
 	for i := range state.Each[uint32](c, len(s.changes), MaxCancels, "changed trades") {
 		if c.Reading {

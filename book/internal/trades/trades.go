@@ -1,6 +1,6 @@
-// Package trades keeps the newest trades of the day, so that an operator can cancel one. Memory is
-// bounded: of older trades it keeps only each instrument's first, highest, lowest and last price.
-// Store is the whole of it, with its snapshot section and its hash.
+// Package trades keeps the day's newest trades, so that an operator can cancel or correct them. Its
+// memory is bounded: of older trades, it keeps only each instrument's first, highest, lowest and
+// last price. Store holds all this, and has its own snapshot section and hash.
 package trades
 
 import (
@@ -15,37 +15,39 @@ import (
 )
 
 const (
-	// Kept is how many trades are in memory.
+	// Kept is the maximum number of trades in memory.
 	Kept = 1 << 17
-	// MaxCancels is how many trades can be cancelled in a day.
+	// MaxCancels is how many trades can be cancelled or corrected in one day.
 	MaxCancels = 1 << 14
-	// StoredBytes is what a trade takes in a snapshot, without its fees.
+	// StoredBytes is the size of a trade in a snapshot, without its fees.
 	StoredBytes = int(unsafe.Offsetof(Trade{}.Fees))
 	chunkLen    = 1 << 9
 )
 
-// Trade has its price in ticks and its quantity in lots. The arrays are by side. Snapshots have a
-// Trade as it lies in memory, up to its Fees.
+// Trade is one trade of the day. Its price is in ticks, its quantity is in lots, and its arrays are
+// indexed by side. Snapshots store the bytes before Fees unchanged, so that layout is fixed.
 type Trade struct {
 	Match      uint64
 	Time       int64
 	Price      int64
 	Qty        uint32
 	Instrument uint16
-	// Code is that of the trade's events. Resting is the side of the resting order.
+	// Code is the Code of the trade's Filled events: 0, a cross type or book.Correction. Resting is
+	// the side of the resting order.
 	Code, Resting uint8
 	Orders        [2]uint64
 	ClientIDs     [2]clientid.ID
 	Sessions      [2]uint16
-	Cancelled     uint32 // 1: it is
-	// Index is that of the trade's command, and Reports are the OutSeqs of its fills.
+	Cancelled     uint32 // 1 if the trade was cancelled or corrected, and otherwise 0
+	// Index is the index of the command that made the trade. Reports has the outbound sequence
+	// numbers of the two fill reports.
 	Index   uint64
 	Reports [2]uint64
 	Fees    Fees
 }
 
-// Fees are what each side of a trade was charged, and at which rate. Payee is the participant that
-// got them; 0: the trade had none.
+// Fees has the amount and the rate that each side of a trade was charged. Payee is the participant
+// that received the fees, or 0 if the trade had no fees.
 type Fees struct {
 	Amounts [2]int64
 	Rates   [2]int32
@@ -56,14 +58,15 @@ func (t *Trade) stored() *[StoredBytes / 8]uint64 {
 	return (*[StoredBytes / 8]uint64)(unsafe.Pointer(t))
 }
 
-// Prices sum up an instrument's trades up to the match number Through, without the cancelled ones.
-// Open 0: there is none, and Last is of an earlier day.
+// Prices summarizes an instrument's trades up to the match number Through, without the cancelled
+// trades. If there are no such trades, Open is 0, and Last and LastQty come from an earlier day.
 type Prices struct {
 	Through                        uint64
 	Open, High, Low, Last, LastQty int64
 }
 
-// sum adds what stands in a trade's place.
+// sum adds trade t to the summary p, with the values that Standing returns. It skips a trade that
+// does not count, or that p already covers.
 func (s *Store) sum(p *Prices, t *Trade) {
 	price, qty := s.Standing(t)
 	if qty == 0 || t.Match <= p.Through {
@@ -75,7 +78,8 @@ func (s *Store) sum(p *Prices, t *Trade) {
 	*p = Prices{t.Match, p.Open, max(p.High, price), min(p.Low, price), price, qty}
 }
 
-// Adjustment is what cancels and corrections have changed of the fills of an order that had ended.
+// Adjustment is the total by which trade cancels and corrections have changed an order's filled
+// quantity and value, after that order had ended.
 type Adjustment struct {
 	Order         uint64
 	Qty, Notional int64
@@ -83,37 +87,42 @@ type Adjustment struct {
 
 // Store has the trades of one day.
 type Store struct {
-	// Before is the last match number that is not of this day.
+	// Before is the last match number before this day began.
 	Before uint64
-	// Older has, by instrument, what is known of the trades that are not in memory.
+	// Older summarizes the trades that are no longer in memory. It is indexed by instrument number.
 	Older       []Prices
-	Cancels     []uint64 // match numbers
+	Cancels     []uint64 // the match numbers of the trades that were cancelled or corrected today
 	Adjustments []Adjustment
-	count       uint64 // of the day's trades
+	count       uint64 // counts all of the day's trades, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
-	// changeOf has the index of a chain's newest change by its first match number, and of each
-	// correction by its own. It is derived.
+	// changeOf maps a match number to an index in changes. An original trade maps to its newest
+	// change, and a correction's trade maps to the change that created it. The map is derived from
+	// changes, and is not stored.
 	changeOf map[uint64]int
 }
 
-// NewDay forgets all trades.
+// NewDay forgets all trades and their changes. lastMatch is the last match number of the day that
+// ends.
 func (s *Store) NewDay(lastMatch uint64) {
 	s.Before, s.count, s.Cancels, s.Adjustments = lastMatch, 0, nil, nil
 	s.changes, s.changeOf = nil, nil
 }
 
-// Count is how many trades the day has had.
+// Count returns how many trades the day has had.
 func (s *Store) Count() uint64 { return s.count }
 
-// Len is how many trades are in memory, and At gives one of them, the oldest first.
-func (s *Store) Len() int        { return int(min(s.count, Kept)) }
+// Len returns how many trades are in memory.
+func (s *Store) Len() int { return int(min(s.count, Kept)) }
+
+// At returns the trade in memory with index i. Index 0 is the oldest trade.
 func (s *Store) At(i int) *Trade { return s.place(s.count - uint64(s.Len()-i)) }
 
 func (s *Store) place(n uint64) *Trade { return &s.chunks[n%Kept/chunkLen][n%chunkLen] }
 
-// Next gives the place of a new trade. The caller sets all of it, and its Fees if
-// the market has ever had any.
+// Next returns the memory for a new trade. If Kept trades are in memory, it adds the oldest trade
+// to Older and reuses its memory. So the caller must set every field. It may leave out Fees only if
+// the market has never charged fees.
 func (s *Store) Next() *Trade {
 	if chunk := &s.chunks[s.count%Kept/chunkLen]; *chunk == nil {
 		*chunk = new([chunkLen]Trade)
@@ -126,12 +135,13 @@ func (s *Store) Next() *Trade {
 	return t
 }
 
-// From is the index of the first trade whose match number is not below match.
+// From returns the index of the first trade in memory whose match number is at least match. It
+// returns Len if there is no such trade.
 func (s *Store) From(match uint64) int {
 	return sort.Search(s.Len(), func(i int) bool { return s.At(i).Match >= match })
 }
 
-// Find is the trade of a match number; nil: it is not in memory.
+// Find returns the trade with a match number, or nil if that trade is not in memory.
 func (s *Store) Find(match uint64) *Trade {
 	if i := s.From(match); i < s.Len() && s.At(i).Match == match {
 		return s.At(i)
@@ -139,12 +149,14 @@ func (s *Store) Find(match uint64) *Trade {
 	return nil
 }
 
-// Dropped tells whether a match number is of this day, and older than the trades in memory.
+// Dropped reports whether a match number belongs to a trade of this day that is no longer in
+// memory.
 func (s *Store) Dropped(match uint64) bool {
 	return match > s.Before && s.count > Kept && match < s.At(0).Match
 }
 
-// PricesOf sums up all of an instrument's trades. It reads all trades in memory.
+// PricesOf returns the summary of all of an instrument's trades of the day. It has to read every
+// trade in memory.
 func (s *Store) PricesOf(instrument uint16) Prices {
 	p := s.Older[instrument]
 	for i := range s.Len() {
@@ -155,7 +167,8 @@ func (s *Store) PricesOf(instrument uint16) Prices {
 	return p
 }
 
-// Adjust adds to the adjustment of an order.
+// Adjust adds a quantity and a value, which may be negative, to the Adjustment of the order with an
+// order id.
 func (s *Store) Adjust(order uint64, qty, notional int64) {
 	i, found := s.adjustmentOf(order)
 	if !found {
@@ -165,7 +178,8 @@ func (s *Store) Adjust(order uint64, qty, notional int64) {
 	a.Qty, a.Notional = a.Qty+qty, a.Notional+notional
 }
 
-// AdjustmentOf is the sum of what Adjust was given for an order.
+// AdjustmentOf returns the totals that Adjust has recorded for an order id. The result is zero if
+// there are none.
 func (s *Store) AdjustmentOf(order uint64) Adjustment {
 	if i, found := s.adjustmentOf(order); found {
 		return s.Adjustments[i]
@@ -177,7 +191,8 @@ func (s *Store) adjustmentOf(order uint64) (int, bool) {
 	return sort.Find(len(s.Adjustments), func(i int) int { return cmp.Compare(order, s.Adjustments[i].Order) })
 }
 
-// CodeHead writes or reads all but the trades. Older must have its length.
+// CodeHead writes or reads the counters, Older, Cancels and Adjustments. Before it reads, the
+// caller must give Older an element for each instrument number.
 func (s *Store) CodeHead(c *state.Codec) {
 	c.Values(&s.Before, &s.count)
 	for i := range s.Older {
@@ -191,7 +206,8 @@ func (s *Store) CodeHead(c *state.Codec) {
 	}
 }
 
-// Code writes or reads the trades, after CodeHead. sessions is the highest number of a session.
+// Code writes or reads the trades in memory, without their fees. It must be called after CodeHead.
+// sessions is the highest valid session number.
 func (s *Store) Code(c *state.Codec, sessions int) {
 	read := 0
 	for i := range state.Each[uint32](c, s.Len(), s.Len(), "trades") {
@@ -213,7 +229,8 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 	}
 }
 
-// CodeFees writes or reads the trades' Fees, after Code. participants is their highest number.
+// CodeFees writes or reads each trade's Fees. It must be called after Code. participants is the
+// highest valid participant number.
 func (s *Store) CodeFees(c *state.Codec, participants int) {
 	for i := 0; i < s.Len() && c.Err == nil; i++ {
 		if s.chunks[(s.count-uint64(s.Len()-i))%Kept/chunkLen] == nil {
@@ -228,7 +245,8 @@ func (s *Store) CodeFees(c *state.Codec, participants int) {
 	}
 }
 
-// Hash takes the trades into a rolling hash; ok is false if stop said so.
+// Hash adds the trades in memory to the rolling hash h. It gives up and returns false if stop
+// returns true.
 func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := range s.Len() {
 		if i%state.ReadAtOnce == 0 && stop() {
