@@ -98,7 +98,8 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 		if taken && rule.reported && !ignored.has(tag) {
 			text, taken = m.appendGroup(text, m.fields[i:behind])
 		}
-		if i = behind - 1; !taken && refused == 0 {
+		i = behind - 1
+		if !taken && refused == 0 {
 			refused = tag
 		}
 	}
@@ -120,7 +121,8 @@ func appendRequestFields(text []byte, m *Message) (_ []byte, refused int) {
 			return
 		}
 		var kept bool
-		if text, kept = appendCarried(text, tag, value); !kept && refused == 0 {
+		text, kept = appendCarried(text, tag, value)
+		if !kept && refused == 0 {
 			refused = tag
 		}
 	}
@@ -164,7 +166,8 @@ func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bo
 		if i > 0 {
 			with[len(with)-1] = groupSeparator
 		}
-		if with, kept = appendCarried(with, int(f.tag), m.frame[f.start:f.end]); !kept {
+		with, kept = appendCarried(with, int(f.tag), m.frame[f.start:f.end])
+		if !kept {
 			return text, false
 		}
 	}
@@ -263,7 +266,8 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 			d.prepare(ev, &what, instrument, ctx)
 		}
 	}
-	if d.sent, d.next = 0, math.MaxInt; len(d.fields) > 0 {
+	d.sent, d.next = 0, math.MaxInt
+	if len(d.fields) > 0 {
 		d.next = d.fields[0].tag
 	}
 	return d

@@ -88,7 +88,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 		b = price(append(d.before(b, tagPrice), "\x0144="...), ev.Price)
 	}
 	b = char(append(d.before(b, tagSide), "\x0154="...), tagSide, orderSide(ev, d))
-	switch b = append(d.before(b, tagSymbol), "\x0155="...); {
+	b = append(d.before(b, tagSymbol), "\x0155="...)
+	switch {
 	case known:
 		b = append(b, in.Symbol...)
 	case ev.Kind != book.Told && ev.OrigID[0] != 0 && ev.ClientID[0] != book.NumberedID:
@@ -149,14 +150,16 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 	case massStatus:
 		b = append(append(d.before(b, tagMassStatusReqID), "\x01584="...), trimNULs(ev.OrigID[:])...)
 		b = appendUint(append(d.before(b, tagTotNumReports), "\x01911="...), uint64(max(ev.StatusCount().Total, 0)))
-		if b = append(d.before(b, tagLastRptRequested), "\x01912=Y"...); ev.StatusCount().Following != 0 {
+		b = append(d.before(b, tagLastRptRequested), "\x01912=Y"...)
+		if ev.StatusCount().Following != 0 {
 			b[len(b)-1] = 'N'
 		}
 	case ev.Kind == book.Told && ev.OrigID[0] != 0:
 		b = append(append(d.before(b, tagOrdStatusReqID), "\x01790="...), trimNULs(ev.OrigID[:])...)
 	}
 	b = d.before(b, tagCopyMsgIndicator)
-	if d.indicatorAt = len(b); ev.Flags&book.DropCopy != 0 && !v.old {
+	d.indicatorAt = len(b)
+	if ev.Flags&book.DropCopy != 0 && !v.old {
 		b = append(b, copyIndicator...)
 	}
 	if ev.Kind == book.Filled && !v.old {
@@ -411,7 +414,8 @@ func reportedRejReason(ev *book.Event, v *Version) uint64 {
 	const unknownOrder, outsidePriceBand = 5, 16
 	why := ev.Reason
 	if ev.Kind != book.Rejected { // refused when it came
-		if why = ev.Ended(); why == book.NoReason {
+		why = ev.Ended()
+		if why == book.NoReason {
 			return unknownOrder
 		}
 	}

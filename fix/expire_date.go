@@ -34,7 +34,8 @@ func dateEndingAt(ns int64, zones []*time.Location) (date int64, found bool) {
 	for _, zone := range slices.Backward(zones) {
 		last := time.Unix(0, ns-1).In(zone)
 		_, offset := last.Zone()
-		if date = (last.Unix() + int64(offset)) / secondsPerDay; endOfDate(date, zone) == ns {
+		date = (last.Unix() + int64(offset)) / secondsPerDay
+		if endOfDate(date, zone) == ns {
 			return date, true
 		}
 	}

@@ -388,7 +388,8 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 		a.jumpTo(next)
 	case '5':
 		c := a.consume(in, book.MsgLogout)
-		if a.receipts.loggedOut = !saysTooLow(m); !a.receipts.loggedOut {
+		a.receipts.loggedOut = !saysTooLow(m)
+		if !a.receipts.loggedOut {
 			c.Reason = book.NumberTooLow
 		}
 		a.loggedOut(now)

@@ -74,7 +74,8 @@ func (m *Message) setAside() {
 		case i >= 3 && slices.Contains(m.echo, tag):
 			m.echoed = append(m.echoed, f)
 		default:
-			if m.fields = append(m.fields, f); uint(tag) < indexedTags && m.first[tag] == 0 {
+			m.fields = append(m.fields, f)
+			if uint(tag) < indexedTags && m.first[tag] == 0 {
 				m.first[tag] = uint16(len(m.fields))
 			}
 		}

@@ -147,11 +147,13 @@ func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
 	answers := a.logon.inSeq != 0 && a.epoch == 0 && ev.InSeq == a.logon.inSeq
 	switch {
 	case answers && ev.Kind == book.CommandDropped && ev.Code == book.SessionInUse:
-		if a.logon.inSeq = 0; a.state != stateClosed {
+		a.logon.inSeq = 0
+		if a.state != stateClosed {
 			a.state, a.contested = stateContesting, contested{elsewhere: true, since: now}
 		}
 	case answers && forRival(ev):
-		if a.logon.inSeq = 0; a.state != stateClosed {
+		a.logon.inSeq = 0
+		if a.state != stateClosed {
 			a.out = EncodeEvent(a.out, ev, a.context(now, false))
 			a.close(sessionInUse)
 		}

@@ -214,7 +214,8 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 				kinds |= trades
 			default:
 				kind := callKinds[string(value)]
-				if kinds |= kind; kind == 0 || a.session.Version.old { // FIX.4.2 cannot mark a price as indicative
+				kinds |= kind
+				if kind == 0 || a.session.Version.old { // FIX.4.2 cannot mark a price as indicative
 					why = '8'
 				}
 			}

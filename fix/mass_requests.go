@@ -78,7 +78,8 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 	described := a.submitFields(fields)
 	c := a.orderCommand(book.MassCancel, in)
 	c.Code, c.Conditions = book.CancelOfSession, described
-	if s.fill(c); s.why != book.NoReason {
+	s.fill(c)
+	if s.why != book.NoReason {
 		c.Code = m.get(tagMassCancelRequestType)[0] // for the answer: nothing is cancelled by it
 	}
 }
@@ -110,7 +111,8 @@ func (a *Acceptor) selectOrders(m *Message, scope, id int) (s selection) {
 	if m.has(tagSide) {
 		var known bool
 		s.flags = book.OneSide
-		if s.side, known = sideOf(m); !known || isShort(m.get(tagSide)) {
+		s.side, known = sideOf(m)
+		if !known || isShort(m.get(tagSide)) {
 			s.refuse(book.UnsupportedOrder, tagSide)
 		}
 	}

@@ -81,12 +81,14 @@ func (m *Message) split(frame []byte) garbledFrame {
 		case head[1] == '=' && d0 <= 9:
 			tag, start = d0, pos+2
 		default:
-			if tag, start = parseTag(frame, pos); start == 0 {
+			tag, start = parseTag(frame, pos)
+			if start == 0 {
 				unreadable, pos = true, endOfValue(frame, pos)
 				continue
 			}
 		}
-		if pos = max(start, dataEnd); pos+1 < len(frame) && frame[pos] != soh && frame[pos+1] == soh {
+		pos = max(start, dataEnd)
+		if pos+1 < len(frame) && frame[pos] != soh && frame[pos+1] == soh {
 			pos++ // half of an order's values have one byte
 		} else {
 			pos = endOfValue(frame, pos)

@@ -72,7 +72,8 @@ func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports 
 			compare(ev, false)
 		}
 		ev.Seconds, ev.InSeq, ev.Flags = ev.Session, ev.OutSeq, book.DropCopy|ev.Flags&book.Amended
-		if ev.Session, ev.OutSeq = 3, uint64(1+i); compare(ev, true) {
+		ev.Session, ev.OutSeq = 3, uint64(1+i)
+		if compare(ev, true) {
 			made++
 		}
 	}

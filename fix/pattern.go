@@ -122,7 +122,8 @@ func (p *pattern) learn(v *Version, m *Message, c *book.Command, carried []byte)
 		case c.Kind == book.Cancel:
 			blank = blankUnread
 		default:
-			if blank = p.carried.addBlank(int(f.tag), m.valueAt(i)); blank == noBlank {
+			blank = p.carried.addBlank(int(f.tag), m.valueAt(i))
+			if blank == noBlank {
 				continue
 			}
 		}
@@ -146,7 +147,8 @@ func shortMark(side []byte) byte {
 // groupSeparator: such a byte ends the value, and the next piece begins with an SOH. The pattern
 // must be known, and the frame at most patternBytes long.
 func (f *filled) fill(p *pattern, frame []byte) bool {
-	if f.load(frame); frame[len(frame)-1] != soh {
+	f.load(frame)
+	if frame[len(frame)-1] != soh {
 		return false
 	}
 	if hasAVX2 {
@@ -170,7 +172,8 @@ func (f *filled) matchSoft(pieces []piece, length int) bool {
 		if start >= length || string(f.frame[at:start]) != string(p.text[:p.length]) {
 			return false
 		}
-		if at = start; p.blank == noBlank {
+		at = start
+		if p.blank == noBlank {
 			continue
 		}
 		for ; ; at += 8 {

@@ -61,7 +61,8 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 		p.instrument = anyInstrument
 	} else if revision := a.listingRevision(); string(symbol) != p.instrument.Symbol || revision != p.revision {
 		p.revision = revision
-		if p.instrument, ok = a.dir.Instrument(symbol); !ok || !fitsID(symbol, book.ClientIDLen) ||
+		p.instrument, ok = a.dir.Instrument(symbol)
+		if !ok || !fitsID(symbol, book.ClientIDLen) ||
 			len(p.currency) > 0 && !a.describes(&p.instrument, tagCurrency, p.currency) ||
 			len(p.securityType) > 0 && !a.describes(&p.instrument, tagSecurityType, p.securityType) {
 			p.instrument = Instrument{}
@@ -70,13 +71,15 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 	}
 	c.Instrument = p.instrument.Number
 	if text := f.value(blankSide); len(text) > 0 {
-		if c.Side, ok = parseSide(text); !ok || shortMark(text) != p.short {
+		c.Side, ok = parseSide(text)
+		if !ok || shortMark(text) != p.short {
 			return false
 		}
 	}
 	if text := f.value(blankOrderID); len(text) > 0 {
 		id, _ := parseUint(text)
-		if c.SetOrderID(id); id == 0 {
+		c.SetOrderID(id)
+		if id == 0 {
 			return false
 		}
 	}
@@ -100,12 +103,14 @@ func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
 			return false
 		}
 	} else if len(text) > 0 {
-		if c.Price, _ = in.ticks(text, book.PriceOutOfRange); c.Price == 0 {
+		c.Price, _ = in.ticks(text, book.PriceOutOfRange)
+		if c.Price == 0 {
 			return false
 		}
 	}
 	if text := f.value(blankTIF); len(text) > 0 {
-		if c.TIF, ok = parseTimeInForce(text); !ok || (c.Expire != 0) != (c.TIF == book.GoodTillDate) {
+		c.TIF, ok = parseTimeInForce(text)
+		if !ok || (c.Expire != 0) != (c.TIF == book.GoodTillDate) {
 			return false
 		}
 	}

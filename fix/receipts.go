@@ -48,7 +48,8 @@ func (c *clientClock) note(now, sent int64) {
 
 // written notes that reports up to a number have been written.
 func (r *receipts) written(now int64, number uint64) {
-	if r.lastAt, r.more = now, r.next.To != 0; !r.more {
+	r.lastAt, r.more = now, r.next.To != 0
+	if !r.more {
 		r.next, r.nextAt = book.Receipt{From: r.from, To: number}, now
 	}
 }
@@ -77,7 +78,8 @@ func (a *Acceptor) confirm(now int64) {
 		r.next.To, r.more = a.lastOut, false
 	}
 	a.sessionMessage(0, 0).Confirm(r.next)
-	if r.next.To = 0; r.more {
+	r.next.To = 0
+	if r.more {
 		r.written(r.lastAt, a.lastOut)
 	}
 }

@@ -14,7 +14,8 @@ import (
 // upgraded is a market under the newest rules whose sessions speak a version.
 func upgraded(t *testing.T, v *Version, set func(name string, s *SessionConfig)) *trading {
 	tr := startTrading(t, func(name string, s *SessionConfig) {
-		if s.Version = v; set != nil {
+		s.Version = v
+		if set != nil {
 			set(name, s)
 		}
 	})
@@ -124,7 +125,8 @@ func TestListedTags(t *testing.T) {
 		const group = "20001=2 20002=y 20002=x 47=A 5001=mine"
 		for _, id := range []string{"a1", "a2", "a3"} { // the last two by a pattern
 			m := tr.ask("A", "D", "9001=Y|11="+id+"|54=1|114=Y|20001=2|20002=y|20002=x|47=A|20500=z|5001=mine|"+limitOrder)
-			if m.has(t, "150=0"); !strings.HasSuffix(string(m), group+" ") {
+			m.has(t, "150=0")
+			if !strings.HasSuffix(string(m), group+" ") {
 				t.Errorf("%s does not end with %s", m, group)
 			}
 			m.lacks(t, 9001, 114, 20500)
@@ -240,7 +242,8 @@ func TestALongListWithHoles(t *testing.T) {
 	want := []string{"ABC", "LOT"}
 	for i := range 900 {
 		name := fmt.Sprint("S", i)
-		if tr.list(listing.Spec{Symbol: name, Tick: "0.01"}); i%7 == 0 || i > 300 && i < 700 {
+		tr.list(listing.Spec{Symbol: name, Tick: "0.01"})
+		if i%7 == 0 || i > 300 && i < 700 {
 			tr.list(listing.Spec{Symbol: name})
 		} else {
 			want = append(want, name)

@@ -59,7 +59,8 @@ func (d *days) apply(c book.Command) {
 			d.streams[e.Session] = nil
 		}
 		if e.OutSeq != 0 {
-			if d.streams[e.Session] = append(d.streams[e.Session], e); uint64(len(d.streams[e.Session])) != e.OutSeq {
+			d.streams[e.Session] = append(d.streams[e.Session], e)
+			if uint64(len(d.streams[e.Session])) != e.OutSeq {
 				d.t.Fatalf("session %d: number %d is out of order", e.Session, e.OutSeq)
 			}
 		}
@@ -277,7 +278,8 @@ func TestOldRequestsAreRefusedAfterAnUpgrade(t *testing.T) {
 		}
 		d.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
 		d.newDay(0)
-		if v = d.logon(owner, 4); filledMeanwhile {
+		v = d.logon(owner, 4)
+		if filledMeanwhile {
 			v.gets("35=A|34=2", "35=2|7=1")
 		} else {
 			v.gets("35=A|34=1", "35=2|7=1")
@@ -399,7 +401,8 @@ func TestReportsMadeWhileAwayComeOnce(t *testing.T) {
 	got := v.gets("35=A|34=1", "34=2|11=a|14=1|!97|!43", "34=3|11=day|150=C|!97", "34=4|14=3|!97", "34=5|14=6|!97")
 	for _, tag := range []string{"|17=", "|60="} { // ExecID and TransactTime
 		_, value, _ := strings.Cut(first, tag)
-		if value, _, _ = strings.Cut(value, "|"); !strings.Contains(got[1], tag+value+"|") {
+		value, _, _ = strings.Cut(value, "|")
+		if !strings.Contains(got[1], tag+value+"|") {
 			t.Errorf("%s lacks %s%s", got[1], tag, value)
 		}
 	}
@@ -415,12 +418,15 @@ func TestReportsInDoubtComeMarked(t *testing.T) {
 		then  func(*days, *visit)
 		again bool
 	}{
-		"the connection breaks":   {func(_ *days, v *visit) { v.drop() }, true},
-		"the leader dies":         {func(*days, *visit) {}, true},
-		"the client logs out":     {func(_ *days, v *visit) { v.leave() }, false},
-		"its Logout breaks off":   {func(_ *days, v *visit) { v.send("5").drop() }, true},
-		"it lives a moment":       {func(_ *days, v *visit) { v.send("0").drop() }, true},
-		"it lives for HeartBtInt": {func(d *days, v *visit) { d.wait(30 * time.Second); v.send("0").drop() }, false},
+		"the connection breaks": {func(_ *days, v *visit) { v.drop() }, true},
+		"the leader dies":       {func(*days, *visit) {}, true},
+		"the client logs out":   {func(_ *days, v *visit) { v.leave() }, false},
+		"its Logout breaks off": {func(_ *days, v *visit) { v.send("5").drop() }, true},
+		"it lives a moment":     {func(_ *days, v *visit) { v.send("0").drop() }, true},
+		"it lives for HeartBtInt": {func(d *days, v *visit) {
+			d.wait(30 * time.Second)
+			v.send("0").drop()
+		}, false},
 		"it ignores the day's Logout": {func(d *days, v *visit) {
 			d.newDay(book.ResetNumbers)
 			v.acceptor.Tick(d.now + nanosPerSecond)
@@ -429,13 +435,19 @@ func TestReportsInDoubtComeMarked(t *testing.T) {
 			}
 			d.settle()
 		}, true},
-		"it answers the day's Logout": {func(d *days, v *visit) { d.newDay(book.ResetNumbers); v.send("5") }, false},
+		"it answers the day's Logout": {func(d *days, v *visit) {
+			d.newDay(book.ResetNumbers)
+			v.send("5")
+		}, false},
 		"it resets inside the session": {func(_ *days, v *visit) {
 			v.seq = 1
 			v.logon("141=Y").gets("35=A|34=1")
 			v.leave()
 		}, false},
-		"that reset breaks off": {func(_ *days, v *visit) { v.seq = 1; v.logon("141=Y").drop() }, true},
+		"that reset breaks off": {func(_ *days, v *visit) {
+			v.seq = 1
+			v.logon("141=Y").drop()
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDays(t)
@@ -444,7 +456,8 @@ func TestReportsInDoubtComeMarked(t *testing.T) {
 			d.sell(1)
 			first := v.gets("150=F")[0]
 			c.then(d, v)
-			if v = d.logon(owner, 1, "141=Y"); !c.again {
+			v = d.logon(owner, 1, "141=Y")
+			if !c.again {
 				v.gets("35=A|34=1")
 			} else if again := v.gets("35=A|34=1", "34=2|97=Y")[1]; bodyOf(again) != "97=Y|"+bodyOf(first) {
 				t.Errorf("%s came again as %s", first, again)
@@ -464,7 +477,8 @@ func TestOnlyAResendConfirmsWhatWasMissed(t *testing.T) {
 		}
 		v.leave()
 		d.newDay(book.ResetNumbers)
-		if v = d.logon(owner, 1); asks {
+		v = d.logon(owner, 1)
+		if asks {
 			v.gets("35=A")
 		} else {
 			v.gets("35=A", "150=F|97=Y")

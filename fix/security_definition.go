@@ -65,7 +65,8 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	if known && v.ApplVerID == "" {
 		text = appendSteps(nil, &in, v.old)
 	}
-	switch text = appendListing(text, &in, &l); {
+	text = appendListing(text, &in, &l)
+	switch {
 	case response == definitionOfNone:
 		e.text(tagText, book.UnknownInstrument.String())
 	case response == ofRemoved:

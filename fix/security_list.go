@@ -112,7 +112,8 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 		}
 	}
 	listing := func() {
-		if text = appendListing(text, &in, &l); len(text) > 0 {
+		text = appendListing(text, &in, &l)
+		if len(text) > 0 {
 			e.bytes(tagText, text)
 		}
 	}
@@ -131,7 +132,8 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 		e.price(tagHighLimitPrice, &in, day.High)
 		e.price(tagTradingReferencePrice, &in, day.Reference)
 	}
-	if e.quantity(tagRoundLot, &in, 1); ctx.dictionary.hasQuickFIXOrder() {
+	e.quantity(tagRoundLot, &in, 1)
+	if ctx.dictionary.hasQuickFIXOrder() {
 		currency()
 		listing()
 	}
@@ -144,7 +146,8 @@ func (l *Listing) likeShare(in *Instrument) bool {
 
 // appendSteps appends the tick, and perhaps the lot, for a Text (58).
 func appendSteps(text []byte, in *Instrument, lot bool) []byte {
-	if text = in.appendPrice(append(text, "tick "...), 1); lot {
+	text = in.appendPrice(append(text, "tick "...), 1)
+	if lot {
 		text = in.appendQuantity(append(text, ", lot "...), 1)
 	}
 	return text

@@ -144,7 +144,8 @@ func (a *Acceptor) submitPiece() {
 // next fills the command of the answer's next message.
 func (l *listAnswer) next(c *book.Command) {
 	c.ClientID, c.Reason = l.id, l.reason
-	if l.under++; l.code == codeSecurityList {
+	l.under++
+	if l.code == codeSecurityList {
 		l.left = fillFragment(c, l.left)
 	} else if len(l.left) > 0 {
 		definition{l.left[0], l.total}.pack(c)
@@ -158,7 +159,8 @@ func (a *Acceptor) listsOn(ev *book.Event) (last bool) {
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {
 		return false
 	}
-	if l.under--; l.under == 0 && a.state == stateActive {
+	l.under--
+	if l.under == 0 && a.state == stateActive {
 		a.submitPiece()
 	}
 	return l.under == 0

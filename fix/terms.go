@@ -30,7 +30,8 @@ func (t *termsReader) refuseField(tag int) { refuseField(t.c, t.m, tag) }
 func terms(c *book.Command, m *Message, instrument *Instrument, market InstrumentTable) {
 	t := termsReader{c, m, *instrument, market}
 	var known bool
-	if c.Side, known = sideOf(m); !known {
+	c.Side, known = sideOf(m)
+	if !known {
 		t.refuseField(tagSide)
 	}
 	t.orderType()
@@ -39,8 +40,11 @@ func terms(c *book.Command, m *Message, instrument *Instrument, market Instrumen
 	t.limit()
 	if c.Kind == book.Replace && !m.has(tagOrderQty) {
 		c.Say(book.KeepsQty)
-	} else if c.Qty = t.quantity(tagOrderQty); c.Qty == 0 {
-		t.refuse(book.QuantityOutOfRange)
+	} else {
+		c.Qty = t.quantity(tagOrderQty)
+		if c.Qty == 0 {
+			t.refuse(book.QuantityOutOfRange)
+		}
 	}
 	t.stop()
 	t.conditions()
@@ -125,7 +129,8 @@ func (t *termsReader) timeInForce() {
 		t.forAuction(book.OnClose, tagTimeInForce)
 	default:
 		var known bool
-		if c.TIF, known = parseTimeInForce(m.get(tagTimeInForce)); !known {
+		c.TIF, known = parseTimeInForce(m.get(tagTimeInForce))
+		if !known {
 			t.refuseField(tagTimeInForce)
 		}
 	}
@@ -148,7 +153,8 @@ func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 			return
 		}
 	}
-	if t.c.TIF = tif; t.c.Kind == book.Replace {
+	t.c.TIF = tif
+	if t.c.Kind == book.Replace {
 		t.c.Say(book.SaidTIF)
 	}
 }
@@ -181,7 +187,10 @@ const lastExpireDay = math.MaxInt64/nanosPerSecond/secondsPerDay - 1
 func (t *termsReader) expire() {
 	c, m := t.c, t.m
 	if m.has(tagExpireTime) {
-		c.Expire = t.expireOn(tagExpireTime, func(int64) int64 { ns, _ := m.time(tagExpireTime); return ns })
+		c.Expire = t.expireOn(tagExpireTime, func(int64) int64 {
+			ns, _ := m.time(tagExpireTime)
+			return ns
+		})
 	}
 	if !m.has(tagExpireDate) {
 		return
@@ -282,7 +291,8 @@ func (t *termsReader) conditions() {
 		if !m.has(tag) {
 			continue
 		}
-		if c.Display = t.quantity(tag); c.Display == 0 {
+		c.Display = t.quantity(tag)
+		if c.Display == 0 {
 			c.Conditions |= book.Hidden
 		}
 	}

@@ -72,7 +72,8 @@ func (a *Acceptor) admitted(now int64, in *inbound) bool {
 
 // take tells whether a message may pass now; it counts those in a row that may not.
 func (t *throttle) take(now int64, perSecond, burst int) bool {
-	if t.counted = true; !t.rate.Take(now, 1, perSecond, burst) {
+	t.counted = true
+	if !t.rate.Take(now, 1, perSecond, burst) {
 		t.refused++
 		return false
 	}

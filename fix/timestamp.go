@@ -49,7 +49,8 @@ func (t *secondText) append(b []byte, ns int64, precision TimePrecision) []byte 
 	le := binary.LittleEndian
 	b = le.AppendUint64(le.AppendUint64(b, le.Uint64(t.text[:])), le.Uint64(t.text[8:]))
 	micros := (fixedpoint.EightDigits(uint64(fraction/1e3)) | fixedpoint.EightZeros) &^ 0xffff // in the last six bytes
-	if b = le.AppendUint64(b, micros|uint64(le.Uint16(t.text[16:]))); precision == Microseconds {
+	b = le.AppendUint64(b, micros|uint64(le.Uint16(t.text[16:])))
+	if precision == Microseconds {
 		return b
 	}
 	return b[:len(b)-3]

@@ -67,7 +67,8 @@ func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	same := func(c capture) bool { return r.Replaces(&c.TradeRequest) }
 	switch replaces := slices.ContainsFunc(k.all, same); {
 	case in.m.is(tagSubscriptionRequestType, '2'):
-		if r = (book.TradeRequest{ID: r.ID, Type: r.Type, Result: captureEnded}); !slices.ContainsFunc(k.all, same) {
+		r = (book.TradeRequest{ID: r.ID, Type: r.Type, Result: captureEnded})
+		if !slices.ContainsFunc(k.all, same) {
 			r.Result = captureUnknown
 		}
 	case r.Result == captureAccepted && !replaces && len(k.all) == book.MaxTradeRequests:
@@ -94,7 +95,8 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 			r.Result, r.ResultTag = result, uint16(tag)
 		}
 	}
-	if copy(r.ID[:], m.get(tagTradeRequestID)); kind > 1 {
+	copy(r.ID[:], m.get(tagTradeRequestID))
+	if kind > 1 {
 		refuse(captureWrongType, 0)
 	}
 	v := a.session.Version
@@ -107,12 +109,14 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 			}
 		case tagSymbol:
 			in, known := a.dir.Instrument(value)
-			if r.Instrument = in.Number; !known && string(value) != noSymbol {
+			r.Instrument = in.Number
+			if !known && string(value) != noSymbol {
 				refuse(captureUnknownSymbol, 0)
 			}
 		case tagSide:
 			side, known := parseSide(value)
-			if r.Options |= book.WithoutSells >> side; !known || isShort(value) {
+			r.Options |= book.WithoutSells >> side
+			if !known || isShort(value) {
 				refuse(captureWrongField, tag)
 			}
 		case tagNoDates:
@@ -143,7 +147,8 @@ func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 		case tag == tagTradeDate && dates < 2:
 			date, _ := parseDate(m.valueAt(i))
 			date = min(max(date, 1), lastExpireDay)
-			if dates++; dates == 1 {
+			dates++
+			if dates == 1 {
 				r.From = endOfDate(date-1, zones[len(zones)-1])
 			} else {
 				r.To = endOfDate(date, zones[len(zones)-1])
@@ -172,7 +177,8 @@ func (a *Acceptor) beginCapture(now int64, ev *book.Event) {
 		return
 	}
 	k.all = append(k.all, capture{TradeRequest: r, noted: r.Next, counting: r.Next})
-	if k.awaited--; a.state == stateActive {
+	k.awaited--
+	if a.state == stateActive {
 		a.readKept(now)
 	}
 	a.readFrames(now)
@@ -212,7 +218,8 @@ func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 		return false
 	}
 	if c.counting >= c.End {
-		if c.Total = int64(c.count); c.Total == 0 {
+		c.Total = int64(c.count)
+		if c.Total == 0 {
 			c.Next = c.End
 		} else {
 			c.End = c.countedEnd // so that the last report is known

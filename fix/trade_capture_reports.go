@@ -123,7 +123,8 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 
 // appendTradeReportID appends an id like 17B, 17S, or 17SC for a cancel.
 func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []byte {
-	if b = append(appendUint(b, match), "BS"[side&1]); cancel {
+	b = append(appendUint(b, match), "BS"[side&1])
+	if cancel {
 		b = append(b, 'C')
 	}
 	return b
@@ -167,7 +168,8 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	}
 	newer := ctx.Version.ApplVerID != ""
 	e.char(tagNoSides, '1')
-	if e.char(tagSide, orderSide(&book.Event{Side: t.Side, ClientID: t.ClientID}, &short)); !newer {
+	e.char(tagSide, orderSide(&book.Event{Side: t.Side, ClientID: t.ClientID}, &short))
+	if !newer {
 		order()
 	}
 	if source, is := ctx.Instruments.(TradeLogSource); is {
@@ -191,7 +193,8 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	if ctx.dictionary.hasQuickFIXOrder() {
 		indicator()
 	}
-	if order(); ctx.dictionary == QuickFIXGoDictionary {
+	order()
+	if ctx.dictionary == QuickFIXGoDictionary {
 		indicator()
 	}
 }

@@ -116,7 +116,8 @@ func TestACaptureGoesOnAtTheNextConnection(t *testing.T) {
 			for ; g.cursor < len(tr.hall.streams[7]); g.cursor++ {
 				g.acceptor.Deliver(tr.now, &tr.hall.streams[7][g.cursor])
 			}
-			if tr.drain(g); !g.acceptor.CaptureTrades(tr.hall.readTrades) && !g.acceptor.HasCommands() {
+			tr.drain(g)
+			if !g.acceptor.CaptureTrades(tr.hall.readTrades) && !g.acceptor.HasCommands() {
 				break
 			}
 		}

@@ -18,7 +18,8 @@ func compareVector(t *testing.T, text []byte, seed uint64) (fits bool) {
 	want := slices.Clone(got)
 	for at := 0; at <= len(text); at++ {
 		end := restoreFieldSoft(want, at)
-		if at = restoreField(got, at); at != end || !bytes.Equal(got, want) {
+		at = restoreField(got, at)
+		if at != end || !bytes.Equal(got, want) {
 			t.Fatalf("%q is restored up to %d as %q, want %d and %q", text, at, got, end, want)
 		}
 	}
@@ -44,7 +45,8 @@ func compareVector(t *testing.T, text []byte, seed uint64) (fits bool) {
 	var fast, soft filled
 	fast.load(text) // what an earlier frame leaves must not matter
 	soft.load(frame)
-	if fits = soft.matchSoft(p.pieces, len(frame)); fast.fill(&p, frame) != fits || fits && fast.values != soft.values {
+	fits = soft.matchSoft(p.pieces, len(frame))
+	if fast.fill(&p, frame) != fits || fits && fast.values != soft.values {
 		t.Fatalf("%q has the values %v, want %v; it fits: %v", frame, fast.values, soft.values, fits)
 	}
 	return fits
@@ -56,7 +58,8 @@ func TestVectorInstructionsGiveWhatGoDoes(t *testing.T) {
 	for i := range texts {
 		text, rare := make([]byte, i%(patternBytes+40)), 2+random.IntN(100)
 		for at := range text {
-			if text[at] = byte(random.Uint32()); random.IntN(rare) == 0 {
+			text[at] = byte(random.Uint32())
+			if random.IntN(rare) == 0 {
 				text[at] %= 4
 			}
 		}

@@ -25,7 +25,8 @@ func rejectedTag(ev *book.Event) uint16          { return ev.RefTag }
 
 // setRejectedType packs the RefMsgType (372) of a Reject or BusinessMessageReject, if it fits.
 func setRejectedType(c *book.Command, msgType []byte) (fits bool) {
-	if fits = len(msgType) <= len(c.RefMsgType); fits {
+	fits = len(msgType) <= len(c.RefMsgType)
+	if fits {
 		copy(c.RefMsgType[:], msgType)
 	}
 	return fits
@@ -66,7 +67,8 @@ func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 		}
 		r.last, rest = rest[0], rest[1:]
 	}
-	if r.pack(c); len(rest) > 0 {
+	r.pack(c)
+	if len(rest) > 0 {
 		c.Flags |= moreFollows
 	}
 	return rest

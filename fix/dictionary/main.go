@@ -67,11 +67,13 @@ func makeAll(root string) (map[string][]byte, error) {
 	}
 	made := map[string][]byte{}
 	for _, v := range versions {
-		if made["fix/"+v.file], err = t.versionSource(v); err != nil {
+		made["fix/"+v.file], err = t.versionSource(v)
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", v.name, err)
 		}
 	}
-	if made["fix/tags.go"], err = t.tagSource(); err != nil {
+	made["fix/tags.go"], err = t.tagSource()
+	if err != nil {
 		return nil, err
 	}
 	made[fieldsPage] = t.page()

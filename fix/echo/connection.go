@@ -35,7 +35,8 @@ func (v *venue) serve(socket net.Conn) {
 		for rest := buf[:n]; len(rest) > 0; {
 			taken := c.acceptor.Receive(v.now(), rest)
 			rest = rest[taken:]
-			if c.settle(); taken == 0 {
+			c.settle()
+			if taken == 0 {
 				break // closed: settle has made room otherwise
 			}
 		}

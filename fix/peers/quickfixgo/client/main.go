@@ -148,7 +148,8 @@ func (c *client) FromApp(m *quickfix.Message, _ quickfix.SessionID) quickfix.Mes
 	execType, _ := m.Body.GetString(tagExecType)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.number(number, kind+" "+exec); kind != "8" {
+	c.number(number, kind+" "+exec)
+	if kind != "8" {
 		return nil
 	}
 	if c.execs[exec] {

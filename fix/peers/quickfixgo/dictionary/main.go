@@ -46,11 +46,13 @@ type version struct {
 func load(spec, application, transport string) (*version, error) {
 	v := &version{seen: map[string]int{}, several: map[int]map[string]datadictionary.Enum{}}
 	var err error
-	if v.application, err = datadictionary.Parse(filepath.Join(spec, application)); err != nil {
+	v.application, err = datadictionary.Parse(filepath.Join(spec, application))
+	if err != nil {
 		return nil, err
 	}
 	if transport != "" {
-		if v.transport, err = datadictionary.Parse(filepath.Join(spec, transport)); err != nil {
+		v.transport, err = datadictionary.Parse(filepath.Join(spec, transport))
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -89,7 +89,8 @@ func (b *balancer) moveHere(text string) string {
 		m := manualReplica.FindStringSubmatch(server)
 		id, _ := strconv.Atoi(m[1])
 		port, _ := strconv.Atoi(m[2])
-		if server = b.replica(id, port); m[3] != "" {
+		server = b.replica(id, port)
+		if m[3] != "" {
 			check, _ := strconv.Atoi(strings.Fields(m[3])[2])
 			server += " check port " + strings.TrimPrefix(b.replica(id, check), clientHost+":")
 		}
@@ -171,7 +172,8 @@ func await(address, ask, answer string) error {
 		_ = conn.SetDeadline(end)
 		_, _ = io.WriteString(conn, ask)
 		_, _ = io.ReadFull(conn, got)
-		if conn.Close(); string(got) == answer {
+		conn.Close()
+		if string(got) == answer {
 			return nil
 		}
 	}

@@ -103,7 +103,8 @@ func run() error {
 	flag.StringVar(&a.username, "username", "", "tag 553")
 	store := flag.String("store", "", "directory of the session's store")
 	ahead := flag.Int64("clock", 0, "how far the clock is ahead, ns")
-	if flag.Parse(); *name {
+	flag.Parse()
+	if *name {
 		fmt.Println("quickfixgo")
 		return nil
 	}
