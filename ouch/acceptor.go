@@ -12,36 +12,54 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// acceptorState is where a connection stands.
+// An Acceptor serves one connection in these steps:
+//
+//  1. The client sends a login. The acceptor checks the password, the session id and the sequence
+//     number against the Directory. If the id or the sequence number is not available, a lagging
+//     replica catches up and checks again before it rejects the login.
+//  2. The acceptor submits a Logon command. Further input waits until the state machine answers.
+//  3. The answer has the login's epoch, which identifies the connection in all its later commands.
+//     (It has nothing to do with an epoch of the cluster.) The acceptor sends Login Accepted.
+//  4. Receive turns each request into a command. Deliver turns each sequenced event into a report.
+//  5. When the connection closes, the acceptor submits a Disconnect command.
+//
+// A new day can end the account's stream, which is its sequence of reports. The acceptor then sends
+// the remaining reports and End of Session, and closes the connection.
+
+// acceptorState is the stage that a connection has reached.
 type acceptorState uint8
 
 const (
-	// stateConnected: waiting for the client's login.
+	// In stateConnected the acceptor waits for the client's login.
 	stateConnected acceptorState = iota
-	// stateCatchingUp: the login asks for more than this replica has so far; input waits.
+	// In stateCatchingUp the login asks for a session or a sequence number that this replica does
+	// not have yet. Input waits until the replica has caught up.
 	stateCatchingUp
-	// stateLoginPending: a Logon command is out, its answer is awaited; input waits.
+	// In stateLoginPending the acceptor has submitted a Logon command. Input waits until the state
+	// machine answers it.
 	stateLoginPending
-	// stateActive: logged in.
+	// In stateActive the client is logged in.
 	stateActive
-	// stateClosed: nothing is read or sent any more.
+	// In stateClosed the acceptor reads no more requests and makes no more reports.
 	stateClosed
 )
 
 const (
-	// maxInput bounds the bytes of one packet that is not whole, or of what waits for the login's
-	// answer.
+	// maxInput is the size of the input buffer. The buffer holds an incomplete packet, or the input
+	// that has to wait while Pending is true.
 	maxInput = soupbin.HeaderLen + soupbin.ServerMaxPayload
-	// FullOutput is how many bytes may wait for the client before nothing more is to be delivered.
+	// FullOutput is the number of unsent bytes at which Full becomes true, so that the caller stops
+	// delivering reports.
 	FullOutput = 256 << 10
 )
 
-// Acceptor is the venue's side of one TCP connection. All its methods are called by one goroutine
-// at a time. After each call the caller takes what came out: Commands, Bytes, Closed.
+// Acceptor is the exchange's end of one TCP connection. Only one goroutine at a time may call its
+// methods. After each call, the caller collects the results from Commands, Bytes and Closed.
 //
-// The caller follows the session's events with a number, from Next on, and hands them to Deliver in
-// order; events without a number as they come. It stops while Full. After a new day has reset the
-// session's numbers, Next is still of the stream that has ended.
+// The caller passes the session's events to Deliver. It passes events with a sequence number in
+// order, beginning at Next, and pauses while Full is true. It passes events without a sequence
+// number as they occur. After a new day has reset the session's sequence numbers, Next still refers
+// to the stream that has ended.
 type Acceptor struct {
 	dir  Directory
 	soup soupbin.Server
@@ -49,33 +67,37 @@ type Acceptor struct {
 	state   acceptorState
 	reason  string
 	account Account
-	// epoch is that of the account's last login, own that of this connection's.
+	// An epoch identifies a login of the account. epoch is that of the account's latest login, and
+	// own is that of this connection's login. Both are 0 until the Logon command is answered.
 	epoch, own uint32
 	requested  bool // this connection has submitted a request
-	// nonce is what the answer to our Logon is known by, 0 when none is awaited.
+	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
+	// It is 0 if the acceptor is not waiting for an answer.
 	nonce uint64
-	// early is the login that waits in stateCatchingUp.
+	// early holds the login, with its account, while the acceptor is in stateCatchingUp.
 	early struct {
 		login   soupbin.Login
 		account Account
 	}
-	// wanted is the number that the client asked for, 0: what comes from now on.
+	// wanted is the sequence number that the client's login asked for, or 0 for new messages only.
+	// Once the login is accepted, it is the sequence number of the first message.
 	wanted        uint64
 	sessionClosed bool
-	retired       book.Reason // why the account's number is no longer in use
-	// ending: a new day has ended the stream, whose last sequence number is last. ended: the client
-	// has been given all of it, and the end of session.
+	retired       book.Reason // why an operator's change ended the session, if it did
+	// ending is true once the state machine has ended the stream, and last is the stream's final
+	// sequence number. ended is true once all its messages and End of Session are in the output.
 	ending, ended bool
 	last          uint64
-	// held: a request waits until the stream has reached the present day (repeated.go).
+	// held is true if a request waits until the reports of earlier days have been delivered. See
+	// repeated.go.
 	held     bool
 	repeats  repeats
 	receipts receipts
 
-	// See throttle.go.
+	// throttle enforces the account's MaxRate, and excess is the extra allowance. See throttle.go.
 	throttle, excess rate.Limiter
-	counted          bool   // the present request is
-	in               []byte // what is not done with of the input, at most maxInput
+	counted          bool   // throttle has already counted the current request
+	in               []byte // unprocessed input, at most maxInput bytes
 	out              []byte
 	message          []byte
 	cmds             []book.Command
@@ -83,16 +105,18 @@ type Acceptor struct {
 	report           Report
 }
 
-// NewAcceptor makes the core for one connection, accepted now.
+// NewAcceptor returns the Acceptor for a connection that was accepted at the time now.
 func NewAcceptor(dir Directory, now int64) *Acceptor {
 	return &Acceptor{dir: dir, soup: soupbin.MakeServer(now), in: make([]byte, 0, maxInput),
 		message: make([]byte, 0, MaxReport)}
 }
 
-// Receive takes bytes from the client and returns how many: perhaps not all while Pending. Then
-// the caller comes again a little later, also without bytes, and reads no more meanwhile. Only
-// Receive makes commands of requests, so that their order is the client's.
-// Bytes are taken and ignored once the connection is closed.
+// Receive processes bytes from the client, and returns how many of them it took. While Pending is
+// true, it may take fewer than len(b). The caller must then stop reading from the socket, and call
+// Receive again a little later, even if it has no bytes to pass.
+//
+// Only Receive turns requests into commands, so the commands are in the order in which the client
+// sent the requests. Once the connection is closed, Receive takes all bytes and ignores them.
 func (a *Acceptor) Receive(now int64, b []byte) int {
 	if len(a.in) > 0 {
 		a.readKept(now)
@@ -108,7 +132,7 @@ func (a *Acceptor) Receive(now int64, b []byte) int {
 		}
 		n := copy(a.in[len(a.in):cap(a.in)], b[taken:])
 		if n == 0 {
-			break // full, which it is only while Pending
+			break // the buffer is full, which happens only while Pending is true
 		}
 		a.in = a.in[:len(a.in)+n]
 		taken += n
@@ -117,14 +141,14 @@ func (a *Acceptor) Receive(now int64, b []byte) int {
 	return taken
 }
 
-// readKept reads what was kept of the input.
+// readKept processes the buffered input, and removes the processed packets from the buffer.
 func (a *Acceptor) readKept(now int64) {
 	n := a.readPackets(now, a.in)
 	a.in = a.in[:copy(a.in, a.in[n:])]
 }
 
-// readPackets takes whole packets off for as long as the state allows, and gives how many bytes are
-// done with.
+// readPackets processes the complete packets at the start of b, and returns their total length. It
+// stops early if the connection closes, or if the remaining input has to wait.
 func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 	for done < len(b) && (a.state == stateConnected || a.state == stateActive) {
 		e, n, err := a.soup.Receive(b[done:], now)
@@ -145,7 +169,7 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 		}
 		switch e.Kind {
 		case soupbin.LoginRequested:
-			login := e.Login // which alone goes to the heap
+			login := e.Login // a copy, so that the whole of e does not escape to the heap
 			a.login(now, &login)
 		case soupbin.UnsequencedData:
 			a.readRequest(now, e.Message)
@@ -155,19 +179,20 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 			a.counted = false
 		case soupbin.LogoutRequested:
 			a.HangupInOrder("logged out by the client")
-		default: // heartbeats and debug packets do not use up the rate of orders
+		default: // heartbeats and debug packets count against the extra allowance, not MaxRate
 			a.countExcess(now)
 		}
 	}
 	return done
 }
 
-// inEarlierDay tells whether the client has yet to get messages of a day before the present one.
+// inEarlierDay reports whether messages of an earlier day still have to be delivered to the client.
 func (a *Acceptor) inEarlierDay() bool {
 	return a.state == stateActive && !a.ending && a.soup.NextNumber() < a.repeats.dayStart
 }
 
-// readRequest makes a command of a request, unless the request is of a day that is over.
+// readRequest turns a request into a command. It ignores the request if the stream has ended, or if
+// the request repeats one that was answered before the login.
 func (a *Acceptor) readRequest(now int64, message []byte) {
 	if a.ending {
 		return
@@ -183,8 +208,8 @@ func (a *Acceptor) readRequest(now int64, message []byte) {
 	}
 }
 
-// refuse tells a client why its bytes are not taken, where it may hear it, and ends the connection:
-// what follows them cannot be trusted either. Nothing of them has reached the state machine.
+// refuse sends err to the client in a debug packet, and closes the connection. After invalid input,
+// the bytes that follow cannot be trusted either. Invalid input never reaches the state machine.
 func (a *Acceptor) refuse(now int64, err error) {
 	a.out = soupbin.AppendPacket(a.out, soupbin.Debug, []byte(err.Error()))
 	a.close(err.Error())
@@ -200,13 +225,16 @@ func (a *Acceptor) login(now int64, l *soupbin.Login) {
 	a.admit(now, l, account)
 }
 
-// admit submits a login with the right password, if its session and sequence number are available.
+// admit handles a login whose password is correct. It submits a Logon command if the requested
+// session and sequence number are available. Otherwise it rejects the login, but first lets a
+// lagging replica catch up once.
 func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
-	view, lags := a.dir.(Lagging)
+	view, mayLag := a.dir.(Lagging)
 	first, next := a.dir.Stream(account.Session)
 	if _, ok := l.Decide(account.Stream, first, next); !ok {
-		if lags && a.early.account.Session == 0 {
-			a.state, a.early.login, a.early.account = stateCatchingUp, *l, account
+		if mayLag && a.early.account.Session == 0 {
+			a.state = stateCatchingUp
+			a.early.login, a.early.account = *l, account
 			a.catchUp(now, view)
 			return
 		}
@@ -221,29 +249,32 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	a.state = stateLoginPending
 	logon := book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: account.Session, InSeq: a.nonce}
 	if l.Session.Blank() {
-		// The market knows whether the number can be of the present sequence period.
+		// The client named no session. Only the state machine can tell whether the sequence number
+		// belongs to the current stream or to a stream that has ended.
 		logon.SetLogonTerms(book.LogonTerms{NextExpected: l.Number})
 	}
 	a.cmds = append(a.cmds, logon)
 }
 
-// catchUp decides on the login that waits, once the directory is current.
+// catchUp checks the waiting login again if the directory has caught up with the cluster.
 func (a *Acceptor) catchUp(now int64, view Lagging) {
 	if !view.CaughtUp() {
 		return
 	}
 	account := a.early.account
-	if names, changes := a.dir.(StreamNames); changes {
+	if names, canChange := a.dir.(StreamNames); canChange {
 		account.Stream = names.StreamName(account.Session)
 	}
 	a.state = stateConnected
 	a.admit(now, &a.early.login, account)
 }
 
-// CatchesUp tells that a login waits for a Lagging directory. Tick may call its Stream and Claim.
+// CatchesUp reports whether a login is waiting for a Lagging directory to catch up. While it is,
+// Tick may call the directory's methods Stream and Claim.
 func (a *Acceptor) CatchesUp() bool { return a.state == stateCatchingUp }
 
-// Next is the number of the event that is wanted next, 0 while none is.
+// Next returns the sequence number of the event that Deliver expects next. It returns 0 if the
+// client is not logged in.
 func (a *Acceptor) Next() uint64 {
 	if a.state != stateActive {
 		return 0
@@ -251,14 +282,20 @@ func (a *Acceptor) Next() uint64 {
 	return a.soup.NextNumber()
 }
 
-// Full tells that so much waits for the client that nothing more is to be delivered now.
+// Full reports whether at least FullOutput bytes are waiting to be sent. The caller then stops
+// delivering reports until it has sent some of those bytes.
 func (a *Acceptor) Full() bool { return len(a.out) >= FullOutput }
 
 const underAnotherLogin = "requests were committed under another login: the client has to repeat them"
 
-// Deliver takes an event of the session: under a number the one that Next tells (earlier ones are
-// passed over), and those without. A number beyond ends the connection, for the stream must have no
-// hole.
+// Deliver handles an event of the session.
+//
+// An event with the sequence number Next is sent to the client as a report. An event with a lower
+// sequence number is ignored. A higher sequence number closes the connection, because the stream
+// must have no gap.
+//
+// Events without a sequence number concern the connection itself: they answer a login, or say that
+// a command was dropped or that the session was closed.
 func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	if e.OutSeq != 0 {
 		switch next := a.Next(); {
@@ -288,14 +325,15 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogout && e.InSeq == a.nonce && a.nonce != 0:
 		a.refuseOldNumber(now)
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && a.epoch != 0:
-		// The login of a connection that this one has replaced was decided last. The account is
-		// this one's all the same.
+		// This connection replaced an older one, but the older connection's login was committed
+		// last. This connection still owns the account, so it adopts that login's epoch.
 		a.epoch = e.Epoch
 		if a.state == stateClosed {
 			a.disconnect()
 		} else if a.requested && !a.ending {
-			// Requests on their way will be dropped. A later one must not pass them: the exchange
-			// would then ignore their UserRefNums when the client repeats them.
+			// The state machine will drop the requests in flight, because they have the old epoch.
+			// A later request must not overtake them, or the exchange would ignore their lower
+			// UserRefNums when the client resends them.
 			a.close(underAnotherLogin)
 		}
 	case e.Kind == book.CommandDropped && e.Reason == book.CredentialsChanged:
@@ -309,14 +347,16 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		if e.Flags&book.ResetNumbers == 0 && e.Reason == book.NoReason {
 			a.close("the exchange has closed the session")
 		} else if !a.ending {
-			a.ending, a.last, a.retired = true, e.LastOutbound(), e.Reason
+			a.ending = true
+			a.last, a.retired = e.LastOutbound(), e.Reason
 			a.endIfAllSent(now)
 		}
 	}
 }
 
-// endIfAllSent ends the session behind the last message of a stream that has ended. The stream of a
-// removed account has no End of Session: it goes on if the account is added again.
+// endIfAllSent closes the connection if the stream has ended and its last message is in the output.
+// It sends End of Session first, unless the account was removed: the stream of a removed account
+// continues if the account is added again.
 func (a *Acceptor) endIfAllSent(now int64) {
 	if !a.ending || a.Next() <= a.last {
 		return
@@ -327,12 +367,13 @@ func (a *Acceptor) endIfAllSent(now int64) {
 		a.Say(why)
 	}
 	if a.retired == book.NoReason || a.retired == book.SessionMoved {
-		a.out, a.ended = a.soup.EndOfSession(a.out, now), true
+		a.out = a.soup.EndOfSession(a.out, now)
+		a.ended = true
 	}
 	a.close(why)
 }
 
-// refuseOldNumber rejects a login whose sequence number is of a stream that has ended.
+// refuseOldNumber rejects a login whose sequence number belongs to a stream that has ended.
 func (a *Acceptor) refuseOldNumber(now int64) {
 	a.nonce = 0
 	if a.state == stateClosed {
@@ -344,7 +385,8 @@ func (a *Acceptor) refuseOldNumber(now int64) {
 	a.close(why)
 }
 
-// refuseOldPassword rejects a login that was checked against an account's former settings.
+// refuseOldPassword rejects a login if the account's credentials changed after the login was
+// checked.
 func (a *Acceptor) refuseOldPassword(now int64) {
 	a.nonce = 0
 	if a.state != stateClosed {
@@ -353,21 +395,25 @@ func (a *Acceptor) refuseOldPassword(now int64) {
 	}
 }
 
-// answered begins the stream: the state machine knows of the connection.
+// answered handles the state machine's acceptance of this connection's Logon. It sends Login
+// Accepted, unless the connection has closed or a new stream has begun in the meantime.
 func (a *Acceptor) answered(now int64, e *book.Event) {
-	a.epoch, a.own, a.nonce = e.Epoch, e.Epoch, 0
+	a.epoch, a.own = e.Epoch, e.Epoch
+	a.nonce = 0
 	if a.state == stateClosed {
 		a.disconnect()
 		return
 	}
 	_, next := a.dir.Stream(a.account.Session)
-	names, changes := a.dir.(StreamNames)
-	if a.wanted > next || changes && names.StreamName(a.account.Session) != a.account.Stream {
+	names, canChange := a.dir.(StreamNames)
+	if a.wanted > next || canChange && names.StreamName(a.account.Session) != a.account.Stream {
 		a.refuse(now, errors.New("a new session has begun during the login: log in again"))
 		return
 	}
 	a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
-	if a.wanted == 0 && e.OUCHLogin().Carried > 0 { // the reports that were carried over are new to the client
+	// The stream may begin with reports that were carried over from the previous stream. The client
+	// has not received them, so it gets them even if it asked for new messages only.
+	if a.wanted == 0 && e.OUCHLogin().Carried > 0 {
 		a.wanted = 1
 	}
 	a.receipts = makeReceipts(now, a.wanted, cmp.Or(a.wanted, next))
@@ -376,7 +422,8 @@ func (a *Acceptor) answered(now int64, e *book.Event) {
 	a.state = stateActive
 }
 
-// Tick lets time pass: heartbeats and the end of silent connections. About four times a second.
+// Tick sends heartbeats, closes the connection after a timeout, and retries a login that waits for
+// the replica to catch up. The caller calls it about four times a second.
 func (a *Acceptor) Tick(now int64) {
 	if a.state == stateCatchingUp {
 		a.catchUp(now, a.dir.(Lagging))
@@ -391,18 +438,21 @@ func (a *Acceptor) Tick(now int64) {
 	}
 }
 
-// Say appends a text for people, which clients pass over.
+// Say sends a text for people to read, as a debug packet. Client programs ignore such packets. Say
+// does nothing unless the client is logged in.
 func (a *Acceptor) Say(text string) {
 	if a.state == stateActive {
 		a.out = soupbin.AppendPacket(a.out, soupbin.Debug, []byte(text))
 	}
 }
 
-// Hangup tells that the connection is gone, or is to be ended, and why.
+// Hangup closes the acceptor with the given reason. The caller calls it when the connection is
+// lost, or when it wants to end the connection.
 func (a *Acceptor) Hangup(why string) { a.close(why) }
 
-// HangupInOrder is Hangup for a connection that its client has ended in order: the client has all
-// that was delivered. It also counts after the connection has Ended.
+// HangupInOrder is like Hangup, for a client that has logged out or closed its socket in an orderly
+// way. Such a client has received every delivered report, and the acceptor confirms that to the
+// state machine. It does so even if Ended is already true.
 func (a *Acceptor) HangupInOrder(why string) {
 	if a.confirmAll() && a.ended {
 		a.disconnect()
@@ -418,57 +468,62 @@ func (a *Acceptor) close(reason string) {
 	a.disconnect()
 }
 
-// disconnect tells the state machine, once the epoch is known. If the answer to our Logon is still
-// out, Deliver calls it again. Behind a SessionClosed only the receipt is news.
+// disconnect submits a Disconnect command. The command needs the login's epoch, so disconnect does
+// nothing before the Logon is answered, and Deliver calls it again then. If the state machine has
+// already closed the session, the command is needed only to carry a receipt.
 func (a *Acceptor) disconnect() {
 	if a.epoch != 0 && (!a.sessionClosed || a.receipts.To != 0) {
 		a.submitWithReceipt(book.Disconnect)
 	}
 }
 
-// Commands gives the commands to submit, in order, and forgets them; the slice is valid until the
-// next call.
+// Commands returns the commands that the caller must submit, in order, and removes them from the
+// acceptor. The slice is valid until the next call of any method.
 func (a *Acceptor) Commands() []book.Command {
 	cmds := a.cmds
 	a.cmds = a.cmds[:0]
 	return cmds
 }
 
-// Bytes are what is to be sent, valid until the next call; Sent tells how many of them were.
+// Bytes returns the bytes to send to the client. The slice is valid until the next call of any
+// method. The caller calls Sent with the number of bytes that it has sent.
 func (a *Acceptor) Bytes() []byte { return a.out }
 
-// Sent forgets the first n of Bytes.
+// Sent removes the first n bytes from Bytes, after the caller has sent them.
 func (a *Acceptor) Sent(n int) {
 	a.out = a.out[:copy(a.out, a.out[n:])]
 }
 
-// TakeBytes gives what is to be sent away, and takes a buffer for what comes next: so that the
-// caller can write without holding the acceptor.
+// TakeBytes returns the bytes to send, and makes next the buffer for further output. The caller
+// owns the returned slice, so it can write the bytes without keeping the acceptor locked.
 func (a *Acceptor) TakeBytes(next []byte) []byte {
 	b := a.out
 	a.out = next[:0]
 	return b
 }
 
-// Closed tells that the connection is to be closed, after Bytes have been sent, and why.
+// Closed reports whether the caller must close the connection once it has sent Bytes. It also
+// returns the reason.
 func (a *Acceptor) Closed() (bool, string) { return a.state == stateClosed, a.reason }
 
-// Over tells that nothing more will come out and no event is awaited.
+// Over reports whether the caller can discard the acceptor: the connection is closed, and the
+// acceptor expects no further event from the state machine.
 func (a *Acceptor) Over() bool {
 	return a.state == stateClosed && a.nonce == 0 && (a.epoch == 0 || a.sessionClosed)
 }
 
-// Session is the session's number, 0 before the login.
+// Session returns the book's number for the account's session. It returns 0 until a login has
+// passed its checks.
 func (a *Acceptor) Session() uint16 { return a.account.Session }
 
-// Pending tells that input waits: for the login's answer, or until the messages of earlier days
-// have been delivered.
+// Pending reports whether input has to wait. Input waits while a login is in progress, and until
+// the messages of earlier days have been delivered.
 func (a *Acceptor) Pending() bool {
 	return a.state == stateCatchingUp || a.state == stateLoginPending || a.held && a.inEarlierDay()
 }
 
-// Ended tells that the connection is Closed with an End of Session packet.
+// Ended reports whether the acceptor closed the connection with an End of Session packet.
 func (a *Acceptor) Ended() bool { return a.ended }
 
-// Active tells that the account is logged in.
+// Active reports whether the client is logged in.
 func (a *Acceptor) Active() bool { return a.state == stateActive }

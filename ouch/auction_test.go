@@ -27,7 +27,8 @@ func TestAClientFollowsABrokenAndACorrectedTrade(t *testing.T) {
 	}
 }
 
-// An order cannot be cancelled while its auction's fills go out.
+// An order cannot be cancelled while its auction is being executed. The client gets a Cancel
+// Reject, which counts as the answer to its request.
 func TestCancelRejectAnswersTheRequest(t *testing.T) {
 	v := newVenue(t)
 	for i := range v.markets {

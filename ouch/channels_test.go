@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Channels number requests apart: the same number is used in each, all that is said of a channel's
-// order says which, and what is left unanswered in one is sent again in it.
+// Each channel has its own UserRefNums, so the same UserRefNum can be used in several channels.
+// Every report has the channel of its order. An unanswered request is resent in its own channel.
 func TestChannels(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -42,7 +42,7 @@ func TestChannels(t *testing.T) {
 	} {
 		a.send(r)
 	}
-	// The connection is lost with all of it: what comes again comes in its channel.
+	// The connection is lost with these requests. Each of them is resent in its own channel.
 	a.connect()
 	a.talk()
 	expect(t, a.heard(), `14 A 1 S 20@210000 ABC 0YPL ref=6 "x" 5:5 28:9`, `15 A 2 B 5@210000 ABC 0YPL ref=7 "x" 28:9`, "16 E 1 5@210000 A match=2 28:9",
@@ -53,8 +53,8 @@ func TestChannels(t *testing.T) {
 	}
 }
 
-// What is said in one channel answers nothing of another, under the same number: what was lost
-// there is still sent again.
+// A report in one channel does not answer a request with the same UserRefNum in another channel. If
+// that request was lost, the client still resends it.
 func TestChannelsAreAnsweredApart(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -79,7 +79,7 @@ func TestChannelsAreAnsweredApart(t *testing.T) {
 		{Request{Type: CancelOrder, UserRefNum: 2}, "13 C 2 4 U", "14 C 2 4 U 28:7"},
 	} {
 		a.send(in(c.request))
-		a.Sent(len(a.Bytes())) // to be lost
+		a.Sent(len(a.Bytes())) // discard the output, as if the connection had lost it
 		a.send(c.request)
 		a.talk()
 		expect(t, a.heard(), c.first)
@@ -95,7 +95,7 @@ func TestChannelsAreAnsweredApart(t *testing.T) {
 	}
 }
 
-// A client that does not read the whole stream asks for the next number of each channel that it
+// A client that logs in for new messages only asks for the next UserRefNum of each channel that it
 // will use.
 func TestChannelsAreAskedFor(t *testing.T) {
 	v := newVenue(t, "alice")

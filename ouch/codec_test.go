@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// The golden messages are written out by hand from the tables of the protocol: offset for offset,
-// numbers big-endian, text padded with spaces.
+// goldenBytes converts the text form of an expected message to bytes. Each word is hexadecimal, or
+// text if it starts with a quote. In text, an underscore stands for a space. The expected messages
+// follow the tables of the specification, and do not use this package's encoder.
 func goldenBytes(t testing.TB, text string) []byte {
 	t.Helper()
 	var out []byte
@@ -30,7 +31,7 @@ func goldenBytes(t testing.TB, text string) []byte {
 
 var goldenRequests = []struct {
 	bytes string
-	size  int // in the tables, appendage length included where they have one
+	size  int // the length in the specification, including any appendage length field
 	is    Request
 }{
 	{"'O 00000102 'B 00000064 'ABC_____ 00000000000186A0 '0YPNN 'my-order______ 0000", 47, Request{
@@ -46,7 +47,7 @@ var goldenRequests = []struct {
 	{"'D 00000105 'LIME 0000", 11, Request{Type: DisableEntry, UserRefNum: 0x105, Firm: MakeFirm("LIME")}},
 	{"'E 00000106 'LIME 0000", 11, Request{Type: EnableEntry, UserRefNum: 0x106, Firm: MakeFirm("LIME")}},
 	{"'Q", 1, Request{Type: AccountQuery}},
-	// The same of a channel. Behind those that the tables give no appendage it is longer by that.
+	// The same requests with the tag UserRefIdx. X, M and Q have an appendage only in this case.
 	{"'O 00000102 'B 00000064 'ABC_____ 00000000000186A0 '0YPNN 'my-order______ 0003 02 1C 07", 50, Request{
 		Type: EnterOrder, UserRefNum: 0x102, Side: 'B', Quantity: 100, Symbol: MakeSymbol("ABC"), Price: 100_000, TimeInForce: '0', Display: 'Y', Capacity: 'P',
 		Sweep: 'N', Cross: 'N', ClOrdID: MakeClOrdID("my-order"), Tags: ofChannel(7),
@@ -149,8 +150,8 @@ func TestGoldenMessages(t *testing.T) {
 	}
 }
 
-// Both lengths of each message are read: with an appendage and without, also where the tables have
-// none or have one.
+// Every message can be parsed both with and without an appendage, whichever of the two forms the
+// specification shows.
 func TestBothLengths(t *testing.T) {
 	for _, g := range goldenRequests {
 		full := goldenBytes(t, g.bytes)
@@ -186,7 +187,7 @@ func TestBothLengths(t *testing.T) {
 			t.Errorf("%q cut short is taken", byte(g.is.Type))
 		}
 	}
-	aiq := goldenBytes(t, goldenReports[4].bytes)[:reportLen[AIQCanceled]] // up to its strategy
+	aiq := goldenBytes(t, goldenReports[4].bytes)[:reportLen[AIQCanceled]] // without the Strategy byte
 	for _, tail := range []string{"'O", "'O 0000", "'O 0003 02 1C 05"} {
 		if err := new(Report).Parse(append(bytes.Clone(aiq), goldenBytes(t, tail)...)); err != nil {
 			t.Errorf("AIQ Canceled with %q: %v", tail, err)
@@ -194,7 +195,7 @@ func TestBothLengths(t *testing.T) {
 	}
 }
 
-// Every tag keeps its value.
+// Every tag has the same value after encoding and parsing.
 func TestTagsComeBack(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 200 {

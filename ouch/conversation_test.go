@@ -10,7 +10,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// One account from login to log-out, and what each request is answered with.
+// TestConversation sends a series of requests after a login, and checks the reports for each.
 func TestConversation(t *testing.T) {
 	v := newVenue(t, "alice", "bob")
 	a, b := newClient(v, "alice", 1), newClient(v, "bob", 0)
@@ -70,7 +70,7 @@ func TestConversation(t *testing.T) {
 	}
 }
 
-// What cannot be is refused with its code, once, and uses up its number.
+// An invalid request is rejected once, with the right reject code, and uses up its UserRefNum.
 func TestRefusals(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -123,7 +123,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Too many in a second are refused; what cancels is not.
+// Orders above the account's MaxRate are rejected, but cancels are still executed.
 func TestThrottle(t *testing.T) {
 	v := newVenue(t, "alice")
 	account := v.accounts["alice"]
@@ -147,7 +147,8 @@ func TestThrottle(t *testing.T) {
 	}
 }
 
-// Logins: who is let in and from which number, in both versions; and what cannot follow.
+// TestLogins checks which credentials and sequence numbers a login may have, in both versions of
+// SoupBinTCP. It also checks that invalid packets close the connection.
 func TestLogins(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -215,8 +216,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// A client comes again while the login of its last connection is still undecided: each connection
-// waits for its own answer, and the older one is over.
+// A client connects again before the login of its previous connection is committed. Each connection
+// waits for the answer to its own login, and only the newer connection stays open.
 func TestTakenOver(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -247,7 +248,8 @@ func TestTakenOver(t *testing.T) {
 	expect(t, a.heard(), fmt.Sprintf("1 A %d B 1@100 ABC 0YPL ref=1 %q", n, "x"))
 }
 
-// A silent client is heartbeated, then cut, and the state machine told; one that logs out too.
+// A silent client gets heartbeats, and is disconnected after the timeout. The state machine is
+// notified of that disconnect, and also of a logout.
 func TestSilence(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -280,8 +282,8 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-// An exchange that vanishes is noticed within two seconds; a client that was held up itself waits
-// for what came meanwhile.
+// The client detects a silent exchange within about two seconds. If the client itself was paused,
+// it does not count the pause, because it may have unread input.
 func TestVanishedExchange(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -308,8 +310,8 @@ func TestVanishedExchange(t *testing.T) {
 	}
 }
 
-// A mass cancel means the orders that carry what it names: firm, group, side's letter, symbol, or
-// all.
+// A Mass Cancel cancels exactly the orders that match its filters: firm, group, side and symbol.
+// Without filters, it cancels all orders.
 func TestMassCancelMeansWhatItNames(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -362,7 +364,7 @@ func TestMassCancelMeansWhatItNames(t *testing.T) {
 	}
 }
 
-// An order on its way in and its reports on their way out allocate nothing.
+// The acceptor does not allocate when it receives an order or sends its reports.
 func TestHotPathDoesNotAllocate(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

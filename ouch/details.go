@@ -2,14 +2,14 @@ package ouch
 
 import "exchange/book"
 
-// DetailsSource is what an InstrumentTable has besides if a Replaced is to say MinQty, MaxFloor and
-// ExpireTime: the book's table of what owners said of their orders.
+// DetailsSource is an optional interface of an InstrumentTable. It gives access to the book's table
+// of order details. Without it, a Replaced report has no tags MinQty, MaxFloor and ExpireTime.
 type DetailsSource interface {
 	Details(number uint32) (book.Details, bool)
 }
 
-// terms are the tags of a Replaced for what the order has now: its minimum, how much is shown at a
-// time, and in how many seconds it ends.
+// terms adds three tags to a Replaced report, if the order has these terms: its minimum quantity,
+// its display size, and the seconds until it expires.
 func (r *Report) terms(e *book.Event, instrument *Instrument, table InstrumentTable) {
 	source, ok := table.(DetailsSource)
 	if !ok || e.Details() == 0 {

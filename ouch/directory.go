@@ -5,55 +5,61 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// Directory is the view of the exchange that an Acceptor needs. The server gives it; its methods
-// are called by many acceptors at once, must not block, and what they return stays true while the
-// acceptor lives.
+// Directory gives an Acceptor the exchange's accounts and instruments. The server implements it.
+// Many acceptors call its methods concurrently. While a login is being checked, Account may wait
+// for a password hash and Stream may wait for the archive. Otherwise the methods must not block. An
+// acceptor keeps the values that it gets, so they must not change afterwards.
 type Directory interface {
-	// Account finds the account that a login names, and checks its password.
+	// Account returns the account that a login names. It returns false if the account is unknown or
+	// the password is wrong.
 	Account(login *soupbin.Login) (Account, bool)
-	// Claim binds the account's session to the connection that asks. Another connection that has it
-	// is cut: a client that comes again has lost it.
+	// Claim binds the account's session to the calling connection. It closes any other connection
+	// of that session, because a client that logs in again has lost its old connection.
 	Claim(session uint16)
-	// Stream tells of the session's numbered messages: the lowest number kept, and the number of
-	// the next one.
+	// Stream returns the range of the session's stored messages: the lowest sequence number that is
+	// still kept, and the sequence number of the next new message.
 	Stream(session uint16) (first, next uint64)
 	InstrumentTable
 }
 
-// StreamNames is what a Directory has besides if a new day can end an account's stream. The name
-// of the next stream must be known here before any later event is delivered.
+// StreamNames is an optional interface of a Directory. It is needed if a new day can end an
+// account's stream. StreamName must return the id of the new stream before any later event is
+// passed to Deliver.
 type StreamNames interface {
-	// StreamName is the present Account.Stream of a session.
+	// StreamName returns the current value of Account.Stream for a session.
 	StreamName(session uint16) soupbin.Session
 }
 
-// Lagging is what a Directory has besides if a client may have read more at another replica than
-// this one has yet. The acceptor asks it before it refuses a session or a sequence number.
+// Lagging is an optional interface of a Directory. It is needed if a client may have read messages
+// at another replica that this replica does not have yet. The acceptor waits for CaughtUp before it
+// rejects a login's session id or sequence number.
 type Lagging interface {
-	// CaughtUp tells whether the directory has everything that was decided before the first call.
-	// Until it does, each Tick calls it again.
+	// CaughtUp reports whether the directory has everything that was committed before the first
+	// call of CaughtUp. Each Tick calls it again until it returns true.
 	CaughtUp() bool
 }
 
-// Account is one account's settings.
+// Account holds the settings of one OUCH account.
 type Account struct {
-	// Session is its number in the book.
+	// Session is the book's number for the account's session.
 	Session uint16
-	// Stream names its stream of numbered messages: the same on every replica.
+	// Stream is the SoupBinTCP session id of the account's messages. It is the same on every
+	// replica.
 	Stream soupbin.Session
-	// Firm is that of orders which name none; blank: none.
+	// Firm is the default firm for orders that name none. It is blank if there is no default.
 	Firm Firm
-	// Firms are others that orders may name; nil: any.
+	// Firms lists the other firms that orders may name. If it is nil, any firm is allowed.
 	Firms []Firm
-	// MaxRate is how many orders and replacements a second are taken, in bursts of as many; 0: any
-	// number.
+	// MaxRate is the number of requests that the account may send in a second, and also the largest
+	// burst. Orders and replacements above this rate are rejected. 0 means no limit.
 	MaxRate int
-	// SelfTrade says what happens when an order meets another of the same group of participants.
+	// SelfTrade says what happens when an incoming order would trade with an order of the same
+	// group of participants.
 	SelfTrade book.SelfTrade
-	// Earliest is a time before which nothing is decided any more: the clock of an earlier leader
-	// may have been ahead of ours. The life of an order that is to end after so many seconds is
-	// counted from there. ns since the Unix epoch; 0: none.
+	// Earliest is a lower bound for the timestamps of new commands, in nanoseconds since the Unix
+	// epoch, or 0 for no bound. It can be in the future if an earlier leader's clock was ahead of
+	// this replica's clock. An order's lifetime (ExpireTime) then counts from Earliest.
 	Earliest int64
-	// Gateway is the id by which the book knows this acceptor's replica (book.Command.LogonAt).
+	// Gateway is the id of this acceptor's replica in the book. See book.Command.LogonAt.
 	Gateway int
 }

@@ -1,35 +1,47 @@
-// Package ouch is OUCH 5.0 order entry over SoupBinTCP: the codec, the messages that the exchange
-// supports (docs/ouch.md), and the two ends of a connection, the exchange's (Acceptor) and the
-// client's (Initiator).
+// Package ouch implements OUCH 5.0 order entry over SoupBinTCP. It has the codec and both ends of a
+// connection: Acceptor is the exchange's end, and Initiator is the client's end. docs/ouch.md lists
+// the messages that the exchange supports.
 //
-// Neither end has a socket, clock, goroutine or log. The caller passes in bytes and the time, and
-// then takes out commands, bytes and requests. Everything that must survive a connection is in
-// package book: the next UserRefNum, the orders, and the number of each message sent. Every
-// numbered message is the encoding of one book.Event. So a new leader continues the same stream,
-// byte for byte, and a client that logs in with its next number gets the rest.
+// Neither end has a socket, a clock, a goroutine or a logger. The caller passes in the received
+// bytes and the time, and then collects the bytes to send and the commands to submit.
 //
-//	message.go    symbols, prices, codes of one letter, reject codes
-//	request.go    the client's messages, encoded and decoded; report.go the exchange's messages
-//	tags.go       the optional tags at the end of both
-//	orders.go     turns a Request into a book.Command; view_id.go data kept in the order's id
-//	events.go     turns a book.Event into a Report; reasons.go its reason as an OUCH code
-//	details.go    MinQty, MaxFloor and ExpireTime in a Replaced
-//	directory.go  the accounts that an Acceptor looks up; instrument.go the instruments
-//	acceptor.go   the exchange's end of a connection; repeated.go requests from an earlier day
-//	clock_step.go keeps its timers right when the clock steps
-//	throttle.go   an account's rate of requests
-//	receipts.go   which reports the client is known to have
-//	initiator.go  the client's end: numbers, reconnects, repeats; pending.go unanswered requests
+// Package book holds all state that must survive a connection: the next UserRefNum, the orders, and
+// the sequence number of each sent message. Every sequenced message is the encoding of one
+// book.Event. So a new leader continues the same stream, byte for byte, and a client that logs in
+// with its next sequence number gets the rest.
+//
+// # Files
+//
+//	message.go     symbols, prices, one-letter codes and reject codes
+//	request.go     encodes and decodes the client's messages
+//	report.go      encodes and decodes the exchange's messages
+//	tags.go        the optional fields at the end of a message
+//	orders.go      turns a Request into a book.Command
+//	view_id.go     the OUCH fields that are stored in an order's client id
+//	events.go      turns a book.Event into a Report
+//	reasons.go     turns a book.Reason into an OUCH code
+//	details.go     adds MinQty, MaxFloor and ExpireTime to a Replaced report
+//	directory.go   how an Acceptor looks up accounts
+//	instrument.go  how an Acceptor looks up instruments
+//	acceptor.go    the exchange's end of a connection
+//	repeated.go    detects resent requests of an earlier day
+//	clock_step.go  corrects an Acceptor's timers when the clock is set
+//	throttle.go    limits an account's rate of requests
+//	receipts.go    tracks which reports the client has received
+//	initiator.go   the client's end: it assigns UserRefNums, logs in again and resends
+//	pending.go     the client's unanswered requests and open orders
 //
 // # Terms
 //
-//	account      a user name and password; the session of one participant
-//	UserRefNum   the client's number for a request. Numbers rise, may have gaps, and are used once a
-//	             day. A request with a used number is ignored, so a client can repeat every request
-//	             without an answer
-//	channel      a part of an account with its own UserRefNums, selected by the tag UserRefIdx;
-//	             0 without it
-//	stream       the numbered messages to an account, over all connections and leaders
-//	appendage    optional tags after a message: 2 bytes of length, then for each tag its length,
-//	             number and value
+//   - An account is a user name with its password. In package book it is one session of a
+//     participant.
+//   - A UserRefNum is the client's id for a request. UserRefNums must rise, may have gaps, and can
+//     be used once a day. The exchange ignores a request with a used UserRefNum, so a client can
+//     safely resend every unanswered request.
+//   - A channel is a part of an account with its own UserRefNums. The tag UserRefIdx selects the
+//     channel. A request without that tag belongs to channel 0.
+//   - A stream is the sequence of all sequenced messages to an account. It continues across
+//     connections and changes of leader. SoupBinTCP calls it a session.
+//   - An appendage is the list of optional fields after a message. It begins with its length in 2
+//     bytes. Each field then has its length, its tag and its value.
 package ouch

@@ -7,8 +7,8 @@ import (
 	"exchange/book"
 )
 
-// reportOfKind has the report of each kind of event that may have a number in an account's stream.
-// The tests' markets fail on a numbered event of another kind.
+// reportOfKind maps each kind of event that can have a sequence number in an OUCH account to a
+// report type. The test venue fails the test on a sequenced event of any other kind.
 var reportOfKind = map[book.EventKind]ReportType{
 	book.SystemEventOccurred: SystemEvent, book.SessionMessageSent: QueryAnswer, book.Accepted: Accepted,
 	book.Rejected: Rejected, book.Replaced: Replaced, book.Filled: Executed, book.Cancelled: Canceled, book.Reduced: Canceled,

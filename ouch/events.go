@@ -11,9 +11,9 @@ const (
 	nanosPerDay = 24 * 60 * 60 * uint64(second)
 )
 
-// FromEvent makes the report that an event with a number is in an account's stream: each is exactly
-// one. It is a pure function of the event and what is traded, so every replica makes the same
-// bytes.
+// FromEvent fills r with the report for a sequenced event of an OUCH account. Each such event
+// becomes exactly one report. The result depends only on the event and on table, so every replica
+// sends the same bytes.
 func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	if e.Kind == book.CarriedOver {
 		original := e.Original()
@@ -42,21 +42,22 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 		r.carried(&e.ClientID)
 		r.Tags.Clear()
 		if r.ClOrdID == (ClOrdID{}) {
-			r.ClOrdID = MakeClOrdID("") // of a mass cancel, which has none
+			r.ClOrdID = MakeClOrdID("") // a rejected Mass Cancel has no ClOrdID
 		}
 		r.RejectReason = rejectReason(e)
 	case book.Filled:
 		r.Type, r.UserRefNum = Executed, e.ClientID.Number()
 		r.Quantity, r.Price, r.Match = shares(e.LastQty), uint64(e.LastPrice*instrument.Tick), e.Match
-		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // the book's codes are OUCH's letters
+		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // for auctions and corrections, Code is OUCH's flag
 	case book.TradeCancelled:
 		r.Type, r.UserRefNum, r.Match, r.Reason = BrokenTrade, e.ClientID.Number(), e.Match, BrokenErroneous
 		r.ClOrdID = clOrdIDOf(&e.ClientID)
-	case book.CancelRejected: // of a Cancel or Modify, which has no number of its own
+	case book.CancelRejected: // a Cancel or Modify has no UserRefNum of its own, so use the order's
 		id = &e.OrigID
 		r.Type, r.UserRefNum = CancelReject, id.Number()
 	case book.Cancelled:
-		if was := e.OrigID.Number(); was != 0 && was != e.ClientID.Number() { // a Replace has left nothing open
+		// If a Replace left no shares open, the report is a Replaced with the state StateDead.
+		if was := e.OrigID.Number(); was != 0 && was != e.ClientID.Number() {
 			r.order(e, &instrument)
 			r.State, r.Price = StateDead, uint64(e.LastPrice*instrument.Tick)
 			break
@@ -87,7 +88,8 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	}
 }
 
-// liquidity is what an order did, or would have done, in a trade.
+// liquidity returns the liquidity flag of the event's order, for a trade or for a prevented
+// self-trade.
 func liquidity(e *book.Event) byte {
 	switch {
 	case !e.Resting:
@@ -98,7 +100,8 @@ func liquidity(e *book.Event) byte {
 	return AddedLiquidity
 }
 
-// prevented makes of a Canceled an AIQCanceled, if it is known what would have traded.
+// prevented turns a Canceled report into an AIQCanceled if self-trade prevention caused the cancel
+// and the event has the price of the prevented trade.
 func (r *Report) prevented(e *book.Event, instrument *Instrument) {
 	if e.Reason != book.SelfTradePrevented || e.LastPrice == 0 {
 		return
@@ -107,7 +110,7 @@ func (r *Report) prevented(e *book.Event, instrument *Instrument) {
 	r.Prevented, r.Price = uint32(e.LastQty*instrument.Lot), uint64(e.LastPrice*instrument.Tick)
 }
 
-// sessionMessage is the answer to a request about the account.
+// sessionMessage fills in the answer to a Mass Cancel, Disable, Enable or Account Query.
 func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 	r.UserRefNum = e.ClientID.Number()
 	r.Firm = firmOf(&e.ClientID)
@@ -124,7 +127,7 @@ func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 	}
 }
 
-// order is an Accepted or a Replaced.
+// order fills in an Accepted or a Replaced report.
 func (r *Report) order(e *book.Event, instrument *Instrument) {
 	r.carried(&e.ClientID)
 	r.Type, r.Sweep, r.Cross, r.State = Accepted, 'N', cross(e.TIF), StateLive

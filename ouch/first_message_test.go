@@ -7,8 +7,9 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// A client loses its connection before it has read a message, so it logs in for message 1 again.
-// The exchange would execute a resent order again if a day has begun meanwhile.
+// A client loses its connection before it has read any message, so it logs in for message 1 again.
+// It must read the existing answers before it resends. Otherwise the exchange would execute a
+// resent order a second time if a new day has begun.
 func TestAClientThatHasReadNothingReadsBeforeItResends(t *testing.T) {
 	i := NewInitiator(InitiatorConfig{Number: 1})
 	receive := func(b []byte) {

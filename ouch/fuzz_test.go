@@ -7,10 +7,10 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// FuzzAcceptor gives an acceptor that is logged in whatever bytes, whole and in pieces. It must
-// take them all or close with a reason, make of them only commands that the replicas can read, the
-// same in both ways, and whatever the market says to those must be a message that a client can
-// read.
+// FuzzAcceptor passes arbitrary bytes to a logged-in acceptor, once in a single call and once in
+// small pieces. The acceptor must take all bytes, and must give a reason if it closes. Its commands
+// must survive encoding and decoding. The client must be able to parse the resulting reports, and
+// must get the same reports in both runs.
 func FuzzAcceptor(f *testing.F) {
 	for _, g := range goldenRequests {
 		f.Add(soupbin.AppendPacket(nil, soupbin.Unsequenced, goldenBytes(f, g.bytes)), uint8(7))
@@ -61,7 +61,8 @@ func FuzzAcceptor(f *testing.F) {
 	})
 }
 
-// FuzzInitiator gives a client whatever bytes; it must take them or say what is wrong with them.
+// FuzzInitiator passes arbitrary bytes to a logged-in initiator. The initiator must process them or
+// return an error, and must not panic.
 func FuzzInitiator(f *testing.F) {
 	for _, g := range goldenReports {
 		f.Add(soupbin.AppendPacket(nil, soupbin.Sequenced, goldenBytes(f, g.bytes)))

@@ -8,85 +8,109 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// defaultSilence is longer than a server's heartbeats are apart, and short enough to be noticed
-// within two seconds. ns.
+// An Initiator works in these steps:
+//
+//  1. Connected writes a login that asks for the next message of the account's stream.
+//  2. When the login is accepted, the initiator sends an Account Query for each configured channel
+//     whose next UserRefNum it does not know, and waits for the answers.
+//  3. It resends all unanswered requests. From then on Ready is true, and Send writes at once.
+//  4. Receive parses each report, updates the open orders and the unanswered requests (pending.go),
+//     and calls OnReport.
+//  5. If the connection is lost, the caller connects again and begins at step 1.
+//
+// If the exchange refuses to continue the session, either the session has ended or this replica
+// lacks the message. The next login asks for the current session to find out which is the case.
+
+// defaultSilence is the default of InitiatorConfig.Silence, in nanoseconds. It is longer than the
+// interval between a server's heartbeats, and short enough to detect a lost connection within two
+// seconds.
 const defaultSilence = 1_700_000_000
 
-// MaxPending is how many requests an Initiator keeps unanswered unless it is told otherwise.
+// MaxPending is the default limit on an Initiator's unanswered requests.
 const MaxPending = 4096
 
-// ErrPending: as many requests as may be are unanswered. The request was not sent.
+// ErrPending means that Send did not send the request, because the limit on unanswered requests is
+// reached.
 var ErrPending = errors.New("too many requests are unanswered: wait for reports before sending more")
 
-// ErrNoNumber: no login was answered yet, or the request's channel was not in the configuration, so
-// which number is the next is not known. The request was not sent.
+// ErrNoNumber means that Send did not send the request, because the channel's next UserRefNum is
+// unknown. Either the Account Query after the first login has not been answered yet, or the channel
+// is not in InitiatorConfig.UserRefIdxs.
 var ErrNoNumber = errors.New("the next number is unknown: log in first, and request the channel")
 
-// LoginError says that the exchange refused the login.
+// LoginError means that the exchange rejected the login.
 type LoginError struct{ Reason soupbin.Reason }
 
 func (e *LoginError) Error() string { return "login refused: " + e.Reason.String() }
 
-// InitiatorConfig is what a client's end is told.
+// InitiatorConfig holds the settings of an Initiator.
 type InitiatorConfig struct {
-	// Username has at most 6 characters, Password 10; neither is told apart by case.
+	// Username has at most 6 characters, and Password at most 10. Neither is case-sensitive.
 	Username, Password string
-	// Number is the first message wanted of the stream. 0: only what is new, and the first login
-	// asks for the number that may be used next. Otherwise requests are numbered from 1, or from
-	// what the stream tells: for an account that was not used yet, or one whose whole stream is
-	// read first.
+	// Number is the sequence number of the first message that the client wants.
+	//
+	// With 0, the client gets only new messages, and asks for its next UserRefNum after the first
+	// login. With any other value, UserRefNums start at 1, or after the highest UserRefNum in the
+	// reports received so far. That is correct only if the account has not been used yet, or if the
+	// client reads all its old reports before it sends a request.
 	Number uint64
-	// UserRefIdxs are the channels besides 0 that will be used, if Number is 0: the first login
-	// asks for the next number of each.
+	// UserRefIdxs lists the channels that the client will use besides channel 0. It matters only if
+	// Number is 0. The initiator then asks for each channel's next UserRefNum after the first
+	// login.
 	UserRefIdxs []uint8
-	// MaxPending bounds the requests that are unanswered; 0: MaxPending.
+	// MaxPending limits the number of unanswered requests. If it is 0, the constant MaxPending
+	// applies.
 	MaxPending int
 	// Silence is how long the exchange may send nothing before the connection counts as lost, in
-	// ns: a host that vanishes says nothing. 0: 1.7 s.
+	// nanoseconds. The default is 1.7 s. This timeout is needed because a host that fails does not
+	// close its connections.
 	Silence int64
-	// OnReport is told of each message of the stream, with its number, once, in order, after Orders
-	// has followed it. The report is valid until it returns. May be nil.
+	// OnReport, if not nil, is called with each report and its sequence number, once and in order.
+	// Orders already includes the report's effect. The report is valid only during the call.
 	OnReport func(number uint64, r *Report)
-	// OnText is told of texts for people; may be nil.
+	// OnText, if not nil, is called with the text of each debug packet.
 	OnText func(text string)
-	// OnSessionEnd is told that the exchange's session has ended, and sequence numbers begin at 1
-	// again. unanswered are the requests of that session, which are not sent again: the next
-	// session's first messages may still answer them. May be nil.
+	// OnSessionEnd, if not nil, is called when the exchange's session has ended and sequence
+	// numbers start at 1 again. unanswered has the old session's unanswered requests, which the
+	// initiator does not resend. The first messages of the next session may still answer them.
 	OnSessionEnd func(unanswered []Request)
 }
 
-// Initiator is the client's side of an account, over any number of connections, one at a time: it
-// numbers requests, keeps what was not answered, and after each login sends that again. Nothing is
-// doubled, because the exchange passes over numbers that were used, and the requests without a
-// number say totals. A request is of the channel that its tag UserRefIdx says. It is not safe for
-// concurrent use.
+// Initiator is the client's end of an account. It lasts across any number of connections, one at a
+// time. It assigns UserRefNums, keeps the unanswered requests, and resends them after each login.
+// The tag UserRefIdx selects a request's channel. An Initiator is not safe for concurrent use.
 //
-// When the exchange's session has ended, the next login is for the new one. UserRefNums go on
-// rising, so that a late report of the old session cannot be taken for the answer to a new request.
+// No request takes effect twice. The exchange ignores a UserRefNum that was already used. A Cancel
+// or a Modify has no UserRefNum of its own, but it gives the new total quantity, so repeating it is
+// harmless.
+//
+// When the exchange's session has ended, the next login asks for the new session. UserRefNums
+// continue to rise, so that a late report of the old session cannot be mistaken for the answer to a
+// new request.
 type Initiator struct {
 	cfg  InitiatorConfig
 	soup soupbin.Client
-	// refused is the place in a session that the exchange has not served, while the next login
-	// finds out whether that session has ended; otherwise nil.
+	// refused saves the position in a session that the exchange refused to continue, while the next
+	// login finds out whether that session has ended. At all other times it is nil.
 	refused *soupbin.Client
 	pending pending
 	lines   [channels]clientLine
-	ready   bool // logged in, and what was pending is sent again
-	wrote   bool // a request was written in this session
+	ready   bool // the client is logged in, and has resent its unanswered requests
+	wrote   bool // the client has written a request in this session
 	in      []byte
 	out     []byte
 	message []byte
 	report  Report
 }
 
-// clientLine is a channel's numbers.
+// clientLine holds the next UserRefNum of one channel.
 type clientLine struct {
-	next  uint32 // number of the next request
-	known bool   // that it is so
-	asked bool   // wanted, as the first login's answer
+	next  uint32 // UserRefNum of the next request
+	known bool   // next is valid, so requests may be sent
+	asked bool   // the initiator must ask for next after the first login
 }
 
-// NewInitiator makes a client's end that has sent nothing yet.
+// NewInitiator returns an Initiator that is not connected yet.
 func NewInitiator(cfg InitiatorConfig) *Initiator {
 	if cfg.MaxPending <= 0 {
 		cfg.MaxPending = MaxPending
@@ -106,34 +130,43 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 	return i
 }
 
-// wantActiveSession has the next login ask for the active session, from a sequence number on.
+// wantActiveSession makes the next login ask for the exchange's current session, starting at the
+// given sequence number.
 func (i *Initiator) wantActiveSession(number uint64) {
 	i.soup = soupbin.MakeClient(soupbin.Session{}, number)
 	i.soup.Silence = i.cfg.Silence
 }
 
-// Connected begins a connection: the login is the first of Bytes.
+// Connected starts a new connection. It discards the old connection's input and output, and puts a
+// login into Bytes.
 func (i *Initiator) Connected(now int64) {
-	i.in, i.out, i.ready = i.in[:0], i.out[:0], false
+	i.in, i.out = i.in[:0], i.out[:0]
+	i.ready = false
 	i.out = i.soup.Login(i.out, i.cfg.Username, i.cfg.Password, now)
 }
 
-// Ready tells that requests go out at once.
+// Ready reports whether Send puts requests into Bytes at once. Otherwise they wait until a login is
+// complete.
 func (i *Initiator) Ready() bool { return i.ready && i.soup.LoggedIn() }
 
-// NextMessage is the number of the stream's next message, 0 while that is for the exchange to say.
+// NextMessage returns the sequence number of the next report. It returns 0 if the client asked for
+// new messages only and no login has been accepted yet.
 func (i *Initiator) NextMessage() uint64 { return cmp.Or(i.refused, &i.soup).NextNumber() }
 
-// NextUserRefNum is the number that the next request without a channel gets, NextUserRefNumIn that
-// of the next one in a channel.
-func (i *Initiator) NextUserRefNum() uint32                   { return i.lines[0].next }
+// NextUserRefNum returns the UserRefNum that the next request in channel 0 will get.
+func (i *Initiator) NextUserRefNum() uint32 { return i.lines[0].next }
+
+// NextUserRefNumIn returns the UserRefNum that the next request in the given channel will get.
 func (i *Initiator) NextUserRefNumIn(userRefIdx uint8) uint32 { return i.lines[userRefIdx].next }
 
-// Unanswered is how many requests are.
+// Unanswered returns the number of unanswered requests, not counting Account Queries.
 func (i *Initiator) Unanswered() int { return len(i.pending.requests) }
 
-// Order is an open order by its present number, nil if there is none; OrderIn is one of a channel.
+// Order returns the open order in channel 0 with the given current UserRefNum, or nil if there is
+// none.
 func (i *Initiator) Order(number uint32) *ClientOrder { return i.OrderIn(0, number) }
+
+// OrderIn is like Order, for the given channel.
 func (i *Initiator) OrderIn(userRefIdx uint8, number uint32) *ClientOrder {
 	return i.pending.orders[orderKey{userRefIdx, number}]
 }
@@ -145,7 +178,8 @@ func (i *Initiator) Orders(f func(*ClientOrder)) {
 	}
 }
 
-// AnyOrder gives one of the open orders, and how many there are; nil: none.
+// AnyOrder returns an arbitrary open order and the number of open orders. It returns nil and 0 if
+// there are none.
 func (i *Initiator) AnyOrder() (*ClientOrder, int) {
 	for _, o := range i.pending.orders {
 		return o, len(i.pending.orders)
@@ -153,10 +187,12 @@ func (i *Initiator) AnyOrder() (*ClientOrder, int) {
 	return nil, 0
 }
 
-// Send gives a numbered request its number in its channel, keeps it until it is answered, and puts
-// it into Bytes, or, without a login, waits with it for the next one. It returns the request's
-// number. A channel that was not asked for at the login is after an AccountQuery of it was
-// answered.
+// Send puts a request into Bytes, and keeps it until it is answered. If Ready is false, the request
+// waits for the next login. If the request's type is Numbered, Send sets r.UserRefNum to the
+// channel's next UserRefNum. It returns r.UserRefNum, or 0 for an AccountQuery.
+//
+// If InitiatorConfig.Number is 0 and a channel is not in UserRefIdxs, the caller must first send an
+// AccountQuery in that channel and wait for the answer.
 func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 	if r.Type.fixedLen() == 0 {
 		return 0, fmt.Errorf("%w: type %q does not come from a client", ErrMessage, byte(r.Type))
@@ -177,14 +213,15 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 		r.UserRefNum = l.next
 		l.next++
 	}
+	// A request about an order that has already ended gets no answer, so it is not kept.
 	if about := r.about(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
 		i.pending.add(r)
-	} // else nothing would answer it: that order is over
+	}
 	i.write(now, r)
 	return r.UserRefNum, nil
 }
 
-// awaited tells whether such an order may still come.
+// awaited reports whether an unanswered Enter or Replace may still create an order with this key.
 func (i *Initiator) awaited(order orderKey) bool {
 	for k := range i.pending.requests {
 		if q := &i.pending.requests[k]; q.key() == order && (q.Type == EnterOrder || q.Type == ReplaceOrder) {
@@ -207,8 +244,9 @@ func (i *Initiator) append(now int64, r *Request) {
 	i.out = i.soup.AppendUnsequenced(i.out, i.message, now)
 }
 
-// Receive takes bytes of the exchange. After an error the connection has to be closed. A
-// *LoginError comes again from the same account and server, unless the session has ended.
+// Receive processes bytes from the exchange. After an error, the caller must close the connection.
+// After a *LoginError, another login of this account at the same server will fail again, unless the
+// cause was that the session has ended.
 func (i *Initiator) Receive(now int64, b []byte) error {
 	i.in = append(i.in, b...)
 	done := 0
@@ -231,7 +269,7 @@ func (i *Initiator) Receive(now int64, b []byte) error {
 func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) error {
 	switch e.Kind {
 	case soupbin.LoginWasAccepted:
-		if i.refused != nil && i.refused.Session() == e.Session { // it has not ended
+		if i.refused != nil && i.refused.Session() == e.Session { // the refused session has not ended
 			i.soup, i.refused = *i.refused, nil
 			return &LoginError{soupbin.SessionNotAvailable}
 		} else if i.refused != nil {
@@ -240,16 +278,17 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 		switch {
 		case i.ask(now):
 		case e.Number == 1 && i.wrote && len(i.pending.requests) > 0:
-			// The exchange takes a login for message 1 as a new run. If a day has begun since, it
-			// would execute a resent request again. So the answers that exist are read first: the
-			// answer to a query comes behind them.
+			// The exchange treats a login for message 1 as a client that has just started. If a new
+			// day has begun since the requests were sent, it would execute them again. So the
+			// initiator reads all existing answers before it resends. It sends a query, whose
+			// answer comes after them.
 			i.append(now, query(0))
 		default:
 			i.resend(now)
 		}
 	case soupbin.LoginWasRejected:
 		if i.refused != nil {
-			i.soup, i.refused = *i.refused, nil // another replica may have the message
+			i.soup, i.refused = *i.refused, nil // keep the position: another replica may have the message
 		} else if e.Reason == soupbin.SessionNotAvailable && !i.soup.Session().Blank() {
 			i.refused = new(i.soup)
 			i.wantActiveSession(1)
@@ -271,16 +310,20 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 	return nil
 }
 
-// leaveSession gives up the requests of a session that has ended.
+// leaveSession drops the unanswered requests of a session that has ended, and passes them to
+// OnSessionEnd.
 func (i *Initiator) leaveSession() {
 	unanswered := i.pending.requests
-	i.pending.requests, i.pending.room, i.refused, i.wrote = nil, nil, nil, false
+	i.pending.requests, i.pending.room = nil, nil
+	i.refused = nil
+	i.wrote = false
 	if i.cfg.OnSessionEnd != nil {
 		i.cfg.OnSessionEnd(unanswered)
 	}
 }
 
-// ask asks for the numbers that must be known before anything is sent; false: all are.
+// ask sends an Account Query for each configured channel whose next UserRefNum is unknown. It
+// reports whether it sent any query.
 func (i *Initiator) ask(now int64) (asked bool) {
 	for k := range i.lines {
 		if l := &i.lines[k]; l.asked && !l.known {
@@ -291,7 +334,7 @@ func (i *Initiator) ask(now int64) (asked bool) {
 	return asked
 }
 
-// asking tells whether some of those numbers are not known yet.
+// asking reports whether the next UserRefNum of any configured channel is still unknown.
 func (i *Initiator) asking() bool {
 	for k := range i.lines {
 		if l := &i.lines[k]; l.asked && !l.known {
@@ -301,7 +344,7 @@ func (i *Initiator) asking() bool {
 	return false
 }
 
-// query asks for the next number of a channel.
+// query returns an Account Query, which asks for the next UserRefNum of a channel.
 func query(userRefIdx uint8) *Request {
 	r := &Request{Type: AccountQuery}
 	if userRefIdx != 0 {
@@ -310,8 +353,9 @@ func query(userRefIdx uint8) *Request {
 	return r
 }
 
-// resend sends everything unanswered again, in the order of first sending. What of it the exchange
-// has had it passes over, or its answer is on the way.
+// resend sends all unanswered requests again in their original order, and then the unanswered
+// queries. The exchange ignores a request that it has already executed, and the client gets the
+// original answer from the stream.
 func (i *Initiator) resend(now int64) {
 	i.ready = true
 	for k := range i.pending.requests {
@@ -341,18 +385,19 @@ func (i *Initiator) follow(now int64, number uint64, r *Report) {
 	}
 }
 
-// Tick lets time pass: heartbeats. ErrDead of package soupbin says that the connection has to be
-// closed.
+// Tick adds a heartbeat to Bytes when one is due. It returns soupbin.ErrDead if the exchange has
+// been silent for too long. The caller must then close the connection.
 func (i *Initiator) Tick(now int64) (err error) {
 	i.out, err = i.soup.Tick(i.out, now)
 	return err
 }
 
-// Logout asks the exchange to close.
+// Logout adds a Logout Request to Bytes, which asks the exchange to close the connection.
 func (i *Initiator) Logout(now int64) { i.out = i.soup.Logout(i.out, now) }
 
-// Bytes are what is to be sent, valid until the next call; Sent tells how many of them were.
+// Bytes returns the bytes to send to the exchange. The slice is valid until the next call of any
+// method. The caller calls Sent with the number of bytes that it has sent.
 func (i *Initiator) Bytes() []byte { return i.out }
 
-// Sent forgets the first n of Bytes.
+// Sent removes the first n bytes from Bytes, after the caller has sent them.
 func (i *Initiator) Sent(n int) { i.out = i.out[:copy(i.out, i.out[n:])] }

@@ -1,38 +1,40 @@
 package ouch
 
-// InstrumentTable is what is traded.
+// InstrumentTable looks up the exchange's instruments.
 type InstrumentTable interface {
-	// Instrument finds an instrument by its feed symbol. It gives the newest number, since a new
-	// tick or lot gives an instrument a new one.
+	// Instrument finds an instrument by its feed symbol. An instrument gets a new Number when its
+	// tick or lot size changes, and Instrument returns the newest version.
 	Instrument(symbol Symbol) (Instrument, bool)
-	// InstrumentByNumber finds an instrument by its number in the book. It knows every instrument
-	// that an event can name.
+	// InstrumentByNumber finds an instrument by its number in the book. It must find every
+	// instrument that an event can refer to.
 	InstrumentByNumber(number uint16) (Instrument, bool)
 }
 
-// Instrument is what the codec needs to know of an instrument.
+// Instrument holds what the codec needs to know about an instrument.
 type Instrument struct {
 	Symbol Symbol
-	// Number is the instrument's number in the book, from 1.
+	// Number is the instrument's number in the book. Numbers start at 1.
 	Number uint16
-	// Tick and Lot are at least 1, in the units of the instrument's prices and quantities: 1/10,000
-	// and shares, unless it has other decimals.
+	// Tick and Lot are the tick size and the lot size, and are at least 1. By default, Tick is in
+	// units of 1/10,000 and Lot is in shares. An instrument with its own decimals has other units.
 	Tick, Lot int64
 }
 
-// DecimalsSource is what an InstrumentTable has besides if instruments may have other decimals than
-// shares. Their orders are not bound by MaxQuantity.
+// DecimalsSource is an optional interface of an InstrumentTable. It is needed if instruments can
+// have their own decimals for prices and quantities. MaxQuantity does not apply to orders in such
+// instruments.
 type DecimalsSource interface {
-	// HasDecimals tells whether the instrument with a number is one of those; for 0, whether any
-	// is.
+	// HasDecimals reports whether the instrument with this number has its own decimals. For the
+	// number 0, it reports whether any instrument has.
 	HasDecimals(number uint16) bool
 }
 
-// largestFloor is the largest MaxFloor that an order's id can carry (book.Options).
+// largestFloor is the largest MaxFloor that fits into an order's client id. See book.Options.
 const largestFloor = 1<<24 - 1
 
-// tooLarge tells whether a quantity is beyond the instrument's bound. A Replace names no
-// instrument: it gets the widest bound, and the book applies that of its order.
+// tooLarge reports whether a quantity exceeds the limit for the instrument. A Replace names no
+// instrument, so it is checked against the highest limit of any instrument. The book later applies
+// the limit of the order's own instrument.
 func (a *Acceptor) tooLarge(quantity uint64, in *Instrument) bool {
 	if quantity <= MaxQuantity {
 		return false

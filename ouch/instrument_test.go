@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// withDecimals says that LOTS has decimals of its own.
+// withDecimals is a directory in which the instrument LOTS has its own decimals.
 type withDecimals struct{ lineDirectory }
 
 func (withDecimals) HasDecimals(number uint16) bool { return number != 1 }

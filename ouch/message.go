@@ -6,19 +6,20 @@ import (
 	"fmt"
 )
 
-// ErrMessage is wrapped by every error about bytes that are no message of OUCH 5.0.
+// ErrMessage is wrapped by every error about bytes that are not a valid OUCH 5.0 message.
 var ErrMessage = errors.New("not an OUCH message")
 
-// Symbol, ClOrdID and Firm are text, left-justified, padded with spaces.
+// Symbol, ClOrdID and Firm are text fields. They are left-aligned and padded with spaces.
 type (
 	Symbol  [8]byte
 	ClOrdID [14]byte
 	Firm    [4]byte
 )
 
-// MakeSymbol pads a symbol; what is too long is cut.
+// MakeSymbol returns s padded with spaces. It truncates s if s is too long.
 func MakeSymbol(s string) (v Symbol) {
-	// In one store: each order and report has a symbol, and reading single bytes as a word stalls.
+	// Write all eight bytes in one store. Every order and report has a symbol, and the processor
+	// stalls if it loads a word that was just stored byte by byte.
 	word := uint64(0x2020202020202020)
 	for i := min(len(s), len(v)) - 1; i >= 0; i-- {
 		word = word<<8 | uint64(s[i])
@@ -27,13 +28,13 @@ func MakeSymbol(s string) (v Symbol) {
 	return v
 }
 
-// MakeClOrdID pads a client's text; what is too long is cut.
+// MakeClOrdID returns s padded with spaces. It truncates s if s is too long.
 func MakeClOrdID(s string) (v ClOrdID) {
 	padded(v[:], s)
 	return v
 }
 
-// MakeFirm pads a firm; what is too long is cut.
+// MakeFirm returns s padded with spaces. It truncates s if s is too long.
 func MakeFirm(s string) (v Firm) {
 	padded(v[:], s)
 	return v
@@ -45,7 +46,7 @@ func padded(dst []byte, s string) {
 	}
 }
 
-// Trim is text without its padding.
+// Trim returns b without its trailing spaces and zero bytes.
 func Trim(b []byte) []byte {
 	for len(b) > 0 && (b[len(b)-1] == ' ' || b[len(b)-1] == 0) {
 		b = b[:len(b)-1]
@@ -57,20 +58,20 @@ func (s Symbol) String() string  { return string(Trim(s[:])) }
 func (s ClOrdID) String() string { return string(Trim(s[:])) }
 func (s Firm) String() string    { return string(Trim(s[:])) }
 
-// Prices are in 1/10,000.
+// Limits and special values of an order's fields. Prices are in units of 1/10,000 by default.
 const (
-	// MaxPrice is the highest price of an order: 199,999.9900.
+	// MaxPrice is the highest limit price of an order: 199,999.9900.
 	MaxPrice = 1_999_999_900
-	// MarketPrice and LargePrice say that an order has no price.
+	// MarketPrice and LargePrice both mark an order as a market order.
 	MarketPrice = 0x7FFFFFFF
 	LargePrice  = 2_000_000_000
-	// MaxQuantity is the largest quantity of an order in an instrument with the decimals of shares.
+	// MaxQuantity is the largest quantity of an order, unless the instrument has its own decimals.
 	MaxQuantity = 999_999
-	// MaxExpireTime is the longest life of an order good till a time, in seconds.
+	// MaxExpireTime is the longest lifetime of an order with TIFTillTime, in seconds.
 	MaxExpireTime = 86_399
 )
 
-// Letters of fields.
+// The values of one-letter fields.
 const (
 	SideBuy             = 'B'
 	SideSell            = 'S'
@@ -98,13 +99,13 @@ const (
 	CrossClosing = 'C'
 	CrossHalt    = 'H'
 
-	// BrokenErroneous is the reason of a BrokenTrade.
+	// BrokenErroneous is the reason in every BrokenTrade report of this exchange.
 	BrokenErroneous = 'E'
 
 	StateLive = 'L'
 	StateDead = 'D'
 
-	// The strategies of an AIQCanceled.
+	// The self-trade prevention strategies in an AIQCanceled report.
 	StrategyDecrement    = 'D'
 	StrategyCancelOldest = 'O'
 
@@ -112,10 +113,10 @@ const (
 	DayEnds   = 'E'
 )
 
-// RejectReason is the reason of a Rejected.
+// RejectReason is the reject code in a Rejected report.
 type RejectReason uint16
 
-// What we refuse with.
+// The reject codes that this exchange sends.
 const (
 	RejectClosed          RejectReason = 0x02
 	RejectDisplay         RejectReason = 0x03
@@ -165,10 +166,10 @@ func (r RejectReason) String() string {
 	return fmt.Sprintf("reason 0x%02X", uint16(r))
 }
 
-// CancelReason is the reason of a Canceled.
+// CancelReason is the reason in a Canceled report.
 type CancelReason byte
 
-// Why an order of ours is cancelled.
+// The cancel reasons that this exchange sends. docs/ouch.md lists their causes.
 const (
 	CanceledByUser       CancelReason = 'U'
 	CanceledImmediate    CancelReason = 'I'
@@ -179,23 +180,25 @@ const (
 	CanceledHalted       CancelReason = 'H'
 	CanceledCollar       CancelReason = 'K'
 	CanceledClosed       CancelReason = 'E'
-	// CanceledPostOnlyContra: a post-only order would meet an order of the other side. Older
-	// servers send CanceledPostOnly for that.
+	// CanceledPostOnlyContra means that a post-only order would have traded with an order of the
+	// other side. Older servers send CanceledPostOnly in that case.
 	CanceledPostOnlyContra CancelReason = 'G'
 	CanceledPostOnly       CancelReason = 'F'
 )
 
-// Liquidity flags of ours.
+// The liquidity flags that this exchange sends. An execution in an auction has the auction's Cross
+// Type as its flag instead.
 const (
 	AddedLiquidity       = 'A'
 	AddedHiddenLiquidity = 'J'
 	RemovedLiquidity     = 'R'
-	// CorrectedTrade marks the execution that replaces a broken one. It takes nothing off the open
-	// shares. An execution in an auction has the letter of its cross.
+	// CorrectedTrade marks the execution that replaces a cancelled trade. It does not lower the
+	// order's open quantity.
 	CorrectedTrade = 'G'
 )
 
-// fields takes values off a message whose length was checked.
+// fields reads a message's fields one after another. The caller must have checked the message's
+// length.
 type fields struct{ b []byte }
 
 func (f *fields) letter() byte {

@@ -8,12 +8,13 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// reset begins a day with new sequence numbers.
+// reset begins a new day, and resets the sequence numbers.
 func (v *venue) reset(session string) {
 	v.decide(book.Command{Kind: book.NewDay, ClientID: id(session), Flags: book.ResetNumbers})
 }
 
-// refused logs in, and gives the error that ends the connection.
+// refused connects and logs in. It returns the client's error for the exchange's answer, or nil if
+// the login was accepted.
 func (c *client) refused() error {
 	c.connect()
 	c.l.a.Receive(c.v.now, c.Bytes())
@@ -23,8 +24,8 @@ func (c *client) refused() error {
 	return c.Receive(c.v.now, c.l.turn())
 }
 
-// The client follows into the next session, whether it saw the end of the old one or not, and sends
-// no request of the old one again.
+// The client continues in the next session, whether or not it received the old session's End of
+// Session. It does not resend any request of the old session.
 func TestInitiatorFollowsIntoTheNextSession(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -69,7 +70,8 @@ func TestInitiatorFollowsIntoTheNextSession(t *testing.T) {
 	}
 }
 
-// A report counts as received when the client shows life a while after it was written.
+// A report counts as received once the client sends a heartbeat long enough after the report was
+// written. Until then, the report is sent again after a reset of sequence numbers.
 func TestHeartbeatsConfirmReports(t *testing.T) {
 	for heartbeats, want := range []string{"1 C 1 10 I\n2 S S", "1 C 1 10 I\n2 S S", "1 S S"} {
 		v := newVenue(t, "alice")
@@ -95,7 +97,8 @@ func TestHeartbeatsConfirmReports(t *testing.T) {
 	}
 }
 
-// A session that goes on, but lacks a message that the client has had, is not taken for a new one.
+// If a replica lacks a message that the client has already received, it rejects the login. The
+// client must not conclude that a new session has begun.
 func TestInitiatorKeepsItsPlaceInASessionThatGoesOn(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -112,7 +115,8 @@ func TestInitiatorKeepsItsPlaceInASessionThatGoesOn(t *testing.T) {
 	}
 }
 
-// The next day may begin between a login and the requests that are resent after it.
+// A resent request is not executed again, even if the next day begins between the login and the
+// arrival of that request.
 func TestAResentRequestDoesNotRunIntoTheNextDay(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -127,7 +131,7 @@ func TestAResentRequestDoesNotRunIntoTheNextDay(t *testing.T) {
 	v.waiting = append(v.waiting, a.l.a.Commands()...)
 	v.run()
 
-	if err := a.refused(); err != nil { // the login is accepted, and the order is in Bytes again
+	if err := a.refused(); err != nil { // the login is accepted, and the resent order waits in Bytes
 		t.Fatal(err)
 	}
 	v.decide(book.Command{Kind: book.NewDay, ClientID: id("DAY2")})
@@ -135,7 +139,8 @@ func TestAResentRequestDoesNotRunIntoTheNextDay(t *testing.T) {
 	expect(t, a.heard(), `2 A 2 B 20@100 ABC 0YPL ref=2 "x"`, "3 C 1 10 E", "4 C 2 20 E", "5 S E", "6 S S")
 }
 
-// An order that is entered while the market is closed leaves no request behind.
+// When an order is rejected, here because the market is closed, the client stops waiting for
+// answers to its other requests about that order.
 func TestARejectedOrderEndsTheRequestsAboutIt(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

@@ -6,7 +6,8 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// An older server sends four messages shorter than the specification has them.
+// An older server sends four reports in a shorter form than the specification's. The client can
+// still parse them.
 func TestShortReportsOfAnOlderServer(t *testing.T) {
 	aiq := Report{Type: AIQCanceled, UserRefNum: 2, Quantity: 20, Reason: 'Q', Prevented: 10, Price: 100_000, Liquidity: 'R'}
 	inChannel := aiq
@@ -26,7 +27,7 @@ func TestShortReportsOfAnOlderServer(t *testing.T) {
 	}
 }
 
-// An older client sends three requests without their appendage length.
+// An older client omits the appendage length in three requests. The exchange can still parse them.
 func TestShortRequestsOfAnOlderClient(t *testing.T) {
 	for _, text := range []string{"'C 00000004 'LIME 'ABC_____", "'D 00000004 'LIME", "'E 00000004 'LIME"} {
 		var got Request
@@ -36,10 +37,10 @@ func TestShortRequestsOfAnOlderClient(t *testing.T) {
 	}
 }
 
-// The client knows what is open whether Replaced and Modified say that, or the total, as those of
-// an older server do.
+// The client computes the correct open quantity whether Replaced and Modified reports have the open
+// quantity or, as from an older server, the total quantity.
 func TestOpenQuantityWithEitherServer(t *testing.T) {
-	for _, executed := range []uint32{0, 100} { // that the server counts in
+	for _, executed := range []uint32{0, 100} { // executed shares that the server includes in Quantity
 		i := NewInitiator(InitiatorConfig{Number: 1})
 		i.Connected(0)
 		receive := func(b []byte) {

@@ -8,12 +8,12 @@ import (
 	"exchange/book"
 )
 
-// commandOf turns a request into the command that the state machine gets. What is wrong with an
-// order is a Reason in it, with OUCH's reject code: the refusal too is the state machine's,
-// since it uses up the number.
+// commandOf turns a request into a command, appends the command to a.cmds, and returns it. An
+// invalid request also becomes a command, which has a Reason and OUCH's reject code. The state
+// machine must make the reject, because a rejected request uses up its UserRefNum.
 func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	a.requested = true
-	a.cmds = slices.Grow(a.cmds, 1)[:len(a.cmds)+1] // append would make the command, and then copy it
+	a.cmds = slices.Grow(a.cmds, 1)[:len(a.cmds)+1] // append would build the command and then copy it
 	c := &a.cmds[len(a.cmds)-1]
 	*c = book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch}
 	switch r.Type {
@@ -45,7 +45,8 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	return c
 }
 
-// checkFirm refuses a request in the name of a firm that is not the account's.
+// checkFirm marks the command for rejection if the request names a firm that the account may not
+// use.
 func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
 	if firms := a.account.Firms; firms != nil && len(Trim(firm[:])) > 0 && firm != a.account.Firm &&
 		!slices.Contains(firms, firm) {
@@ -53,17 +54,19 @@ func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
 	}
 }
 
-// fault notes the first thing that is wrong.
+// fault marks the command as invalid, with the book's reason and OUCH's reject code. If the command
+// is already marked, the first reason stays.
 func fault(c *book.Command, why book.Reason, code RejectReason) {
 	if c.Reason == book.NoReason {
 		c.RefuseOverOUCH(why, uint16(code))
 	}
 }
 
-// crosses has the time in force of each Cross Type: such an order ends with its auction.
+// crosses maps the Cross Type of an auction order to the book's time in force. Such an order ends
+// with its auction. All other Cross Types map to 0.
 var crosses = [256]book.TimeInForce{CrossOpening: book.OnOpen, CrossClosing: book.OnClose, CrossHalt: book.OnReopen}
 
-// cross is the Cross Type of a time in force.
+// cross returns the Cross Type for one of the book's times in force. It is the inverse of crosses.
 func cross(tif book.TimeInForce) byte {
 	switch tif {
 	case book.OnOpen:
@@ -90,7 +93,9 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	default:
 		fault(c, book.UnsupportedOrder, RejectSide)
 	}
-	switch r.Price { // the specification does not say which integer's highest value it means
+	// The specification uses the maximum integer as the price of a market order, but does not say
+	// which integer type it means. So the maximum of each likely type is accepted.
+	switch r.Price {
 	case MarketPrice, LargePrice, math.MaxUint32, math.MaxInt64, math.MaxUint64:
 		c.Type = book.MarketOrder
 	default:
@@ -122,8 +127,9 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	}
 }
 
-// replace leaves ticks and lots to the state machine: only that knows the order's instrument,
-// and the tags of its Enter.
+// replace fills in the command for a Replace. It does not convert to ticks and lots, and does not
+// supply omitted tags. The state machine does both, because only it knows the order's instrument
+// and the tags of the original Enter.
 func (a *Acceptor) replace(now int64, c *book.Command, r *Request) {
 	raw := Instrument{Tick: 1, Lot: 1}
 	price(c, r, &raw)
@@ -145,7 +151,7 @@ func (a *Acceptor) replace(now int64, c *book.Command, r *Request) {
 	}
 }
 
-// price turns units into ticks.
+// price converts the request's price to ticks, or marks the command as invalid.
 func price(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
 	case r.Price == 0 || r.Price > MaxPrice:
@@ -157,7 +163,7 @@ func price(c *book.Command, r *Request, instrument *Instrument) {
 	}
 }
 
-// quantity turns units into lots.
+// quantity converts the request's quantity to lots, or marks the command as invalid.
 func (a *Acceptor) quantity(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
 	case r.Quantity == 0 || a.tooLarge(uint64(r.Quantity), instrument):
@@ -169,7 +175,8 @@ func (a *Acceptor) quantity(c *book.Command, r *Request, instrument *Instrument)
 	}
 }
 
-// timeInForce also gives the seconds that the order asks for.
+// timeInForce sets the command's time in force and expiry time, or marks the command as invalid. It
+// returns the order's lifetime in seconds, or 0 if the order has none.
 func timeInForce(now int64, c *book.Command, r *Request) (expire uint32) {
 	seconds := r.Tags.Number(TagExpireTime)
 	switch r.TimeInForce {
@@ -192,8 +199,8 @@ func timeInForce(now int64, c *book.Command, r *Request) (expire uint32) {
 	return 0
 }
 
-// tagFault is the reason for a tag whose value asks for what is not offered; 0: there is none. A
-// default value asks for nothing.
+// tagFault returns the reject code if a tag asks for a feature that the exchange does not support,
+// and 0 otherwise. A tag with its default value is always accepted.
 func tagFault(t *Tags) RejectReason {
 	asks := func(tag Tag, harmless string) bool {
 		return t.Has(tag) && strings.IndexByte(harmless, t.Letter(tag)) < 0
@@ -217,7 +224,8 @@ func tagFault(t *Tags) RejectReason {
 	return 0
 }
 
-// conditions are display, sweep and the tags.
+// conditions checks the request's Display, its Intermarket Sweep field and its tags. It sets the
+// command's display size and minimum quantity, and the conditions Hidden and PostOnly.
 func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrument) {
 	switch r.Display {
 	case DisplayVisible, DisplayAttributable:
@@ -253,7 +261,8 @@ func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrumen
 	}
 }
 
-// massCancel checks the criteria, and names the instrument if the request names one.
+// massCancel checks the filters of a Mass Cancel. If the request has a symbol, it sets the
+// command's instrument.
 func (a *Acceptor) massCancel(c *book.Command, r *Request) {
 	a.checkFirm(c, r.Firm)
 	if r.Tags.Has(TagSide) && strings.IndexByte("BSTE", r.Tags.Letter(TagSide)) < 0 {

@@ -1,39 +1,44 @@
 package ouch
 
-// ClientOrder is a client's own view of one of its open orders, from reports alone.
+// ClientOrder is the client's view of one of its open orders. The Initiator builds it from reports.
 type ClientOrder struct {
-	// UserRefNum is its present number, OrderRef its present reference on the feed.
+	// UserRefNum is the order's current UserRefNum, and OrderRef is its current order reference in
+	// the feed. A Replace changes both.
 	UserRefNum uint32
-	UserRefIdx uint8 // its channel, always the same
+	UserRefIdx uint8 // the order's channel, which never changes
 	OrderRef   uint64
 	Symbol     Symbol
 	ClOrdID    ClOrdID
 	Side       byte
-	Price      uint64 // 1/10,000
-	// Quantity is what the chain has executed and has open, in shares. Executed is the first part.
+	Price      uint64 // in units of 1/10,000 by default
+	// Quantity is the total of the executed and the open shares. Executed is the number of executed
+	// shares. Both include executions from before a Replace.
 	Quantity, Executed uint32
 }
 
-// Open is what is left to trade, in shares.
+// Open returns the number of shares that are left to trade.
 func (o *ClientOrder) Open() uint32 { return o.Quantity - min(o.Quantity, o.Executed) }
 
-// pending keeps what was sent and not answered, in the order of sending, and knows from the reports
-// what is answered: a request that the exchange passes over without a word (on an order that is
-// over) ends with the order.
+// pending holds the client's unanswered requests, in the order in which they were sent, and its
+// open orders. Each report removes the requests that it answers. The exchange does not answer a
+// request about an order that has ended, so the end of an order also removes all requests about it.
 type pending struct {
-	requests []Request // at most max
+	requests []Request // at most max elements
 	max      int
-	// room is the array of requests, which move towards its end as the oldest are answered.
+	// room is the backing array of requests. The slice requests moves towards the end of this array
+	// as the oldest requests are answered.
 	room    []Request
 	orders  map[orderKey]*ClientOrder
-	queries [channels]bool // asked for the next number of
-	// executions is a ring of those that left their orders open: a BrokenTrade tells no quantity.
+	queries [channels]bool // true if the channel has an unanswered Account Query
+	// executions is a ring buffer of the latest partial fills. A BrokenTrade report has no
+	// quantity, so takeBack looks the quantity up here.
 	executions []execution
 	executed   int
 }
 
-// keptExecutions bounds that ring. The break of an older one leaves an order's Quantity and
-// Executed too high, and its open shares right.
+// keptExecutions is the size of the ring buffer pending.executions. If an older execution is
+// cancelled, the order's Quantity and Executed stay too high, but its open quantity is still
+// correct.
 const keptExecutions = 1 << 14
 
 type execution struct {
@@ -42,10 +47,10 @@ type execution struct {
 	quantity uint32
 }
 
-// channels is how many values UserRefIdx has.
+// channels is the number of possible values of UserRefIdx.
 const channels = 256
 
-// orderKey is an order's number in its channel; no number: no order.
+// orderKey identifies an order by its channel and its UserRefNum. The UserRefNum 0 means no order.
 type orderKey struct {
 	channel uint8
 	number  uint32
@@ -61,7 +66,8 @@ func newPending(bound int) pending {
 	return pending{max: bound, orders: map[orderKey]*ClientOrder{}}
 }
 
-// about is the order that a request is about, with the number 0 if it is about none.
+// about returns the key of the existing order that a Replace, Cancel or Modify refers to. For other
+// requests it returns the zero key.
 func (r *Request) about() orderKey {
 	switch r.Type {
 	case ReplaceOrder:
@@ -82,13 +88,14 @@ func (p *pending) add(r *Request) {
 	p.requests = append(p.requests, *r)
 }
 
-// settle takes out what is answered. That is usually the oldest request, and then none is moved.
+// settle removes every request for which answered returns true. Usually only the oldest request is
+// answered, and then no other request has to be moved.
 func (p *pending) settle(answered func(*Request) bool) {
 	for len(p.requests) > 0 && answered(&p.requests[0]) {
 		p.requests = p.requests[1:]
 	}
 	left := 0
-	for i := range p.requests { // in place: a copy for answered would be allocated
+	for i := range p.requests { // by index, because a copy passed to answered would escape to the heap
 		if !answered(&p.requests[i]) {
 			if left != i {
 				p.requests[left] = p.requests[i]
@@ -99,8 +106,9 @@ func (p *pending) settle(answered func(*Request) bool) {
 	p.requests = p.requests[:left]
 }
 
-// over ends an order, and with it all that was asked about it: also under the number that an
-// unanswered Replace was to give it.
+// over removes an order that has ended, and all unanswered requests about it. If an unanswered
+// Replace would have given the order a new UserRefNum, the requests that use the new UserRefNum are
+// removed too.
 func (p *pending) over(order orderKey) {
 	delete(p.orders, order)
 	var renamed []orderKey
@@ -115,7 +123,7 @@ func (p *pending) over(order orderKey) {
 	}
 }
 
-// take follows one report.
+// take updates the open orders and the unanswered requests for one report.
 func (p *pending) take(r *Report) {
 	key := r.key()
 	numbered := func(q *Request) bool { return q.Type.Numbered() && q.key() == key }
@@ -135,12 +143,12 @@ func (p *pending) take(r *Report) {
 	case Rejected:
 		p.settle(numbered)
 		if p.orders[key] == nil && key.number != 0 {
-			p.over(key) // nothing answers what was asked about it meanwhile
+			p.over(key) // requests about a rejected order get no answer
 		}
 	case MassCancelAnswer, DisableAnswer, EnableAnswer:
 		p.settle(numbered)
 	case SystemEvent:
-		if r.Event == DayStarts { // no order outlives its day
+		if r.Event == DayStarts { // all OUCH orders ended with the previous day
 			for order := range p.orders {
 				p.over(order)
 			}
@@ -195,18 +203,25 @@ func (p *pending) execute(o *ClientOrder, r *Report) {
 	p.executed++
 }
 
-// takeBack undoes an execution of an order, which may be nil. No shares open again.
+// takeBack undoes the execution with the given match number after a BrokenTrade. It lowers both
+// Quantity and Executed, so the open quantity does not change. It does nothing if o is nil.
 func (p *pending) takeBack(o *ClientOrder, match uint64) {
 	for i, e := range p.executions {
 		if o != nil && e.order == o && e.match == match {
-			o.Quantity, o.Executed, p.executions[i] = o.Quantity-e.quantity, o.Executed-e.quantity, execution{}
+			o.Quantity -= e.quantity
+			o.Executed -= e.quantity
+			p.executions[i] = execution{}
 			p.lowered(o)
 		}
 	}
 }
 
-// total is an order's Quantity by a Replaced or Modified, which says what is open. An older server
-// says the total there. That shows in a report with the very quantity of the request it answers.
+// total returns an order's total quantity after a Replaced or Modified report. answered selects the
+// request that the report answers.
+//
+// The report normally has the open quantity, but an older server sends the total. For a partly
+// filled order, total recognizes the older server because the report has the same quantity as the
+// request.
 func (p *pending) total(o *ClientOrder, r *Report, answered func(*Request) bool) uint32 {
 	for i := 0; o.Executed > 0 && i < len(p.requests); i++ {
 		if q := &p.requests[i]; answered(q) && q.Quantity == r.Quantity {
@@ -228,8 +243,9 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	total := p.total(o, r, numbered)
 	p.settle(numbered)
 	p.over(was)
-	o.UserRefNum, o.OrderRef, o.Symbol, o.ClOrdID, o.Side, o.Price, o.Quantity = r.UserRefNum, r.OrderRef, r.Symbol,
-		r.ClOrdID, r.Side, r.Price, total
+	o.UserRefNum, o.OrderRef, o.ClOrdID = r.UserRefNum, r.OrderRef, r.ClOrdID
+	o.Symbol, o.Side, o.Price = r.Symbol, r.Side, r.Price
+	o.Quantity = total
 	if r.State == StateLive {
 		p.orders[key] = o
 	} else {
@@ -237,8 +253,10 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	}
 }
 
-// lowered looks what an order's lower quantity answers: at nothing left all, otherwise the cancels
-// that asked for no less, and the modifications that asked for more, which are passed over now.
+// lowered removes the requests that need no further answer after an order's quantity has fallen. If
+// no shares are open, these are all requests about the order. Otherwise they are each Cancel whose
+// total is already reached, and each Modify whose total is above the order's. The exchange ignores
+// such requests.
 func (p *pending) lowered(o *ClientOrder) {
 	if o.Open() == 0 {
 		p.over(o.key())

@@ -2,8 +2,9 @@ package ouch
 
 import "exchange/book"
 
-// rejectReason is why the state machine refused a request. What the acceptor found wrong it said in
-// the event's RejectCode.
+// rejectReason returns the OUCH reject code for a Rejected event. If the acceptor itself found the
+// request invalid, the event already has the code. Otherwise the code follows from the state
+// machine's reason.
 func rejectReason(e *book.Event) RejectReason {
 	if e.RejectCode() != 0 {
 		return RejectReason(e.RejectCode())
@@ -49,7 +50,7 @@ func rejectReason(e *book.Event) RejectReason {
 	return RejectOther
 }
 
-// cancelReason is why an order is over, or smaller.
+// cancelReason returns the OUCH code for the reason why an order was cancelled or reduced.
 func cancelReason(r book.Reason) CancelReason {
 	switch r {
 	case book.NoReason, book.UserRequest:

@@ -2,31 +2,36 @@ package ouch
 
 import "exchange/book"
 
-// The state machine keeps executions and cancels until it knows that the client has them, and
-// sends the others again after a reset. SoupBinTCP has no acknowledgements, so these count:
+// The state machine keeps reports of executions and cancels until a receipt confirms that the
+// client has received them. After a reset of sequence numbers, it sends the unconfirmed reports
+// again. SoupBinTCP has no acknowledgements, so the acceptor infers receipts as follows:
 //
-//   - a login with a sequence number, for all messages before it;
-//   - a packet from the client, for the messages that were written a while before it;
-//   - many later messages that were written, since the buffers on the way have a bound;
-//   - a logout or an orderly close by the client, for all that was written.
+//   - A login with a sequence number confirms all messages before that sequence number.
+//   - A packet from the client confirms the messages that were written at least receiptAfter
+//     earlier.
+//   - A message is confirmed after at least receiptMessages later messages have been written,
+//     because the buffers on the way to the client are limited.
+//   - A logout or an orderly close by the client confirms all written messages.
 //
-// That the exchange ends the connection proves nothing: the client may hang or be unreachable.
+// A close by the exchange confirms nothing, because the client may be stuck or unreachable.
 
 const (
 	receiptAfter    = second
 	receiptMessages = 4096
 )
 
-// receipts is what a connection knows of the messages that its client has.
+// receipts tracks which messages the client of one connection has received.
 type receipts struct {
 	book.Receipt
-	// due is the last sequence number that needs a receipt. mark is the one that had been written
-	// at markedAt, and becomes To next.
+	// due is the sequence number of the latest message that needs a receipt. mark is that of the
+	// last message that had been written at the time markedAt. The next receipt confirms up to
+	// mark.
 	due, mark uint64
 	markedAt  int64
 }
 
-// makeReceipts begins with a login that asked for a sequence number, and gets first.
+// makeReceipts returns the initial state after a login. asked is the sequence number in the login,
+// or 0 for new messages only. first is the sequence number of the first message to be sent.
 func makeReceipts(now int64, asked, first uint64) receipts {
 	p := receipts{Receipt: book.Receipt{From: first}, mark: first - 1, markedAt: now}
 	if asked != 0 {
@@ -35,7 +40,8 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 	return p
 }
 
-// written notes a report, and tells whether it is time to advance.
+// written records that a report was written with the given sequence number. It reports whether so
+// many messages have been written since the mark that the caller should call confirm.
 func (p *receipts) written(number uint64, r *Report) bool {
 	if r.Type == Executed || r.Type == Canceled || r.Type == AIQCanceled || r.Type == Replaced && r.State == StateDead {
 		p.due = number
@@ -43,7 +49,8 @@ func (p *receipts) written(number uint64, r *Report) bool {
 	return number-p.mark >= receiptMessages
 }
 
-// confirm moves the mark to the last message written, and confirms the mark before.
+// confirm submits a receipt for the messages up to the mark, if a report still needs a receipt. It
+// then moves the mark to the last written message.
 func (a *Acceptor) confirm(now int64) {
 	p := &a.receipts
 	if p.due > p.To && p.mark > p.To {
@@ -53,8 +60,9 @@ func (a *Acceptor) confirm(now int64) {
 	p.mark, p.markedAt = a.soup.NextNumber()-1, now
 }
 
-// confirmAll has the connection's Disconnect confirm all that was written, and tells whether that
-// includes a report without a receipt.
+// confirmAll extends the receipt to all written messages, so that the connection's Disconnect
+// command confirms them. It does so only if a report still needs a receipt, and reports whether it
+// did.
 func (a *Acceptor) confirmAll() bool {
 	p := &a.receipts
 	if a.state != stateActive && !a.ended || p.due <= p.To {

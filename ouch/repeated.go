@@ -1,28 +1,35 @@
 package ouch
 
-// UserRefNums begin anew each day, but a stream may go on over many days. A client that has lost
-// its connection resends its unanswered requests before it learns that a new day has begun, and the
-// state machine would take them for new ones. The answers to those requests are in the part of the
-// stream that the client is about to get, so the acceptor finds them there. It does so within a
-// day too, since the next day may begin while the resent requests are on their way.
+// UserRefNums start again each day, but an account's stream of messages may continue for many days.
+// A client that lost its connection resends its unanswered requests before it learns that a new day
+// has begun. The state machine would execute them again, as new requests.
+//
+// The acceptor prevents this. If such a request was executed, its answer is among the old messages
+// that the client gets after its login. So the acceptor records the UserRefNums in those messages,
+// and ignores requests that repeat them. It also does this for a login within the same day, because
+// the next day may begin while the resent requests are in transit.
 
-// resendWithin is for how long after its login a client of the present day may resend, ns. Later,
-// the same UserRefNum may be one of the next day.
+// resendWithin limits the check for a client that missed only messages of the current day. The
+// check ends this many nanoseconds after the login, because later the same UserRefNum may belong to
+// a new request of the next day.
 const resendWithin = 15 * second
 
-// repeats are the UserRefNums whose answers a connection was sent from before its login.
+// repeats records the UserRefNums of the requests that were answered before the login, and whose
+// answers the client gets only on this connection.
 type repeats struct {
-	// The answers have sequence numbers below end; 0: the connection continues no earlier one.
+	// end is the sequence number after the old messages that are searched for answers. It is 0 if
+	// the check is off, because the client has missed no messages or has logged in with 0 or 1.
 	end uint64
-	// loginAt is the time of the login, ns since the Unix epoch.
+	// loginAt is the time of the login, in nanoseconds since the Unix epoch.
 	loginAt int64
-	// dayStart is the sequence number of the present day's first message; 0: the connection does
-	// not continue an earlier day.
+	// dayStart is the sequence number of the current day's first message, if the login asked for
+	// messages of an earlier day. Otherwise it is 0.
 	dayStart uint64
-	answered [channels]struct{ first, last uint32 } // last 0: none
+	answered [channels]struct{ first, last uint32 } // range of UserRefNums; last is 0 if it is empty
 }
 
-// begin takes a login for a sequence number, in a stream that has got to next.
+// begin sets up the check at a login. wanted is the sequence number in the login, dayStart is that
+// of the current day's first message, and next is that of the next new message.
 func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 	p.loginAt = now
 	switch {
@@ -34,7 +41,8 @@ func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 	}
 }
 
-// note takes a report that is being sent under a sequence number.
+// note records the UserRefNum of a report that is being sent, if the report is one of the old
+// messages and answers a request. number is the report's sequence number.
 func (p *repeats) note(number uint64, r *Report) {
 	if number >= p.end || !r.Type.answersNumber() {
 		return
@@ -46,9 +54,12 @@ func (p *repeats) note(number uint64, r *Report) {
 	a.last = max(a.last, r.UserRefNum)
 }
 
-// has tells whether a request repeats an answered one. A client resends in the original
-// order, and before anything new. So any other UserRefNum ends the channel's repetitions, unless it
-// is that of a Replace, which may have had no answer at all.
+// has reports whether r repeats a request that has been answered, and updates the channel's range
+// of UserRefNums.
+//
+// A client resends in the original order, and before it sends anything new. So a UserRefNum outside
+// the range ends the check for the channel. A Replace is the exception, because a Replace may have
+// been processed without any answer.
 func (p *repeats) has(now int64, r *Request) bool {
 	if p.end == 0 || !r.Type.Numbered() || p.dayStart == 0 && now-p.loginAt > resendWithin {
 		return false
@@ -63,7 +74,8 @@ func (p *repeats) has(now int64, r *Request) bool {
 	return repeated
 }
 
-// answersNumber tells whether reports of the type answer a request with a UserRefNum of its own.
+// answersNumber reports whether a report of this type answers a request that has its own
+// UserRefNum.
 func (t ReportType) answersNumber() bool {
 	switch t {
 	case Accepted, Replaced, Rejected, MassCancelAnswer, DisableAnswer, EnableAnswer:

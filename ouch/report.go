@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ReportType is the first byte of the exchange's message.
+// ReportType is the first byte of a message from the exchange.
 type ReportType byte
 
 const (
@@ -29,26 +29,28 @@ const (
 	QueryAnswer      ReportType = 'Q'
 )
 
-// Report is a message of the exchange: flat, and each type uses some fields besides Type and Time.
+// Report is a message from the exchange. One struct serves all message types. Every type uses Type
+// and Time, and may have Tags. The table shows which other fields each type uses.
 //
 //	SystemEvent      Event
-//	Accepted         UserRefNum, Side, Quantity, Symbol, Price, TimeInForce, Display, OrderRef, Capacity, Sweep, Cross, State, ClOrdID, Tags
-//	Replaced         the same and OrigUserRefNum; Quantity is what is open
-//	Canceled         UserRefNum, Quantity (taken off now), Reason
-//	AIQCanceled      the same and Prevented, Price, Liquidity, Strategy
-//	Executed         UserRefNum, Quantity, Price (both of this execution), Liquidity, Match, Tags
+//	Accepted         UserRefNum, Side, Quantity, Symbol, Price, TimeInForce, Display, OrderRef,
+//	                 Capacity, Sweep, Cross, State, ClOrdID
+//	Replaced         the fields of Accepted, and OrigUserRefNum; Quantity is the open quantity
+//	Canceled         UserRefNum, Quantity (the shares taken off), Reason
+//	AIQCanceled      the fields of Canceled, and Prevented, Price, Liquidity, Strategy
+//	Executed         UserRefNum, Quantity and Price (of this execution), Liquidity, Match
 //	BrokenTrade      UserRefNum, Match, Reason, ClOrdID
 //	TradeCorrection  UserRefNum, Quantity, Price, Liquidity, Match, Reason, ClOrdID
 //	Rejected         UserRefNum, RejectReason, ClOrdID
-//	CancelPending, CancelReject  UserRefNum
+//	CancelPending    UserRefNum
+//	CancelReject     UserRefNum
 //	PriorityUpdate   UserRefNum, Price, Display, OrderRef
-//	Modified         UserRefNum, Side, Quantity (open)
-//	Restated         UserRefNum, Reason, Tags
+//	Modified         UserRefNum, Side, Quantity (the open quantity)
+//	Restated         UserRefNum, Reason
 //	MassCancelAnswer UserRefNum, Firm, Symbol
-//	DisableAnswer, EnableAnswer  UserRefNum, Firm
-//	QueryAnswer      UserRefNum: the lowest that may be used next
-//
-// Behind any may be Tags.
+//	DisableAnswer    UserRefNum, Firm
+//	EnableAnswer     UserRefNum, Firm
+//	QueryAnswer      UserRefNum (the lowest one that the client may use next)
 type Report struct {
 	Type           ReportType
 	Event          byte
@@ -58,30 +60,30 @@ type Report struct {
 	Capacity       byte
 	Sweep          byte
 	Cross          byte
-	State          byte // L live, D dead
+	State          byte // StateLive or StateDead
 	Reason         byte
 	Liquidity      byte
 	RejectReason   RejectReason
 	UserRefNum     uint32
 	OrigUserRefNum uint32
-	Quantity       uint32 // shares
-	Prevented      uint32 // shares
-	Time           uint64 // ns since midnight UTC
-	Price          uint64 // 1/10,000
-	OrderRef       uint64 // as on the feed
-	Match          uint64 // as on the feed
+	Quantity       uint32 // in shares
+	Prevented      uint32 // shares that self-trade prevention kept from trading
+	Time           uint64 // in nanoseconds since midnight UTC
+	Price          uint64 // in units of 1/10,000 by default
+	OrderRef       uint64 // the same order reference as in the feed
+	Match          uint64 // the same match number as in the feed
 	Symbol         Symbol
 	ClOrdID        ClOrdID
 	Firm           Firm
 	Tags           Tags
-	Strategy       byte // of self-trade prevention; 0: an older server has sent none
+	Strategy       byte // the self-trade prevention strategy; 0 if an older server omitted it
 }
 
-// MaxReport bounds a message of the exchange in bytes.
+// MaxReport is an upper bound on the length of an encoded report, in bytes.
 const MaxReport = 66 + MaxAppendage
 
-// reportLen is the length of each type's fields without the appendage, 0: no such type. That of
-// AIQCanceled is without Strategy, which older servers do not send.
+// reportLen has the length of each report type without its appendage, or 0 for an unknown type. The
+// length of AIQCanceled does not include Strategy, because older servers do not send that field.
 var reportLen = [256]uint8{
 	SystemEvent: 10, Accepted: 62, Replaced: 66, Canceled: 18, AIQCanceled: 31, Executed: 34, BrokenTrade: 36,
 	TradeCorrection: 49, Rejected: 29,
@@ -90,9 +92,9 @@ var reportLen = [256]uint8{
 	QueryAnswer: 13,
 }
 
-// AppendTo appends the message, at most MaxReport bytes. Accepted, Replaced, Executed, Restated
-// and the answers to MassCancel, DisableEntry and EnableEntry always have an appendage, the others
-// if they have tags.
+// AppendTo appends the encoded report to dst, at most MaxReport bytes. Accepted, Replaced,
+// Executed, Restated, MassCancelAnswer, DisableAnswer and EnableAnswer always get an appendage.
+// Other reports get an appendage only if they have tags. AppendTo panics on an unknown type.
 func (r *Report) AppendTo(dst []byte) []byte {
 	be := binary.BigEndian
 	dst = be.AppendUint64(append(dst, byte(r.Type)), r.Time)
@@ -152,7 +154,8 @@ func (r *Report) AppendTo(dst []byte) []byte {
 	return r.Tags.append(dst)
 }
 
-// Parse reads a whole message. Values are not checked. The error wraps ErrMessage.
+// Parse decodes one complete report into r. It checks the type and the lengths, but not the values
+// of the fields. Every error wraps ErrMessage.
 func (r *Report) Parse(b []byte) error {
 	if len(b) == 0 {
 		return fmt.Errorf("%w: it is empty", ErrMessage)
@@ -184,7 +187,7 @@ func (r *Report) Parse(b []byte) error {
 	return r.Tags.parse(f.b)
 }
 
-// body reads what follows the number.
+// body decodes the fixed fields that follow the UserRefNum.
 func (r *Report) body(f *fields) {
 	switch r.Type {
 	case Accepted, Replaced:

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// RequestType is the first byte of a client's message.
+// RequestType is the first byte of a message from a client.
 type RequestType byte
 
 const (
@@ -19,36 +19,40 @@ const (
 	AccountQuery RequestType = 'Q'
 )
 
-// Request is a message of a client: flat, and each type uses some fields.
+// Request is a message from a client. One struct serves all message types. Every type may have
+// Tags. The table shows which other fields each type uses.
 //
-//	EnterOrder    all but OrigUserRefNum and Firm
-//	ReplaceOrder  OrigUserRefNum, UserRefNum, Quantity (total of the chain), Price, TimeInForce, Display, Sweep, ClOrdID, Tags
-//	CancelOrder   UserRefNum, Quantity (total to be left, 0: none)
-//	ModifyOrder   UserRefNum, Side, Quantity (total)
-//	MassCancel    UserRefNum, Firm, Symbol (spaces: all)
-//	DisableEntry, EnableEntry  UserRefNum, Firm
-//	AccountQuery  nothing
+//	EnterOrder    all fields except OrigUserRefNum and Firm
+//	ReplaceOrder  OrigUserRefNum, UserRefNum, Quantity, Price, TimeInForce, Display, Sweep, ClOrdID
+//	CancelOrder   UserRefNum, Quantity (0 cancels the whole order)
+//	ModifyOrder   UserRefNum, Side, Quantity
+//	MassCancel    UserRefNum, Firm, Symbol (blank means all)
+//	DisableEntry  UserRefNum, Firm
+//	EnableEntry   UserRefNum, Firm
+//	AccountQuery  no fields
 //
-// Behind any may be Tags.
+// In a Replace, Cancel or Modify, Quantity is the order's new total, which includes the shares that
+// have already been executed.
 type Request struct {
 	Type           RequestType
 	Side           byte
 	TimeInForce    byte
 	Display        byte
 	Capacity       byte
-	Sweep          byte // intermarket sweep: Y or N
+	Sweep          byte // intermarket sweep eligibility, Y or N
 	Cross          byte
 	UserRefNum     uint32
 	OrigUserRefNum uint32
-	Quantity       uint32 // shares
-	Price          uint64 // 1/10,000
+	Quantity       uint32 // in shares
+	Price          uint64 // in units of 1/10,000 by default
 	Symbol         Symbol
 	ClOrdID        ClOrdID
 	Firm           Firm
 	Tags           Tags
 }
 
-// Lengths of the fields, without the appendage.
+// The length of each request in bytes, without its appendage. MaxRequest is an upper bound for any
+// request that AppendTo encodes, with its appendage.
 const (
 	enterLen   = 45
 	replaceLen = 38
@@ -80,14 +84,14 @@ func (t RequestType) fixedLen() int {
 	return 0
 }
 
-// Numbered tells whether messages of the type carry a number of their own, so that they count once
-// however often they are sent.
+// Numbered reports whether a request of this type has a UserRefNum of its own. The exchange
+// executes such a request only once, however often the client sends it.
 func (t RequestType) Numbered() bool {
 	return t != CancelOrder && t != ModifyOrder && t != AccountQuery
 }
 
-// AppendTo appends the message, at most MaxRequest bytes. Cancel, Modify and AccountQuery have an
-// appendage only if they have tags.
+// AppendTo appends the encoded request to dst, at most MaxRequest bytes. Cancel, Modify and
+// AccountQuery get an appendage only if they have tags. AppendTo panics on an unknown type.
 func (r *Request) AppendTo(dst []byte) []byte {
 	be := binary.BigEndian
 	dst = append(dst, byte(r.Type))
@@ -129,7 +133,8 @@ func (r *Request) AppendTo(dst []byte) []byte {
 	return r.Tags.append(dst)
 }
 
-// Parse reads a whole message. Values are not checked. The error wraps ErrMessage.
+// Parse decodes one complete request into r. It checks the type and the lengths, but not the values
+// of the fields. Every error wraps ErrMessage.
 func (r *Request) Parse(b []byte) error {
 	if len(b) == 0 {
 		return fmt.Errorf("%w: it is empty", ErrMessage)

@@ -7,9 +7,9 @@ import (
 	"exchange/book"
 )
 
-// What an account says of self-trades holds for its incoming orders. What decrement and
-// cancel-oldest take off is told as AIQ Canceled: how much would have traded, at which price, and
-// as what; the other ways as Canceled for the reason Q.
+// An account's self-trade mode applies to its incoming orders. In the modes decrement and
+// cancel-oldest, the report is an AIQ Canceled with the quantity, price and liquidity flag of the
+// prevented trade. In the other modes, it is a Canceled with the reason Q.
 func TestSelfTradePrevention(t *testing.T) {
 	for mode, want := range map[book.SelfTrade][]string{
 		book.DecrementAndCancel: {
@@ -53,8 +53,9 @@ func TestSelfTradePrevention(t *testing.T) {
 	}
 }
 
-// An AIQ Canceled is 32 bytes, and what the market of before said of the same, without a price, is
-// still a Canceled, as it was sent then.
+// An AIQ Canceled has 32 bytes. Under older rules, the event has no price of the prevented trade.
+// Such an event must still be encoded as a plain Canceled, so that a resent message has its
+// original bytes.
 func TestAIQCanceledOnTheWire(t *testing.T) {
 	v := newVenue(t)
 	e := book.Event{Kind: book.Reduced, Instrument: 2, Time: 0x1F1A5C2E9C01, Qty: 10, LastQty: 2, LastPrice: 100_000, Resting: true, Reason: book.SelfTradePrevented,

@@ -17,23 +17,34 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// TestSpecification plays the stories in testdata/specification. Their bytes are made from the
-// file layouts there, without this package's encoder, and nothing rewrites them. The lines are:
+// TestSpecification runs the stories (golden tests) in testdata/specification. It builds their
+// messages from the file "layouts" in that folder, without this package's encoder. No flag rewrites
+// these stories. A story has lines of these forms:
 //
-//	story TITLE                    a new venue, with ABC (tick 0.01) and LOTS (lots of 10)
-//	account A [firm=F] [firms=F] [decrement|cancel-oldest|cancel-newest]      logged in
-//	A > O ref=1 MaxFloor=100       A sends a message: fields, then tags; `appendage`: an empty one
-//	A < A ref=1 MaxFloor=100       A's next packet has exactly this message
-//	A >> L user=A, A << J reason=A     the same for packets of SoupBinTCP
-//	connect A, closed A            a new connection without a login; its end
-//	hangup A                       the client closes its socket in order
-//	wait N, tick N                 seconds pass for the market, or for the connections
-//	halt, close, new-day keep|reset
-//	phase opening|continuous|intraday|closing|closed       of ABC
-//	limits JSON, exposure JSON, cancel-trade JSON          records for ABC, for the firm, for a trade
-//	parse < B ref=1                only the codec reads and writes the message
+//	story TITLE                 starts a new venue with ABC (tick 0.01) and LOTS (lot size 10)
+//	account A [OPTION...]       adds the account A and logs it in. The options are firm=F, firms=F,
+//	                            and one of decrement, cancel-oldest and cancel-newest
+//	A > O ref=1 MaxFloor=100    A sends a message with these fields and tags. The word
+//	                            "appendage" adds an empty appendage
+//	A < A ref=1 MaxFloor=100    A's next packet must have exactly this message
+//	A >> L user=A               A sends a SoupBinTCP packet
+//	A << J reason=A             A must receive this SoupBinTCP packet next
+//	connect A                   opens a new connection, without a login
+//	closed A                    A's connection must be closed
+//	hangup A                    A closes its socket in an orderly way
+//	wait N                      N seconds pass, and the market gets a Tick command
+//	tick N                      N seconds pass, and the connections run their timers
+//	halt                        halts ABC
+//	close                       closes the market
+//	new-day keep|reset          begins a new day, and keeps or resets the sequence numbers
+//	phase NAME                  sets ABC's phase: opening, continuous, intraday, closing or closed
+//	limits JSON                 sets the limits of ABC
+//	exposure JSON               sets the limits of the participant
+//	cancel-trade JSON           cancels a trade
+//	parse < B ref=1             checks only that the codec can parse and encode this message
 //
-// A packet that no line expects fails the story. An underscore is a space.
+// A story fails if a client receives a packet that no line expects. An underscore stands for a
+// space.
 func TestSpecification(t *testing.T) {
 	layouts := readLayouts(t)
 	paths, _ := filepath.Glob("testdata/specification/*.txt")
@@ -71,7 +82,7 @@ type wireField struct {
 	name       string
 	at, length int
 	kind       string
-	usual      string // with its "="; empty: the story must give a value
+	usual      string // the default value, with its "="; empty if the story must give a value
 }
 
 func readLayouts(t *testing.T) map[string]wireLayout {
@@ -102,7 +113,7 @@ type wireStory struct {
 	line    string
 	v       *venue
 	lines   map[string]*line
-	got     map[string][]byte // what each client has not expected yet
+	got     map[string][]byte // by client: received bytes that no line has checked yet
 }
 
 func (s *wireStory) fail(format string, args ...any) {
@@ -236,8 +247,8 @@ func (s *wireStory) survivesTheCodec(message []byte) {
 	}
 }
 
-// encode makes the bytes of a direction, a type and values. A field that may have any value has
-// that of got.
+// encode builds a message from a story's words: the direction, the type and the values. If a field
+// may have any value, encode copies that field from got, the received message.
 func (s *wireStory) encode(words []string, got []byte) []byte {
 	l, known := s.layouts[words[0]+words[1]]
 	if !known {

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// Tag numbers an optional field.
+// Tag identifies an optional field of a message.
 type Tag uint8
 
 const (
@@ -39,7 +39,7 @@ const (
 	tags                       = 29
 )
 
-// tagLen is the length of each tag's value in bytes, 0: not known.
+// tagLen has the length of each tag's value in bytes, or 0 for an unknown tag.
 var tagLen = [tags]uint8{
 	TagSecondaryOrderRef: 8, TagFirm: 4, TagMinQty: 4, TagCustomerType: 1, TagMaxFloor: 4, TagPriceType: 1,
 	TagPegOffset: 4, TagDiscretionPrice: 8,
@@ -50,23 +50,26 @@ var tagLen = [tags]uint8{
 	TagSharesLocated: 1, TagLocateBroker: 4, TagSide: 1, TagUserRefIdx: 1,
 }
 
-// MaxAppendage bounds what AppendTo writes behind a message: every tag once.
+// MaxAppendage is the length of the longest appendage that AppendTo writes, which has every tag
+// once.
 const MaxAppendage = 2 + 2*26 + 85
 
-// Tags are the optional fields of a message. A value counts if its tag is in the set; it is a
-// number (of PegOffset and DiscretionPegOffset the two's complement) or text, first byte highest.
+// Tags holds the optional fields of a message. Each value is stored as a uint64. Text is stored
+// with its first byte as the most significant one. PegOffset and DiscretionPegOffset are signed,
+// and are stored in two's complement.
 type Tags struct {
+	// set has one bit for each tag that is present. The values of absent tags are meaningless.
 	set    uint32
 	values [tags]uint64
 }
 
-// Has tells whether there is a tag.
+// Has reports whether the tag is present.
 func (t *Tags) Has(tag Tag) bool { return t.set>>tag&1 != 0 }
 
-// Empty tells that there is none.
+// Empty reports whether no tag is present.
 func (t *Tags) Empty() bool { return t.set == 0 }
 
-// Number is a tag's value, 0 if it is not there.
+// Number returns a tag's value, or 0 if the tag is absent.
 func (t *Tags) Number(tag Tag) uint64 {
 	if !t.Has(tag) {
 		return 0
@@ -74,19 +77,19 @@ func (t *Tags) Number(tag Tag) uint64 {
 	return t.values[tag]
 }
 
-// Letter is the value of a tag of one byte, 0 if it is not there.
+// Letter returns the value of a one-byte tag, or 0 if the tag is absent.
 func (t *Tags) Letter(tag Tag) byte { return byte(t.Number(tag)) }
 
-// UserRefIdx is the channel that a message is of, 0 if it does not say one.
+// UserRefIdx returns the message's channel, which is 0 if the tag UserRefIdx is absent.
 func (t *Tags) UserRefIdx() uint8 { return uint8(t.Number(TagUserRefIdx)) }
 
-// Text is the value of a tag of four letters.
+// Text returns the value of a tag with four characters, or four zero bytes if the tag is absent.
 func (t *Tags) Text(tag Tag) (v Firm) {
 	binary.BigEndian.PutUint32(v[:], uint32(t.Number(tag)))
 	return v
 }
 
-// Set adds a tag; a number that is not known panics.
+// Set adds a tag, or changes its value. It panics if the tag is unknown.
 func (t *Tags) Set(tag Tag, value uint64) {
 	if tag >= tags || tagLen[tag] == 0 {
 		panic(fmt.Sprintf("ouch: tag %d is not known", tag))
@@ -95,13 +98,13 @@ func (t *Tags) Set(tag Tag, value uint64) {
 	t.values[tag] = value
 }
 
-// SetText adds a tag of four letters.
+// SetText is like Set, for a tag whose value has four characters.
 func (t *Tags) SetText(tag Tag, v Firm) { t.Set(tag, uint64(binary.BigEndian.Uint32(v[:]))) }
 
-// Clear takes all out.
+// Clear removes all tags.
 func (t *Tags) Clear() { t.set = 0 }
 
-// Equal tells whether two have the same tags and values.
+// Equal reports whether t and o have the same tags with the same values.
 func (t *Tags) Equal(o *Tags) bool {
 	if t.set != o.set {
 		return false
@@ -114,7 +117,7 @@ func (t *Tags) Equal(o *Tags) bool {
 	return true
 }
 
-// append appends the appendage: its length and the tags in rising order.
+// append appends the encoded appendage to dst: first its length, then the tags in ascending order.
 func (t *Tags) append(dst []byte) []byte {
 	start := len(dst)
 	dst = append(dst, 0, 0)
@@ -130,8 +133,8 @@ func (t *Tags) append(dst []byte) []byte {
 	return dst
 }
 
-// parse reads what is behind a message's fields: nothing, or an appendage and nothing more. Tags
-// that are not known are passed over; of one that comes twice the last counts.
+// parse decodes the bytes after a message's fixed fields. They must be empty or exactly one
+// appendage. Unknown tags are skipped. If a tag appears twice, its last value is used.
 func (t *Tags) parse(b []byte) error {
 	t.set = 0
 	if len(b) == 0 {

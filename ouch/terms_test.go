@@ -7,7 +7,7 @@ import (
 	"exchange/book"
 )
 
-// Quantities that are no whole lots are refused, not rounded.
+// A MinQty or MaxFloor that is not a multiple of the lot size is rejected, not rounded.
 func TestPartsOfLots(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -16,7 +16,7 @@ func TestPartsOfLots(t *testing.T) {
 	for i, c := range []struct {
 		tag    Tag
 		shares uint64
-		code   RejectReason // 0: taken
+		code   RejectReason // 0 if the order is accepted
 	}{{TagMinQty, 15, RejectMinQuantity}, {TagMinQty, 5, RejectMinQuantity}, {TagMaxFloor, 15, RejectMaxFloor}, {TagMaxFloor, 5, RejectMaxFloor}, {TagMaxFloor, 20, 0}} {
 		r := order('B', 100, 5)
 		r.Symbol = MakeSymbol("LOTS")
@@ -33,7 +33,8 @@ func TestPartsOfLots(t *testing.T) {
 	}
 }
 
-// floorTable knows an order of which 3 lots are shown at a time, and that ends at 100 s.
+// floorTable is a directory with the details of one order: it displays 3 lots at a time, and
+// expires at the time 100 s.
 type floorTable struct{ lineDirectory }
 
 func (floorTable) Details(number uint32) (book.Details, bool) {

@@ -6,12 +6,13 @@ import (
 	"exchange/book"
 )
 
-// Every request counts against an account's MaxRate. An order or a replacement beyond it is
-// rejected. Other requests have no such reject, and a cancel must pass. They use up an allowance
-// instead, and the connection ends when that is gone.
+// Every request counts against an account's MaxRate. An order or a replacement that exceeds the
+// rate is rejected. Other requests are not rejected for their rate, because a cancel must always
+// get through. They use up an extra allowance instead, and the acceptor closes the connection when
+// that allowance is exhausted.
 
-// The allowance is excessAtOnce packets, and what the rate gives in excessSeconds. It fills up at
-// that rate.
+// The extra allowance is excessAtOnce + excessSeconds * MaxRate packets. It refills at MaxRate
+// packets a second.
 const (
 	excessAtOnce  = 10_000
 	excessSeconds = 60
@@ -19,7 +20,9 @@ const (
 
 var errTooManyMessages = errors.New("far more messages than the account's max_rate: send fewer, or use Mass Cancel")
 
-// limitRate refuses an order, not cancelling what it would have replaced, when too many come.
+// limitRate counts an Enter or a Replace against MaxRate, and marks the command for rejection if it
+// exceeds the rate. It uses the reason NotAuthorized, with which a rejected Replace leaves the
+// existing order open.
 func (a *Acceptor) limitRate(now int64, c *book.Command) {
 	a.counted = true
 	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
@@ -27,7 +30,8 @@ func (a *Acceptor) limitRate(now int64, c *book.Command) {
 	}
 }
 
-// countUnrefused counts a request that has been handled, and was no order or replacement.
+// countUnrefused counts a request that cannot be rejected for its rate, such as a cancel. If the
+// request exceeds MaxRate, it uses up part of the extra allowance.
 func (a *Acceptor) countUnrefused(now int64) {
 	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
 		a.countExcess(now)

@@ -9,10 +9,12 @@ import (
 	"exchange/book"
 )
 
-// Two clients trade at random in several channels while connections are cut at any byte, leaders
-// fall with commands undecided, and a connection is taken over by the next. In the end each request
-// was answered once or has come to nothing with its order, the streams have no hole and are what a
-// fresh login is told, and the clients know the orders that the book has.
+// Two clients trade at random in several channels. Meanwhile connections are cut at arbitrary
+// bytes, leaders fail with uncommitted commands, and new connections replace old ones. At the end:
+//
+//   - Each request was answered once, or needs no answer because its order has ended.
+//   - Each client's stream has no gap, and equals the stream that a fresh login receives.
+//   - The clients have the same open orders as the book.
 func TestNothingIsLostOrDoubled(t *testing.T) {
 	for seed := range uint64(60) {
 		tumble(t, seed)
@@ -22,13 +24,13 @@ func TestNothingIsLostOrDoubled(t *testing.T) {
 func tumble(t *testing.T, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 3))
 	v := newVenue(t, "alice", "bob")
-	if seed%2 == 1 { // bob's orders are of the same firm
+	if seed%2 == 1 { // alice and bob are one participant, so their trades are self-trades
 		account := v.accounts["alice"]
 		account.SelfTrade = book.DecrementAndCancel
 		v.accounts["alice"] = account
 	}
 	prevented := 0
-	answers := map[[3]uint32]int{} // by client, channel and number
+	answers := map[[3]uint32]int{} // keyed by client, channel and UserRefNum
 	var clients [2]*client
 	var streams [2][]string
 	for k, user := range []string{"alice", "bob"} {
@@ -49,14 +51,14 @@ func tumble(t *testing.T, seed uint64) {
 		clients[k] = c
 	}
 	entered := 0
-	var sent [][3]uint32 // what is answered in any case
+	var sent [][3]uint32 // the requests that must get an answer
 	for range 600 {
 		k := r.IntN(2)
 		c := clients[k]
 		switch r.IntN(30) {
 		case 0: // the connection is cut
 			c.connect()
-		case 1: // the leader falls: what was not decided is lost, every connection too
+		case 1: // the leader fails, and all uncommitted commands and all connections are lost
 			v.waiting, v.live = nil, map[uint16]*line{}
 			v.leader = 1 - v.leader
 			clients[0].connect()
@@ -84,7 +86,7 @@ func tumble(t *testing.T, seed uint64) {
 			v.decide(command)
 		}
 		b := c.l.turn()
-		if r.IntN(10) > 0 { // otherwise lost with the connection
+		if r.IntN(10) > 0 { // otherwise the bytes are lost, and the client reconnects
 			if err := c.Receive(v.now, b); err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
@@ -92,7 +94,7 @@ func tumble(t *testing.T, seed uint64) {
 			c.connect()
 		}
 	}
-	for range 3 { // calm: all comes through
+	for range 3 { // no more faults, so that every request and report gets through
 		for _, c := range clients {
 			c.connect()
 			c.talk()
@@ -151,13 +153,13 @@ var tumbledChannels = []uint8{0, 1, 255}
 func randomOrder(r *rand.Rand, c *client) (q Request, ok bool) {
 	channel := tumbledChannels[r.IntN(len(tumbledChannels))]
 	defer func() {
-		if channel != 0 || r.IntN(2) == 0 { // the tag may say 0, too
+		if channel != 0 || r.IntN(2) == 0 { // a request in channel 0 may also have the tag
 			q.Tags.Set(TagUserRefIdx, uint64(channel))
 		}
 	}()
 	var any *ClientOrder
 	c.Orders(func(o *ClientOrder) {
-		// the map's order must not matter
+		// Pick the highest UserRefNum, so that the choice does not depend on the map's order.
 		if o.UserRefIdx == channel && (any == nil || o.UserRefNum > any.UserRefNum) {
 			any = o
 		}

@@ -10,14 +10,14 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// venue is an exchange of two replicas in one goroutine: commands are decided in the order of
-// submission, or lost with the leader.
+// venue simulates an exchange with two replicas in one goroutine. Commands are committed in the
+// order in which they were submitted, unless a test drops them to simulate a failed leader.
 type venue struct {
 	t        testing.TB
 	markets  [2]*book.Market
-	reports  [2][][]book.Event // by replica, session
+	reports  [2][][]book.Event // indexed by replica, then by session
 	leader   int
-	waiting  []book.Command // submitted, not decided
+	waiting  []book.Command // submitted, but not committed yet
 	live     map[uint16]*line
 	now      int64
 	accounts map[string]Account
@@ -54,8 +54,9 @@ func (v *venue) addAccount(user string) Account {
 	return v.accounts[user]
 }
 
-// decide applies a command on both replicas, which must say the same, and delivers what the
-// leader's connections are to hear.
+// decide commits a command: it applies the command on both replicas, and checks that their events
+// are equal. It stores the sequenced events, and delivers the other events to the leader's
+// connections.
 func (v *venue) decide(c book.Command) {
 	c.Time = v.now
 	var decoded book.Command
@@ -98,7 +99,8 @@ func (v *venue) record(r book.Record) {
 	}
 }
 
-// endStream leaves a stream that has ended to its connection, and names the next one.
+// endStream handles a reset of sequence numbers. It lets the session's connection keep the old
+// reports, and gives the account its new session id.
 func (v *venue) endStream(e *book.Event) {
 	if l := v.live[e.Session]; l != nil && l.rest == nil {
 		l.rest = v.reports[v.leader][e.Session]
@@ -111,12 +113,12 @@ func (v *venue) endStream(e *book.Event) {
 	}
 }
 
-// line is one connection: an acceptor at the leader, and what is on its way to the client.
+// line is one client connection, with its acceptor at the leader.
 type line struct {
 	v     *venue
 	a     *Acceptor
 	ended bool
-	rest  []book.Event // the stream, once it has ended
+	rest  []book.Event // the reports of the old stream, after a reset of sequence numbers
 }
 
 func (v *venue) connect() *line {
@@ -173,8 +175,8 @@ func (d lineDirectory) InstrumentByNumber(n uint16) (Instrument, bool) {
 	return Instrument{}, false
 }
 
-// turn lets a connection's commands wait to be decided and its session's reports be read, and gives
-// what goes to the client.
+// turn queues the connection's new commands, delivers the session's new reports to the acceptor,
+// and returns the bytes for the client.
 func (l *line) turn() []byte {
 	if l.ended {
 		return nil
@@ -196,7 +198,7 @@ func (l *line) turn() []byte {
 	return b
 }
 
-// run decides all that waits, until nothing follows any more.
+// run commits all waiting commands, and any further commands that result from them.
 func (v *venue) run() {
 	for len(v.waiting) > 0 {
 		c := v.waiting[0]
@@ -208,7 +210,7 @@ func (v *venue) run() {
 	}
 }
 
-// client drives an Initiator over lines.
+// client is an Initiator that connects to the test venue.
 type client struct {
 	*Initiator
 	v    *venue
@@ -229,7 +231,8 @@ func (c *client) connect() {
 	c.Connected(c.v.now)
 }
 
-// talk carries bytes both ways and lets the exchange work, until it is quiet.
+// talk passes bytes in both directions and commits the commands, until the client and the exchange
+// have nothing more to send.
 func (c *client) talk() {
 	for range 20 {
 		c.l.a.Receive(c.v.now, c.Bytes())
@@ -251,14 +254,14 @@ func (c *client) send(r Request) uint32 {
 	return n
 }
 
-// heard gives what was said since the last time.
+// heard returns the reports that the client has received since the last call, one on each line.
 func (c *client) heard() string {
 	s := strings.Join(c.said, "\n")
 	c.said = nil
 	return s
 }
 
-// describe writes what a report says in a line.
+// describe formats a report as one line of text.
 func describe(r *Report) string {
 	b := fmt.Sprintf("%c", r.Type)
 	switch r.Type {

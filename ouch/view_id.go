@@ -7,12 +7,21 @@ import (
 	"exchange/book"
 )
 
-// An order's client id carries some of its fields after its number, so that every report can repeat
-// them and a mass cancel can select by them. This file alone knows where they lie. A zero is no
-// value; in a Replace it keeps the order's value.
+// The book stores a client id with each order. For an OUCH order, the id begins with the UserRefNum
+// and the channel. Its remaining bytes carry fields of the request, so that every report can repeat
+// them and a Mass Cancel can filter by them. Only this file packs and unpacks these fields. A zero
+// byte means that there is no value, and in a Replace it keeps the order's old value.
 //
-//	8  side's letter   9 ClOrdID (14)   23 time in force   24 display   25 capacity   26 Firm (4)
-//	30 GroupID (2)   32 customer type; of a mass cancel 1 if it has a GroupID   33 book.Options (7)
+//	offset  bytes  field
+//	8       1      Side
+//	9       14     ClOrdID
+//	23      1      time in force
+//	24      1      Display
+//	25      1      Capacity
+//	26      4      Firm
+//	30      2      GroupID
+//	32      1      CustomerType; in a Mass Cancel, 1 if the request has a GroupID
+//	33      7      book.Options
 const (
 	carriedSide     = book.SideLetter
 	carriedClOrdID  = carriedSide + 1
@@ -24,8 +33,9 @@ const (
 	carriedCustomer = carriedGroup + 2
 )
 
-// An Enter's OrigID carries MinQty, MaxFloor and ExpireTime for its Accepted, in 4 bytes each, and
-// the letter of SharesLocated. Zero: none.
+// An Enter command does not refer to another order, so its OrigID carries the tags that the
+// Accepted report repeats. These are their offsets. MinQty, MaxFloor and ExpireTime have 4 bytes
+// each, and SharesLocated has 1. A zero value means that the tag is absent.
 const (
 	carriedMinQty = iota * 4
 	carriedMaxFloor
@@ -33,15 +43,17 @@ const (
 	carriedLocated
 )
 
-// id is a request's number as the book has it.
+// id returns the book's client id for the request's channel and UserRefNum.
 func (r *Request) id() book.ClientID { return book.ChannelID(r.Tags.UserRefIdx(), r.UserRefNum) }
 
-// origID is that of the order which a Replace means: of the same channel.
+// origID returns the book's client id for the order that a Replace refers to. That order is in the
+// same channel as the Replace.
 func (r *Request) origID() book.ClientID {
 	return book.ChannelID(r.Tags.UserRefIdx(), r.OrigUserRefNum)
 }
 
-// carryReplace packs what a Replace can change. ClOrdID has no zeros, or it would inherit bytes.
+// carryReplace returns the client id for a Replace, with the fields that a Replace can change. It
+// turns zero bytes in ClOrdID into spaces, because a zero byte would keep the old ClOrdID's byte.
 func carryReplace(r *Request) (id book.ClientID) {
 	id = r.id()
 	for i, c := range r.ClOrdID {
@@ -51,7 +63,8 @@ func carryReplace(r *Request) (id book.ClientID) {
 	return id
 }
 
-// carry packs what an Enter wants to have back. firm is that of the account.
+// carry returns the client id for an Enter, with the fields that the order's reports repeat. firm
+// is the account's default firm, which applies if the request names none.
 func carry(r *Request, firm Firm) (id book.ClientID) {
 	id = r.id()
 	id[carriedSide] = r.Side
@@ -68,8 +81,8 @@ func carry(r *Request, firm Firm) (id book.ClientID) {
 	return id
 }
 
-// Attributed gives the firm that is to be shown with the order of the id on the feed: its client
-// asked for that, and named one; false: none.
+// Attributed returns the firm that the feed shows for the order with this client id. It returns
+// false unless the order is an OUCH order with Display A (attributable) and a firm.
 func Attributed(id *book.ClientID) (Firm, bool) {
 	if id.Number() == 0 || id[carriedDisplay] != DisplayAttributable || id[carriedFirm] == 0 {
 		return Firm{}, false
@@ -77,7 +90,8 @@ func Attributed(id *book.ClientID) (Firm, bool) {
 	return Firm(id[carriedFirm:]), true
 }
 
-// pattern is what orders must carry to be meant by a mass cancel.
+// pattern returns the filter of a Mass Cancel in the form of a client id. An order matches if its
+// client id has the same value in every byte that is not zero in the pattern.
 func pattern(r *Request) (id book.ClientID) {
 	if len(Trim(r.Firm[:])) > 0 {
 		copy(id[carriedFirm:], r.Firm[:])
@@ -88,7 +102,7 @@ func pattern(r *Request) (id book.ClientID) {
 	return id
 }
 
-// carryMassCancel packs what the answer to a mass cancel repeats.
+// carryMassCancel returns the client id for a Mass Cancel, with the fields that its answer repeats.
 func carryMassCancel(r *Request) (id book.ClientID) {
 	id = carryFirm(r)
 	id[carriedSide] = r.Tags.Letter(TagSide)
@@ -99,7 +113,8 @@ func carryMassCancel(r *Request) (id book.ClientID) {
 	return id
 }
 
-// carryFirm packs the Firm that the answer to a request about the account repeats.
+// carryFirm returns the client id for a Mass Cancel, Disable or Enable, with the Firm that the
+// answer repeats.
 func carryFirm(r *Request) (id book.ClientID) {
 	id = r.id()
 	copy(id[carriedFirm:], r.Firm[:])
@@ -109,7 +124,7 @@ func carryFirm(r *Request) (id book.ClientID) {
 func firmOf(id *book.ClientID) Firm       { return Firm(id[carriedFirm:]) }
 func clOrdIDOf(id *book.ClientID) ClOrdID { return ClOrdID(id[carriedClOrdID:]) }
 
-// criteria fills the tags of the answer to a mass cancel.
+// criteria adds the tags Side and GroupID to the answer to a Mass Cancel, if the request had them.
 func (r *Report) criteria(id *book.ClientID) {
 	if id[carriedSide] != 0 {
 		r.Tags.Set(TagSide, uint64(id[carriedSide]))
@@ -119,7 +134,7 @@ func (r *Report) criteria(id *book.ClientID) {
 	}
 }
 
-// carried fills a report's fields from an order's id.
+// carried fills in the report's fields that are stored in the order's client id.
 func (r *Report) carried(id *book.ClientID) {
 	r.UserRefNum = id.Number()
 	copy(r.ClOrdID[:], id[carriedClOrdID:])
@@ -130,7 +145,8 @@ func (r *Report) carried(id *book.ClientID) {
 	}
 }
 
-// carryForAccepted packs the tags that only an Accepted repeats. expire is the order's lifetime.
+// carryForAccepted returns the OrigID for an Enter, with the tags that the Accepted report repeats.
+// expire is the order's lifetime in seconds.
 func carryForAccepted(r *Request, expire uint32) (origID book.ClientID) {
 	be := binary.BigEndian
 	be.PutUint32(origID[carriedMinQty:], uint32(r.Tags.Number(TagMinQty)))
@@ -142,7 +158,8 @@ func carryForAccepted(r *Request, expire uint32) (origID book.ClientID) {
 	return origID
 }
 
-// entered adds the tags that only an Accepted has.
+// entered adds the tags of the Enter request to an Accepted report. It reads them from the order's
+// client id and from origID, which carryForAccepted packed.
 func (r *Report) entered(id, origID *book.ClientID) {
 	for _, back := range [...]struct {
 		at  int

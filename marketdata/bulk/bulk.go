@@ -1,7 +1,8 @@
-// Package bulk paces long work for readers of market data: snapshots, whole books, replays of the
-// feed. All of it together gets a tenth of the host's processors, in short slices and in turns, so
-// that orders do not wait for a processor however many readers ask. New connections have a
-// second budget of that size.
+// Package bulk limits the processor time of long work for readers of market data, such as
+// snapshots, whole books and replays of the feed. All such work together gets a tenth of the host's
+// processor time. It runs in short slices, and the readers take turns. So orders do not wait for a
+// processor, however many readers there are. New connections have a separate budget of the same
+// size.
 package bulk
 
 import (
@@ -11,33 +12,39 @@ import (
 )
 
 const (
+	// part is the divisor for a budget's share: each budget gets 1/part of the processor time.
 	part = 10
-	// slice is how long work goes on without a pause, at least.
+	// slice is the minimum time for which a computation runs between two pauses.
 	slice = 200 * time.Microsecond
-	// credit is how much unused time may be made up for: sleeps are about so much too long.
+	// credit is how far a budget may catch up after it was not used. It makes up for sleeps, which
+	// last about this much longer than requested.
 	credit = time.Millisecond
-	// perByte is about what it takes to encode and send a byte.
+	// perByte is the estimated processor time to encode and send one byte.
 	perByte = 4 * time.Nanosecond
-	// perConnection is about what it takes to accept one and to answer its first request.
+	// perConnection is the estimated processor time to accept a connection and answer its first
+	// request.
 	perConnection = 200 * time.Microsecond
-	// stepsPerLook is after how many steps Work reads the clock.
+	// stepsPerLook is the number of calls of Work.Step between two readings of the clock.
 	stepsPerLook = 64
 )
 
-// budget says until when the time for such work is used up.
+// budget limits work to a share of the processor time. until is the time up to which the share has
+// been used up. Callers must pause until then.
 type budget struct {
 	processors int
 	mu         sync.Mutex
 	until      time.Time
 }
 
-// Newcomers have a budget of their own: behind a hundred replays each would wait for all of them.
+// process is the budget for long work, and newcomers is the budget for new connections. They are
+// separate, because otherwise each new connection would wait for all replays in progress.
 var (
 	process   = budget{processors: runtime.GOMAXPROCS(0)}
 	newcomers = budget{processors: runtime.GOMAXPROCS(0)}
 )
 
-// spend counts work, and gives how long the caller has to pause.
+// spend charges the budget with the processor time work, and returns how long the caller must
+// pause.
 func (b *budget) spend(work time.Duration, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -48,36 +55,43 @@ func (b *budget) spend(work time.Duration, now time.Time) time.Duration {
 	return max(b.until.Sub(now), 0)
 }
 
-// Send waits until so many bytes may be sent, and gives how long that was.
+// Send sleeps until the budget allows sending the given number of bytes. It returns the length of
+// that pause.
 func Send(bytes int) time.Duration {
 	pause := process.spend(time.Duration(bytes)*perByte, time.Now())
 	time.Sleep(pause)
 	return pause
 }
 
-// Admit counts a new connection, and gives how long the next one has to wait. A crowd that is let
-// in at once stands before the readers of orders in the runtime's queue.
+// Admit charges the budget for a new connection, and returns how long the caller must wait before
+// it accepts the next one. If many connections were accepted at once, their goroutines would delay
+// the goroutines that read orders.
 func Admit() time.Duration { return newcomers.spend(perConnection, time.Now()) }
 
-// Work is one long computation. The zero value is ready.
+// Work paces one long computation. The zero value is ready to use.
 type Work struct {
 	steps int
 	since time.Time
 }
 
-// Step is called for each order or message. It may sleep.
+// Step counts one small step of the computation, such as one order or message. It sleeps from time
+// to time to keep the computation within the budget.
 func (w *Work) Step() {
-	if w.steps++; w.steps%stepsPerLook == 0 {
+	w.steps++
+	if w.steps%stepsPerLook == 0 {
 		w.Pace()
 	}
 }
 
-// Pace is Step for larger steps, of some microseconds.
+// Pace is like Step, but reads the clock on every call. Use it for larger steps that take a few
+// microseconds or more.
 func (w *Work) Pace() {
 	if now := time.Now(); w.since.IsZero() {
 		w.since = now
 	} else if took := now.Sub(w.since); took >= slice {
-		time.Sleep(process.spend(min(took, 5*slice), now)) // for longer it had no processor
+		// Charge at most five slices. Any time beyond that was probably spent waiting for a
+		// processor.
+		time.Sleep(process.spend(min(took, 5*slice), now))
 		w.since = time.Now()
 	}
 }

@@ -13,6 +13,6 @@ func TestReadersShareATenthOfTheProcessors(t *testing.T) {
 				t.Fatalf("reader %d pauses for %v, want %v", reader, got, want)
 			}
 		}
-		now = now.Add(time.Hour) // quiet time is not saved up
+		now = now.Add(time.Hour) // an idle hour must not add to the budget
 	}
 }

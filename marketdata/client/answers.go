@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// answers is what the replicas of a list said to the last login at each. Those that say nothing,
-// because they are down or cannot be reached, have no vote: one replica that is down must not keep
-// a client waiting for what no other one will give.
+// answers records how each replica answered the latest login there. Replicas that are down or
+// unreachable are ignored when the answers are combined. Otherwise one dead replica would keep the
+// client retrying a login that all other replicas reject.
 type answers struct {
-	said  []error   // by address; nil: not asked yet, or the login was accepted
-	since time.Time // since when all refuse the number; zero: they do not
+	said  []error   // by address; nil if not tried yet, or if the login was accepted
+	since time.Time // since when all reachable replicas reject the feed number, or zero
 }
 
-// errNoReplica is what an address said where nobody answered.
+// errNoReplica is recorded for an address that neither accepted nor rejected the login.
 var errNoReplica = errors.New("no replica answers")
 
-// note takes in how a connection ended.
+// note records how a connection ended. place is the index of its address.
 func (a *answers) note(place int, accepted bool, err error) {
 	switch {
 	case accepted:
@@ -34,7 +34,8 @@ func (a *answers) note(place int, accepted bool, err error) {
 	}
 }
 
-// all tells whether every replica that answers says the same, and one does at least.
+// all reports whether every reachable replica has answered with the error says, and at least one
+// replica is reachable. It returns false while any address has not been tried.
 func (a *answers) all(says error) (all bool) {
 	for _, said := range a.said {
 		switch {
@@ -47,7 +48,8 @@ func (a *answers) all(says error) (all bool) {
 	return all
 }
 
-// refused is for how long all have refused the number; 0: they do not.
+// refused returns for how long all reachable replicas have been rejecting the feed number. It
+// returns 0 if they are not all rejecting it.
 func (a *answers) refused() time.Duration {
 	if a.since.IsZero() {
 		return 0

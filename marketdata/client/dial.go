@@ -11,9 +11,10 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// logIn connects to a replica's port, with TLS if there is a configuration, and sends a login.
-// hangUp closes the connection, and so does the end of the context.
-func logIn(ctx context.Context, address string, secure *tls.Config, login []byte) (conn net.Conn, hangUp func(), err error) {
+// logIn connects to a replica's port and sends the login packet. It uses TLS if secure is not nil.
+// The connection closes when the caller calls hangUp, or when the context ends.
+func logIn(ctx context.Context, address string, secure *tls.Config, login []byte) (conn net.Conn, hangUp func(),
+	err error) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	if secure == nil {
 		conn, err = dialer.DialContext(ctx, "tcp", address)
@@ -24,7 +25,10 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 		return nil, nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	hangUp = func() { stop(); conn.Close() }
+	hangUp = func() {
+		stop()
+		conn.Close()
+	}
 	if _, err := conn.Write(login); err != nil {
 		hangUp()
 		return nil, nil, err
@@ -32,19 +36,22 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 	return conn, hangUp, nil
 }
 
-// answerSilence is how long a server may say nothing in an answer. It sends no heartbeats while it
-// makes a snapshot.
+// answerSilence is the timeout for each read in readAnswer. It is long because a server sends no
+// heartbeats while it builds a snapshot.
 const answerSilence = 15 * time.Second
 
-// readAnswer passes the packets that follow a login to take, until that is done or fails. cut is
-// wrapped by the error of a connection that ends before.
-func readAnswer(conn net.Conn, core *soupbin.Client, cut error, take func(soupbin.ClientEvent) (done bool, err error)) error {
+// readAnswer reads the server's packets after a login, and passes each to take. It returns when
+// take returns true or an error, or when the login is rejected. If the connection ends before that,
+// the returned error wraps cut.
+func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
+	take func(soupbin.ClientEvent) (done bool, err error)) error {
 	buffer := make([]byte, receiveBuffer)
 	var in []byte
 	var readErr error
 	for {
 		e, used, err := core.Receive(in, 0)
-		switch in = in[used:]; {
+		in = in[used:]
+		switch {
 		case err != nil:
 			return err
 		case e.Kind == soupbin.LoginWasRejected:
@@ -64,7 +71,8 @@ func readAnswer(conn net.Conn, core *soupbin.Client, cut error, take func(soupbi
 	}
 }
 
-// backOff pauses once every address was tried without success, and returns the next pause.
+// backOff sleeps for pause, and returns the next pause: twice as long, but at most atMost (default
+// 1 s). Callers use it after each round through all addresses.
 func backOff(ctx context.Context, pause, atMost time.Duration) (time.Duration, error) {
 	select {
 	case <-time.After(pause):
@@ -74,7 +82,7 @@ func backOff(ctx context.Context, pause, atMost time.Duration) (time.Duration, e
 	}
 }
 
-// notify calls a setting Notice, which may be nil.
+// notify calls the callback notice, unless it is nil.
 func notify(notice func(Notice), n Notice) {
 	if notice != nil {
 		notice(n)

@@ -1,53 +1,68 @@
-// Package client is the subscriber's side of the feed: one stream of messages in order, each once,
-// from any of the replicas that publish it.
+// Package client subscribes to the market data feed. It delivers each message once and in order,
+// from any of the replicas that publish the feed.
 //
-//	soup.go         Soup: over SoupBinTCP; after a lost connection it continues at the next replica
-//	mold.go         Mold: from MoldUDP64 lines, merged; it requests messages that were lost on all of them
-//	silence.go      what a Mold does while its lines send nothing
-//	dial.go         logins, and the pauses between them
-//	answers.go      the replicas' answers to logins, when some replicas are down
+// Soup reads the feed over SoupBinTCP. Mold reads it from MoldUDP64 lines, where a line is one
+// replica's copy of the feed in datagrams. Both have a method Run, which calls a handler for each
+// message until the context or the feed session ends. Market runs a Soup or a Mold, and also
+// maintains the order books with package depth.
+//
+//	soup.go         Soup, which continues at the next replica after a lost connection
+//	mold.go         Mold, which merges lines and requests the messages that all lines lost
+//	silence.go      what a Mold does while its lines bring no messages
+//	dial.go         connecting, logging in, and pausing between attempts
+//	answers.go      combines the replicas' answers to logins when some replicas are down
 //	stale_check.go  detects that a Soup's replica is cut off from the others
-//	snapshot.go     Snapshot: the books, and the number of the next message
-//	market.go       Market: the books from a snapshot or from the first message, and every message after that
+//	snapshot.go     Snapshot, which fetches the books and the feed number to continue at
+//	market.go       Market, which applies the feed to a snapshot or to empty books
 //
-// Soup and Mold have a Run method that calls a handler for each message until the context or the
-// session ends. Market has one too, and also keeps books of package depth.
+// # When messages do not arrive
 //
-// # When messages do not come
-//
-//	all lines lose packets               up to 1,048,576 later messages are kept, and up to 32 requests are under way
-//	a message is kept nowhere, or        after 2 s new books are taken from a snapshot
-//	the gap grows
-//	a replica of the list is down        the others' answers count: a wrong password, or a number that nobody keeps, is an error
-//	no message for 2 s                   the other replicas are asked for their last number; one that has more is the next source
-//	no message on any line for 1 s       the next one is requested from the request servers, and the client continues with them
-//	the last messages of a session are   the lines repeat its end, and they are requested, also after the next session has begun
-//	lost
-//	a new session, without the end of    Market begins anew; Soup and Mold end with ErrNewSession
-//	the old one
+//   - If all lines lose a packet, Mold requests the lost messages. It buffers up to 1,048,576 later
+//     messages, and has up to 32 requests in progress.
+//   - If no replica has the next message for 2 s, or a very large gap keeps growing, a Market with
+//     a Snapshot starts again from a new snapshot.
+//   - If a replica is down, only the answers of the other replicas count. So a wrong password still
+//     ends Run, and so does a feed number that no replica keeps (see Soup.NotServedAfter).
+//   - If Soup gets no message for 2 s, it asks the other replicas for their next feed number. If
+//     one of them is ahead, Soup continues at that replica.
+//   - If Mold gets no message on any line for 1 s, it asks the request servers for the next
+//     message. It continues from their answers for as long as the lines bring nothing new.
+//   - If the last messages of a session are lost, Mold learns of them from the End of Session
+//     packets that the lines repeat. It requests those messages, even after the next session has
+//     begun.
+//   - If a new session begins and the end of the old session was not received, Soup and Mold return
+//     ErrNewSession. Market starts again in the new session, unless it was set to one particular
+//     session.
 package client
 
-// Handler is called for each message of the feed. The bytes are valid only during the call. Numbers
-// have no gap. A slow handler loses nothing: over SoupBinTCP the server waits, over MoldUDP64 lost
-// messages are requested again. An error ends Run.
+// Handler is called for each message of the feed, with its feed number. Feed numbers have no gaps.
+// The message's bytes are valid only during the call. If the handler returns an error, Run ends
+// with that error.
+//
+// A slow handler does not cause gaps. Over SoupBinTCP the server waits for the client, and over
+// MoldUDP64 the client requests the messages that it lost.
 type Handler func(number uint64, message []byte) error
 
-// NoticeKind is a change in where the feed comes from.
+// NoticeKind says what a Notice is about.
 type NoticeKind uint8
 
 const (
-	// Connected: Address accepted the login; Number is the next message.
+	// Connected means that the replica at Address accepted the login. Number is the feed number of
+	// the next message.
 	Connected NoticeKind = 1 + iota
-	// Disconnected: the connection to Address was lost or failed, because of Err. The next address
-	// follows.
+	// Disconnected means that the connection to Address failed or was lost. Err has the cause. The
+	// client normally tries the next address.
 	Disconnected
-	// Requested: messages from Number on were lost on every line and are requested from Address.
+	// Requested means that every line lost the messages from feed number Number on, and that the
+	// client has requested them from Address.
 	Requested
-	// SnapshotTaken: Address sent the books; Number is the next message of the feed.
+	// SnapshotTaken means that the replica at Address sent a complete snapshot. Number is the feed
+	// number at which to continue.
 	SnapshotTaken
 )
 
-// Notice is such a change.
+// Notice describes an event in the client's contact with the replicas, for logs and status
+// displays.
 type Notice struct {
 	Kind    NoticeKind
 	Address string

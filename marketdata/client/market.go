@@ -10,38 +10,42 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// Market follows a feed and keeps its books.
+// Market follows the feed and maintains its order books. It works in these steps:
 //
-//  1. With a Snapshot, the lines are joined, the books are taken, and what comes below the
-//     snapshot's number is dropped. Without one, the feed is read from its first message.
-//  2. Every message is applied to the books, then handed on.
-//  3. When a message cannot be had any more from anywhere, or the feed goes on in a new session,
-//     the books are taken anew.
+//  1. If Snapshot is set, Market fetches the books, and continues at the snapshot's feed number.
+//     With a Mold, it subscribes to the lines first, and later drops the messages that the snapshot
+//     already includes. Without a Snapshot, Market reads the feed from its first message.
+//  2. Market applies each message to the books, and then calls Handle.
+//  3. It starts again at step 1 if the feed has moved to a new session without ending the old one,
+//     unless a particular session was requested. With a Snapshot, it also starts again if no
+//     replica has the next message.
 type Market struct {
-	// Soup or Mold is where the messages come from, one of the two. Run sets its From, Session and
-	// Join.
+	// Exactly one of Soup and Mold must be set, as the source of the messages. Run overwrites the
+	// source's settings for where to start: From, FromNow, Session and Join.
 	Soup *Soup
 	Mold *Mold
-	// Snapshot is where the books are taken from at the start. Nil: nowhere, the feed is read from
-	// its first message.
+	// Snapshot, if not nil, is the source of the initial books. If it is nil, Market builds the
+	// books from the feed's first message.
 	Snapshot *Snapshot
-	// Guard, if not nil, is held while the books change and while Begun and Handle run: who locks
-	// it sees the books between two messages.
+	// Guard, if not nil, is locked while the books change, and while Begun and Handle run. Another
+	// goroutine can lock Guard to read the books between two messages.
 	Guard sync.Locker
-	// Begun, if not nil, is told of the books at the start, and again whenever they had to be taken
-	// anew; next is the number of the first message to be applied to them. They are the feed's
-	// until the next call.
+	// Begun, if not nil, is called with the books at the start, and with the new books each time
+	// Market starts again. next is the feed number of the first message that will be applied to
+	// them. Market keeps these books up to date until it calls Begun again.
 	Begun func(books *depth.Builder, next uint64)
-	// Handle gets every message after it was applied, and what it changed. Its bytes are valid only
-	// during the call; an error ends Run.
+	// Handle, if not nil, is called with each message and its change, after the message was
+	// applied. The message's bytes are valid only during the call. An error ends Run.
 	Handle func(number uint64, message []byte, change *depth.Change) error
 }
 
-// lostAfter is how long a message may not be had from anywhere before the books are taken anew.
+// lostAfter is how long a Market waits for a message that no replica provides, before it fetches a
+// new snapshot.
 const lostAfter = 2 * time.Second
 
-// Run follows the feed until the context ends (its error is returned), the session ends (nil),
-// Handle fails (its error), or the feed makes no sense (the error of package depth).
+// Run follows the feed. It returns nil when the session ends, and the context's error when the
+// context ends. It returns an error if Handle fails, if a message contradicts the books (see
+// package depth), or if the Soup, Mold or Snapshot gives up.
 func (m *Market) Run(ctx context.Context) error {
 	if (m.Soup == nil) == (m.Mold == nil) {
 		return errors.New("feed client: a market needs either a Soup or a Mold")
@@ -63,12 +67,12 @@ func (m *Market) Run(ctx context.Context) error {
 	}
 }
 
-// follow takes the books and goes on from there, until it can go no further.
+// follow gets the initial books, and applies the feed to them until the Soup or Mold returns.
 func (m *Market) follow(ctx context.Context) error {
 	var books *depth.Builder
 	guard := m.Guard
 	if guard == nil {
-		guard = new(sync.Mutex) // nobody else looks at the books
+		guard = new(sync.Mutex) // no other goroutine reads the books
 	}
 	begin := func(ctx context.Context) (from uint64, session string, err error) {
 		if m.Snapshot == nil {
@@ -104,7 +108,8 @@ func (m *Market) follow(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if m.Soup.From, m.Soup.FromNow = from, false; session != "" {
+		m.Soup.From, m.Soup.FromNow = from, false
+		if session != "" {
 			m.Soup.Session = session
 		}
 		if m.Snapshot != nil && m.Soup.NotServedAfter == 0 {

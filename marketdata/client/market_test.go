@@ -21,7 +21,7 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// orders makes a day of messages: they rest, and go.
+// orders generates a random feed in which orders enter and leave the book.
 type orders struct {
 	random      *rand.Rand
 	number, ref uint64
@@ -47,14 +47,14 @@ func (o *orders) next() []byte {
 	return itch.Append(nil, &m)
 }
 
-// venue is some replicas with the same feed: every port of each.
+// venue simulates several replicas that publish the same feed, each with all its market data ports.
 type venue struct {
 	t       *testing.T
 	day     *orders
 	stores  []*feed.Store
 	servers []*marketdata.Server
 	keepers []*glimpse.Keeper
-	books   *depth.Builder // what a reader of everything has
+	books   *depth.Builder // the expected books, built from every published message
 
 	soup, requests, snapshots, lines []string
 }
@@ -67,7 +67,7 @@ func openVenue(t *testing.T, replicas int, maxBytes int64) *venue {
 	return v
 }
 
-// open adds a replica with this store.
+// open adds a replica that serves the given store.
 func (v *venue) open(store *feed.Store) {
 	t, day := v.t, session(v.t, "DAY0001")
 	must := func(err error) {
@@ -112,7 +112,7 @@ func (v *venue) open(store *feed.Store) {
 	v.lines, v.keepers = append(v.lines, line), append(v.keepers, keeper)
 }
 
-// publish adds messages on every replica.
+// publish generates the given number of messages, and publishes them on every replica.
 func (v *venue) publish(messages int) {
 	for range messages {
 		m := v.day.next()
@@ -135,8 +135,8 @@ func contentOf(b *depth.Builder) (all []string) {
 	return all
 }
 
-// following runs a market until it has message last, while more is published, and compares its
-// books.
+// following runs m until it has received the feed number last, and then compares its books with the
+// expected books. It returns the feed numbers with which m called Begun.
 func (v *venue) following(m *Market, last uint64, begin func(*depth.Builder, uint64)) (begun []uint64) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -174,7 +174,8 @@ func (v *venue) following(m *Market, last uint64, begin func(*depth.Builder, uin
 	return begun
 }
 
-// inBackground publishes messages up to number last, a few at a time.
+// inBackground starts a goroutine that publishes messages in small batches, up to the feed number
+// last.
 func (v *venue) inBackground(last uint64) (done chan struct{}) {
 	done = make(chan struct{})
 	go func() {
@@ -208,7 +209,8 @@ func TestALateJoinerOverSoupBinTCP(t *testing.T) {
 	}
 }
 
-// followingAfter is following, but compares with the books when all is published.
+// followingAfter is like following, but waits for the channel publishing to close before it
+// compares the books.
 func (v *venue) followingAfter(publishing chan struct{}, m *Market, last uint64) []uint64 {
 	v.t.Helper()
 	handle := m.Handle
@@ -224,8 +226,8 @@ func (v *venue) followingAfter(publishing chan struct{}, m *Market, last uint64)
 	return v.following(m, last, nil)
 }
 
-// TestALateJoinerOnLinesThatLosePackets joins the lines first, then takes the snapshot: both lines
-// lose a tenth.
+// TestALateJoinerOnLinesThatLosePackets starts a Market in the middle of the feed. The Market
+// subscribes to two lines and then fetches a snapshot. Each line loses a tenth of its packets.
 func TestALateJoinerOnLinesThatLosePackets(t *testing.T) {
 	v := openVenue(t, 2, 1<<30)
 	v.publish(3000)
@@ -267,13 +269,14 @@ func TestTheFirstMessageOnWithoutASnapshot(t *testing.T) {
 	}
 }
 
-// TestBooksAreTakenAnewWhenAMessageCannotBeHad: between the snapshot and the first message so much
-// is published that this one is kept nowhere.
+// TestBooksAreTakenAnewWhenAMessageCannotBeHad publishes so many messages right after the snapshot
+// that the store drops the message that the client needs next. The Market must fetch a second
+// snapshot.
 func TestBooksAreTakenAnewWhenAMessageCannotBeHad(t *testing.T) {
 	for _, over := range []string{"SoupBinTCP", "MoldUDP64"} {
 		v := openVenue(t, 1, 0)
 		v.publish(100)
-		const last = 120_000 // the store keeps two chunks of 32,768 at most
+		const last = 120_000 // the store keeps at most two chunks of 32,768 messages
 		var times atomic.Int32
 		m := &Market{Snapshot: &Snapshot{Addresses: v.snapshots}}
 		begin := func(*depth.Builder, uint64) {
@@ -283,7 +286,7 @@ func TestBooksAreTakenAnewWhenAMessageCannotBeHad(t *testing.T) {
 			}
 			for v.day.number < last-1 {
 				v.publish(int(min(10_000, last-1-v.day.number)))
-				image, err := v.keepers[0].Image(context.Background()) // it keeps up
+				image, err := v.keepers[0].Image(context.Background()) // wait for the snapshot keeper to catch up
 				if err != nil {
 					t.Error(err)
 					return
@@ -295,7 +298,7 @@ func TestBooksAreTakenAnewWhenAMessageCannotBeHad(t *testing.T) {
 			m.Soup = &Soup{Addresses: v.soup, NotServedAfter: 20 * time.Millisecond, RetryAfter: time.Millisecond}
 		} else {
 			m.Mold = &Mold{Lines: v.lines, RequestServers: v.requests, RequestAgain: 2 * time.Millisecond, LostAfter: 50 * time.Millisecond,
-				// heartbeats tell that something is missing
+				// Let only heartbeats through at first, so that the client sees the gap.
 				Drop: func(b []byte) bool { return times.Load() == 1 && b[18]|b[19] != 0 }}
 		}
 		begun := v.following(m, last, begin)

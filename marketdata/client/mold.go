@@ -15,44 +15,64 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// Mold follows the feed from MoldUDP64 lines. Zero settings mean the defaults.
+// Mold.Run works in these steps:
+//
+//  1. It opens a socket for each line, and one socket for requests. It then calls Join, if that is
+//     set.
+//  2. One goroutine reads each socket. Under merge.mu, it passes each datagram to a
+//     moldudp64.Receiver, which drops duplicates and puts the messages in order. The same goroutine
+//     then calls the handler.
+//  3. After each datagram, and every gapInterval, the client requests the messages that all lines
+//     have lost. It changes to the next request server if a request gets no answer.
+//  4. If the lines bring no new messages, the rules in silence.go apply.
+
+// Mold follows the feed on MoldUDP64 lines. A line is one replica's copy of the feed in datagrams.
+// A setting that is zero has its default value.
 type Mold struct {
-	// Lines are the addresses to hear: a multicast group to join, or an own address that a replica
-	// sends to.
+	// Lines lists the addresses on which to receive. Each is a multicast group to join, or a local
+	// address to which a replica sends.
 	Lines []string
-	// Interface to join groups on; empty: the system's choice.
+	// Interface names the network interface on which to join multicast groups. If it is empty, the
+	// operating system chooses one.
 	Interface string
-	// RequestServers are asked for what every line lost, the next one when one does not answer.
-	// None: Run fails at the first loss.
+	// RequestServers lists the servers from which to request messages that all lines have lost. If
+	// a server does not answer, Run asks the next one. Without request servers, Run returns ErrLost
+	// at the first such loss.
 	RequestServers []string
-	// Session wanted; empty: the active one, or an ended one if the lines have no other.
+	// Session is the id of the feed session to follow. If it is empty, Run follows the current
+	// session, or an ended session if the lines carry no other.
 	Session string
-	// From is the number of the first message wanted (default 1); FromNow begins with the first
-	// packet.
+	// From is the feed number of the first message to deliver (default 1). If FromNow is true, Run
+	// ignores From and starts with the first packet that arrives.
 	From    uint64
 	FromNow bool
-	// RequestAfter and RequestAgain: see moldudp64.ReceiverConfig.
+	// RequestAfter is how long Run waits for another line to fill a gap before it sends a request.
+	// RequestAgain is how long it waits for the answer before it repeats the request.
+	// moldudp64.ReceiverConfig has the defaults.
 	RequestAfter, RequestAgain time.Duration
-	// LostAfter ends Run with ErrLost when no request server has given the next message for so
-	// long, or when so much is missing that the receiver falls further behind (default: never).
+	// LostAfter makes Run return ErrLost if no request server has provided the next message for
+	// this long. Run also returns ErrLost if it is more than about a million messages behind, and
+	// that backlog has grown over this time. By default, Run keeps trying.
 	LostAfter time.Duration
-	// Join, if not nil, is called once the lines are heard and gives the first number wanted and
-	// its session (empty: Session) in place of From: those of a snapshot. What comes meanwhile
-	// waits in the sockets, and what they cannot hold is asked for.
+	// Join, if not nil, is called once the lines' sockets are open, typically to fetch a snapshot.
+	// Its results replace From and Session, but an empty session keeps the setting Session.
+	// Datagrams that arrive during the call wait in the sockets. If the sockets overflow, Run
+	// requests the lost messages.
 	Join func(ctx context.Context) (from uint64, session string, err error)
-	// Notice, if not nil, is told of requests.
+	// Notice, if not nil, is called for each request for lost messages.
 	Notice func(Notice)
-	// Capture, if not nil, gets every datagram that comes, its length in two bytes before it, the
-	// higher one first. Its error ends Run.
+	// Capture, if not nil, gets a copy of every received datagram, preceded by its length as two
+	// big-endian bytes. A write error ends Run.
 	Capture io.Writer
-	// Drop, if not nil, is asked for every datagram of a line whether to act as if it had been lost
-	// on the way: for drills.
+	// Drop, if not nil, is called for each datagram of a line. If it returns true, Run treats the
+	// datagram as lost. It is meant for fault injection tests.
 	Drop func(datagram []byte) bool
 
 	running atomic.Pointer[merge]
 }
 
-// Status counts what the Run under way, or the last one, saw. Not to be called by the handler.
+// Status returns the counters of the current or the last Run. The handler must not call Status,
+// because that would deadlock.
 func (m *Mold) Status() (s moldudp64.ReceiverStatus) {
 	if r := m.running.Load(); r != nil {
 		r.mu.Lock()
@@ -63,28 +83,29 @@ func (m *Mold) Status() (s moldudp64.ReceiverStatus) {
 }
 
 const (
-	// gapInterval is how often a gap is looked at while nothing comes.
+	// gapInterval is how often the client checks for due requests, even if no datagram arrives.
 	gapInterval = 2 * time.Millisecond
-	// socketBuffer is asked of the system for each line: some thousand packets.
+	// socketBuffer is the receive buffer size that the client requests for each line. It holds a
+	// few thousand packets.
 	socketBuffer = 4 << 20
 	largestUDP   = 1 << 16
-	// serverPatience is how long a request server may leave requests unanswered before another one
-	// is asked.
+	// serverPatience is the minimum time between two changes of the request server after unanswered
+	// requests, unless RequestAgain is set.
 	serverPatience = 100 * time.Millisecond
-	// hopeless is how many messages a receiver may be behind, and fall further behind, while
-	// requests still help: what it keeps itself.
+	// hopeless is the backlog, in messages, above which the client gives up if the backlog keeps
+	// growing. It equals the number of messages that the receiver can buffer after a gap.
 	hopeless = 1 << 20
 )
 
 var (
-	// ErrLost is a message that no line brought and no request server gave.
+	// ErrLost means that a message arrived on no line, and that no request server provided it.
 	ErrLost = errors.New("a message was lost on every line, and no request server has it")
-	// ErrNewSession ends a Run: the feed goes on in another session, and this one's end was not
-	// received. A new Run begins with the new one.
+	// ErrNewSession means that the feed has begun a new session, and that the client did not
+	// receive the end of the old session. A new Run with an empty Session follows the new session.
 	ErrNewSession = errors.New("the feed has begun a new session")
 )
 
-// merge is one Run of a Mold.
+// merge holds the state of one call of Mold.Run, which merges the lines into one stream.
 type merge struct {
 	mold    *Mold
 	config  moldudp64.ReceiverConfig
@@ -95,11 +116,11 @@ type merge struct {
 	mu       sync.Mutex
 	receiver *moldudp64.Receiver
 	handler  Handler
-	server   int       // whom to ask
-	changed  time.Time // when that was another one
-	stuckAt  uint64    // the next message when the last request was sent, and since when it is that
+	server   int       // index in servers of the server that gets the requests
+	changed  time.Time // when changeServer last moved to another server
+	stuckAt  uint64    // the next feed number at the last check; it has not changed since stuck
 	stuck    time.Time
-	backlog  uint64 // how far behind the receiver was at the time looked
+	backlog  uint64 // how many messages the receiver was behind at the time in looked
 	looked   time.Time
 	silence  silence
 	captured []byte
@@ -108,8 +129,9 @@ type merge struct {
 	err      error
 }
 
-// Run calls the handler with every message, from one goroutine at a time, until the context ends
-// (its error is returned), the session ends (nil), or the handler fails (its error).
+// Run calls the handler for every message of the feed session, from one goroutine at a time. It
+// returns nil when the session ends, the context's error when the context ends, and the handler's
+// error if the handler fails. It can also return ErrLost or ErrNewSession.
 func (m *Mold) Run(ctx context.Context, handler Handler) error {
 	if len(m.Lines) == 0 {
 		return errors.New("feed client: no line to receive")
@@ -133,7 +155,7 @@ func (m *Mold) Run(ctx context.Context, handler Handler) error {
 	return r.run(ctx)
 }
 
-// run opens the sockets and waits for the end.
+// run opens the sockets, starts their readers, and runs the timers until Run has to return.
 func (r *merge) run(ctx context.Context) error {
 	var conns []*net.UDPConn
 	var readers sync.WaitGroup
@@ -186,7 +208,7 @@ func (r *merge) run(ctx context.Context) error {
 	}
 }
 
-// join asks where to begin.
+// join calls Mold.Join, and sets the receiver's first feed number and session from its results.
 func (r *merge) join(ctx context.Context) error {
 	from, session, err := r.mold.Join(ctx)
 	if err != nil {
@@ -199,7 +221,7 @@ func (r *merge) join(ctx context.Context) error {
 	return err
 }
 
-// hear opens a line's socket.
+// hear opens the socket for a line, and joins the multicast group if the address is one.
 func hear(line, interfaceName string) (*net.UDPConn, error) {
 	at, err := net.ResolveUDPAddr("udp", line)
 	if err != nil {
@@ -220,11 +242,12 @@ func hear(line, interfaceName string) (*net.UDPConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetReadBuffer(socketBuffer) // what the system grants; the rest is asked for again
+	_ = conn.SetReadBuffer(socketBuffer) // best effort: messages that overflow the buffer are requested
 	return conn, nil
 }
 
-// read takes a socket's datagrams until it is closed.
+// read handles a socket's datagrams until the socket is closed. line is false for the socket that
+// receives the answers to requests.
 func (r *merge) read(conn *net.UDPConn, line bool) {
 	buf := make([]byte, largestUDP)
 	for {
@@ -233,7 +256,7 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 			return
 		}
 		if err != nil {
-			continue // of an earlier request: that server is gone
+			continue // an earlier request caused this error, because its server is down
 		}
 		if line && r.mold.Drop != nil && r.mold.Drop(buf[:n]) {
 			continue
@@ -244,7 +267,8 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 	}
 }
 
-// take takes a datagram from a socket.
+// take captures a datagram and passes it to receive. While no session has been chosen, it holds
+// back End of Session packets (see silence.go). The caller must hold r.mu.
 func (r *merge) take(datagram []byte, line bool) {
 	if r.ended {
 		return
@@ -261,8 +285,9 @@ func (r *merge) take(datagram []byte, line bool) {
 	}
 }
 
-// receive hands a datagram to the receiver and what comes of it to the handler. A datagram that is
-// none of the feed's is passed over.
+// receive passes a datagram to the receiver, and calls the handler for each message that is then
+// next in order. It ignores an invalid datagram. It also ignores a datagram of another session,
+// unless the current session has been silent for so long that it must have ended.
 func (r *merge) receive(datagram []byte, line bool) {
 	if err := r.receiver.Receive(datagram, r.now()); err != nil {
 		if errors.Is(err, moldudp64.ErrSession) && line && r.silence.over() {
@@ -286,7 +311,8 @@ func (r *merge) receive(datagram []byte, line bool) {
 	r.askInSilence()
 }
 
-// ask sends the requests that are due.
+// ask sends the due requests for lost messages. It ends Run with ErrLost if there is no request
+// server, or if requests no longer help.
 func (r *merge) ask() {
 	if r.ended {
 		return
@@ -306,21 +332,23 @@ func (r *merge) ask() {
 	}
 }
 
-// send sends a request to the server whose turn it is. It gets lost like any datagram.
+// send sends a request to the current request server, and returns that server's address. It ignores
+// errors, because the client has to repeat lost requests anyway.
 func (r *merge) send(q *moldudp64.Request) netip.AddrPort {
 	to := r.servers[r.server]
 	_, _ = r.asking.WriteToUDPAddrPort(q.AppendTo(nil), to)
 	return to
 }
 
-// changeServer makes the next one be asked, once for all requests that one server did not answer.
+// changeServer moves to the next request server. Many requests to a dead server time out together,
+// so it moves at most once in each timeout period.
 func (r *merge) changeServer() {
 	if now := time.Now(); now.Sub(r.changed) >= cmp.Or(max(r.config.RequestAgain, 0), serverPatience) {
 		r.server, r.changed = (r.server+1)%len(r.servers), now
 	}
 }
 
-// lost tells whether what is missing cannot be had in time.
+// lost reports whether the client should give up on the missing messages. See Mold.LostAfter.
 func (r *merge) lost() bool {
 	limit, next, now := r.mold.LostAfter, r.receiver.NextNumber(), time.Now()
 	if next != r.stuckAt {
@@ -331,14 +359,15 @@ func (r *merge) lost() bool {
 	}
 	if now.Sub(r.looked) > limit {
 		before, behind := r.backlog, r.receiver.Behind()
-		if r.backlog, r.looked = behind, now; before > hopeless && behind > before {
+		r.backlog, r.looked = behind, now
+		if before > hopeless && behind > before {
 			return true
 		}
 	}
 	return now.Sub(r.stuck) > limit
 }
 
-// end ends Run; the first reason counts.
+// end makes Run return err. Only the first call has an effect.
 func (r *merge) end(err error) {
 	if !r.ended {
 		r.ended, r.err = true, err

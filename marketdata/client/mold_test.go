@@ -14,7 +14,8 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// lossy passes datagrams on to an address, but for some.
+// lossy starts a UDP relay that forwards datagrams to the address to, and drops the fraction loss
+// of them at random. It returns the relay's address.
 func lossy(t *testing.T, to string, seed uint64, loss float64) netip.AddrPort {
 	t.Helper()
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
@@ -39,7 +40,7 @@ func lossy(t *testing.T, to string, seed uint64, loss float64) netip.AddrPort {
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort()
 }
 
-// freePort gives an address that nobody listens on.
+// freePort returns a UDP address on which nothing is listening.
 func freePort(t *testing.T) string {
 	t.Helper()
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
@@ -50,8 +51,8 @@ func freePort(t *testing.T) string {
 	return conn.LocalAddr().String()
 }
 
-// TestTwoLinesThatLosePackets: two replicas publish a line each, packed differently; both lines
-// lose a fifth; the first request server is dead.
+// TestTwoLinesThatLosePackets merges the lines of two replicas, which pack the messages
+// differently. Each line loses a fifth of its packets, and the first request server is down.
 func TestTwoLinesThatLosePackets(t *testing.T) {
 	const messages = 20_000
 	day := session(t, "DAY0001")

@@ -18,12 +18,14 @@ import (
 	"exchange/testnet"
 )
 
-// A subscriber comes back by itself, to the right books, also while one of the replicas that it
-// knows is down: nobody listens at deadTCP.
+// The tests in this file check that a subscriber recovers by itself and ends up with the correct
+// books, even while one of the replicas in its list is down.
+
+// deadTCP is an address on which nothing listens. It stands for a replica that is down.
 const deadTCP = "127.0.0.1:1"
 
-// site is one replica with every port of the feed, and its orders. It can be stopped, and another
-// session can begin at the same ports.
+// site is one replica with all its market data ports, and a generator of orders. A test can stop
+// it, and then begin another session on the same ports.
 type site struct {
 	t                         *testing.T
 	soup, snapshots, requests string
@@ -37,7 +39,7 @@ func openSite(t *testing.T) *site {
 	return &site{t: t, soup: testnet.Address(t, "127.0.0.1"), snapshots: testnet.Address(t, "127.0.0.1"), requests: "127.0.0.1:0", line: freePort(t)}
 }
 
-// begin opens the ports for a session.
+// begin opens the ports, and serves a new feed session with the given id.
 func (s *site) begin(name string) {
 	s.t.Helper()
 	day := session(s.t, name)
@@ -81,7 +83,8 @@ func (s *site) publish(messages int) {
 	s.store.Publish()
 }
 
-// until publishes a little now and then until something holds.
+// until keeps publishing single messages until holds returns true. It fails the test after a
+// timeout.
 func (s *site) until(what string, holds func() bool) {
 	s.t.Helper()
 	for deadline := time.Now().Add(patience); !holds(); time.Sleep(2 * time.Millisecond) {
@@ -92,8 +95,8 @@ func (s *site) until(what string, holds func() bool) {
 	}
 }
 
-// TestAReplicaThatIsCutOffIsLeft: the first replica gets no more messages and goes on with
-// heartbeats; the one after it is down; the third one has news.
+// TestAReplicaThatIsCutOffIsLeft checks that a Soup changes to a replica that has newer messages.
+// The first replica sends only heartbeats, the second is down, and the third has new messages.
 func TestAReplicaThatIsCutOffIsLeft(t *testing.T) {
 	t.Parallel()
 	cutOff, other := openSite(t), openSite(t)
@@ -111,7 +114,8 @@ func TestAReplicaThatIsCutOffIsLeft(t *testing.T) {
 	<-ended
 }
 
-// TestAQuietMarketIsNoReasonToLeave: no replica has news, so the connection stays.
+// TestAQuietMarketIsNoReasonToLeave checks that a Soup keeps its connection if no replica has new
+// messages.
 func TestAQuietMarketIsNoReasonToLeave(t *testing.T) {
 	t.Parallel()
 	first, other := openSite(t), openSite(t)
@@ -132,8 +136,8 @@ func TestAQuietMarketIsNoReasonToLeave(t *testing.T) {
 	}
 }
 
-// TestOneReplicaDownDoesNotHideWhatTheOthersSay: wherever the replica that is down stands in the
-// list.
+// TestOneReplicaDownDoesNotHideWhatTheOthersSay checks that Run returns the error from the live
+// replicas, wherever the dead replica is in the list.
 func TestOneReplicaDownDoesNotHideWhatTheOthersSay(t *testing.T) {
 	t.Parallel()
 	r := newReplica(t, marketdata.ServerConfig{Username: "alice", Password: "secret"})
@@ -153,7 +157,8 @@ func TestOneReplicaDownDoesNotHideWhatTheOthersSay(t *testing.T) {
 	}
 }
 
-// TestASnapshotForAWrongUser is refused by all that answer, and Take says so.
+// TestASnapshotForAWrongUser checks that Take returns an error if all reachable replicas reject the
+// user.
 func TestASnapshotForAWrongUser(t *testing.T) {
 	t.Parallel()
 	keeper := glimpse.NewKeeper(feed.NewStore(0), glimpse.KeeperConfig{})
@@ -176,8 +181,8 @@ func TestASnapshotForAWrongUser(t *testing.T) {
 	}
 }
 
-// TestANewSessionEndsRun: a Run stays in its session. It says so when that is over, and not before
-// a session that was asked for has begun.
+// TestANewSessionEndsRun checks that Run returns ErrNewSession when its session has been replaced.
+// If the requested session has not begun yet, Run waits for it instead.
 func TestANewSessionEndsRun(t *testing.T) {
 	t.Parallel()
 	s := openSite(t)
@@ -201,8 +206,9 @@ func TestANewSessionEndsRun(t *testing.T) {
 	s.until("the session that was asked for begins", func() bool { return at.Load() > 10 })
 }
 
-// TestAMarketGoesOnInTheNextSession: the cluster is stopped without an end of its session, and the
-// next day's begins at the same ports. One replica of the lists is down.
+// TestAMarketGoesOnInTheNextSession stops the replica without an End of Session, and begins the
+// next day's session on the same ports. The Market must continue in the new session, although one
+// replica in its lists is down.
 func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 	t.Parallel()
 	for _, over := range []string{"SoupBinTCP", "MoldUDP64"} {
@@ -242,8 +248,8 @@ func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 	}
 }
 
-// TestALineWhoseReplicaIsGone: the only line that is heard falls silent with its replica. The
-// request server of another one has the rest.
+// TestALineWhoseReplicaIsGone stops the replica of the client's only line. The client must get the
+// remaining messages from another replica's request server.
 func TestALineWhoseReplicaIsGone(t *testing.T) {
 	t.Parallel()
 	gone, other := openSite(t), openSite(t)
@@ -263,8 +269,9 @@ func TestALineWhoseReplicaIsGone(t *testing.T) {
 	<-ended
 }
 
-// TestFromNowOnAtAReplicaThatComesBack: its store is empty until it has taken over another's, which
-// has the day so far.
+// TestFromNowOnAtAReplicaThatComesBack connects with FromNow while a restarted replica still has an
+// empty store. That replica then copies the day's feed from another one. The client must not
+// receive those old messages.
 func TestFromNowOnAtAReplicaThatComesBack(t *testing.T) {
 	t.Parallel()
 	back, other := openSite(t), openSite(t)

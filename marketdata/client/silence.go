@@ -6,23 +6,28 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// silence is what a Mold makes of lines that bring nothing. The market may be quiet; or the
-// replicas whose lines are heard are gone, or cut off from the others; or the feed goes on in a new
-// session.
+// silence holds the timers with which a Mold handles lines that bring no new messages. There are
+// three possible causes: the market is quiet, the lines' replicas are down or cut off from the
+// cluster, or the feed has begun a new session. These rules apply:
 //
-//  1. After askAfter without news a request server is asked for the next message, again and again,
-//     one server after the other. As long as answers bring news, and no line does, the stream goes
-//     on that way.
-//  2. Packets of another session, and none of this one for sessionOver, end the Run: heartbeats of
-//     a living session come every second. Answers that bring news count as its packets.
-//  3. The lines repeat the end of a session for a while, between the packets of the next one. So a
-//     Run that may take any session takes an ended one only if no other comes within onlyEnds.
+//  1. After askAfter without a new message, the client asks a request server for the next message.
+//     It repeats this every askAfter, each time with the next server. While the answers have new
+//     messages and the lines do not, the client keeps reading the feed through requests.
+//  2. A live session sends a heartbeat every second. So if a packet of another session arrives
+//     after sessionOver without a packet of this session, Run returns ErrNewSession. An answer with
+//     new messages counts as a packet of this session.
+//  3. The lines repeat an old session's End of Session packet for a while, between the packets of
+//     the new session. So if Run may choose any session, it chooses an ended session only if no
+//     other session appears within onlyEnds.
 type silence struct {
-	// last new message on a line, last one in an answer, last request
+	// news is when a line last brought a new message, and answered is when an answer to a request
+	// last did. asked is when askInSilence last sent a request.
 	news, answered, asked time.Time
-	// last packet of this session on a line; zero: the session was not met yet
+	// own is when a line last brought a packet of this session. It is zero until the session is
+	// known to exist.
 	own time.Time
-	// end is the last end that came while no session was chosen; endsSince is when the first did.
+	// end is the latest End of Session packet that arrived before a session was chosen. endsSince
+	// is when the first such packet arrived.
 	end       []byte
 	endsSince time.Time
 }
@@ -33,14 +38,17 @@ const (
 	onlyEnds    = 1500 * time.Millisecond
 )
 
-// begin starts the clocks. met: the session is known to have been there.
+// begin starts the timers. met is true if the session is already known to exist, for example from a
+// snapshot.
 func (s *silence) begin(met bool) {
-	if s.news = time.Now(); met {
+	s.news = time.Now()
+	if met {
 		s.own = s.news
 	}
 }
 
-// heard notes a packet of this session.
+// heard records the arrival of a packet of this session. line is true if the packet came on a line,
+// and false for the answer to a request. news is true if it led to the delivery of new messages.
 func (s *silence) heard(line, news bool) {
 	now := time.Now()
 	if line {
@@ -54,12 +62,14 @@ func (s *silence) heard(line, news bool) {
 	}
 }
 
-// over tells whether a packet of another session means that this one has ended.
+// over reports whether this session has been silent for more than sessionOver. If it has, a packet
+// of another session means that this session has ended.
 func (s *silence) over() bool {
 	return !s.own.IsZero() && min(time.Since(s.own), time.Since(s.answered)) > sessionOver
 }
 
-// holdEnd keeps a datagram back if it is the end of a session, and tells whether it did.
+// holdEnd stores the datagram for later if it is an End of Session packet, and reports whether it
+// did.
 func (s *silence) holdEnd(datagram []byte) bool {
 	if p, err := moldudp64.Parse(datagram); err != nil || !p.End {
 		return false
@@ -71,14 +81,16 @@ func (s *silence) holdEnd(datagram []byte) bool {
 	return true
 }
 
-// takeHeldEnd chooses the ended session if the lines have brought no other.
+// takeHeldEnd passes the stored End of Session packet to the receiver if no other session has
+// appeared within onlyEnds. The receiver then follows the ended session.
 func (r *merge) takeHeldEnd() {
 	if s := &r.silence; !r.ended && s.end != nil && r.receiver.Session().Blank() && time.Since(s.endsSince) > onlyEnds {
 		r.receive(s.end, true)
 	}
 }
 
-// askInSilence asks for the next message, which may be there, if no line has brought news.
+// askInSilence requests the next message if no line has brought a new message for askAfter. That
+// message may not exist yet, in which case the server does not answer.
 func (r *merge) askInSilence() {
 	s, next := &r.silence, r.receiver.NextNumber()
 	if r.ended || len(r.servers) == 0 || next == 0 || r.receiver.Behind() > 0 {
@@ -88,7 +100,7 @@ func (r *merge) askInSilence() {
 	switch {
 	case now.Sub(s.news) <= askAfter:
 		return
-	case s.answered.After(s.asked): // and there may be more
+	case s.answered.After(s.asked): // the last request brought new messages, so ask for more at once
 	case now.Sub(s.asked) > askAfter:
 		r.server = (r.server + 1) % len(r.servers)
 	default:

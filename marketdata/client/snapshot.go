@@ -13,43 +13,43 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// Snapshot fetches the books as they are from a replica's snapshot port. Zero settings mean the
-// defaults.
+// Snapshot fetches the current order books from a replica's snapshot port (GLIMPSE). A setting that
+// is zero has its default value.
 type Snapshot struct {
-	// Addresses of the replicas' snapshot ports, HOST:PORT, tried in turn.
+	// Addresses lists the replicas' snapshot ports as HOST:PORT. Take tries them in turn.
 	Addresses []string
-	// TLS, if not nil, is what the ports (itch_tls, glimpse_tls) are spoken to with.
+	// TLS, if not nil, makes the client connect with TLS. Addresses must then be glimpse_tls ports.
 	TLS *tls.Config
-	// Username and Password, where the server asks for them.
+	// Username and Password are needed only if the server requires them.
 	Username, Password string
-	// Session of the feed; empty: the one now active.
+	// Session is the id of the feed session, or empty for the current session.
 	Session string
-	// RetryAfter is the pause once every address was tried without success (default 50 ms); it
-	// doubles up to RetryAtMost (default 1 s).
+	// RetryAfter is the pause after Take has tried every address (default 50 ms). The pause doubles
+	// with each round, up to RetryAtMost (default 1 s).
 	RetryAfter, RetryAtMost time.Duration
-	// GiveUpAfter ends Take with an error when no replica gave a snapshot for so long (default:
-	// never).
+	// GiveUpAfter makes Take return an error if no replica has sent a snapshot within this time. By
+	// default, Take never gives up.
 	GiveUpAfter time.Duration
-	// Notice, if not nil, is told of connections that came to nothing, and of the snapshot that was
-	// taken.
+	// Notice, if not nil, is called for each failed attempt, and when the snapshot is complete.
 	Notice func(Notice)
 }
 
-// Taken is a snapshot.
+// Taken is a complete snapshot, as Snapshot.Take returns it.
 type Taken struct {
-	// Books as they were before message Next of the feed's Session; Address is whose they are.
+	// Books includes all messages of the feed session Session before the feed number Next. Address
+	// is the replica that sent the snapshot.
 	Books   *depth.Builder
 	Next    uint64
 	Session string
 	Address string
 }
 
-// ErrSnapshotCut is a snapshot that ended before its last message.
+// ErrSnapshotCut means that the connection or the session ended before the snapshot's last message.
 var ErrSnapshotCut = errors.New("the snapshot is incomplete")
 
-// Take fetches a whole snapshot: one that breaks off is begun anew at the next replica. It ends
-// with the context (its error), when all replicas that answer refuse the user, or as GiveUpAfter
-// says.
+// Take fetches a complete snapshot. If a transfer fails, Take starts again at the next replica. It
+// returns an error when the context ends, when all reachable replicas reject the user, or after
+// GiveUpAfter.
 func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	if len(s.Addresses) == 0 {
 		return nil, errors.New("feed client: no snapshot port to connect to")
@@ -58,7 +58,8 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	if err != nil {
 		return nil, err
 	}
-	pause, start := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter), time.Now()
+	pause := cmp.Or(max(s.RetryAfter, 0), defaultRetryAfter)
+	start := time.Now()
 	answers := answers{said: make([]error, len(s.Addresses))}
 	for at := 0; ; at++ {
 		address := s.Addresses[at%len(s.Addresses)]
@@ -71,7 +72,8 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 			return nil, ctx.Err()
 		}
 		notify(s.Notice, Notice{Kind: Disconnected, Address: address, Err: err})
-		if answers.note(at%len(s.Addresses), false, err); answers.all(errUnauthorized) {
+		answers.note(at%len(s.Addresses), false, err)
+		if answers.all(errUnauthorized) {
 			return nil, errAllRefuseUser
 		}
 		if limit := s.GiveUpAfter; limit > 0 && time.Since(start) > limit {
@@ -86,7 +88,8 @@ func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	}
 }
 
-// sessionNamed reads a setting.
+// sessionNamed converts a Session setting to a session id. An empty name gives the blank id, which
+// means the current session.
 func sessionNamed(name string) (session soupbin.Session, err error) {
 	if name == "" {
 		return session, nil
@@ -97,7 +100,7 @@ func sessionNamed(name string) (session soupbin.Session, err error) {
 	return session, nil
 }
 
-// from takes one snapshot over one connection.
+// from makes one attempt to fetch a snapshot from one address.
 func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Session) (*Taken, error) {
 	core := soupbin.MakeClient(session, 1)
 	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0))
@@ -109,7 +112,7 @@ func (s *Snapshot) from(ctx context.Context, address string, session soupbin.Ses
 	return taken, readAnswer(conn, &core, ErrSnapshotCut, taken.apply)
 }
 
-// apply takes one packet. done: the snapshot is complete.
+// apply handles one packet of the snapshot. done is true after the snapshot's last message.
 func (t *Taken) apply(e soupbin.ClientEvent) (done bool, err error) {
 	switch e.Kind {
 	case soupbin.LoginWasAccepted:

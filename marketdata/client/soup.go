@@ -13,33 +13,46 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// Soup follows the feed over SoupBinTCP. Zero settings mean the defaults.
+// Soup.Run works in these steps:
+//
+//  1. It connects to the next address in the list, and logs in with the next feed number that it
+//     needs.
+//  2. It passes each message to the handler until the connection ends. If no messages arrive, it
+//     checks whether another replica is ahead (stale_check.go).
+//  3. It records how the connection ended (answers.go). It gives up if all reachable replicas
+//     reject the user, if a new session has begun, or if a configured time limit has passed.
+//  4. Otherwise it goes back to step 1. It pauses after each round through the list.
+
+// Soup follows the feed over SoupBinTCP. A setting that is zero has its default value.
 type Soup struct {
-	// Addresses of the replicas, HOST:PORT, tried in turn.
+	// Addresses lists the replicas' feed ports as HOST:PORT. Run tries them in turn.
 	Addresses []string
-	// TLS, if not nil, is what the ports (itch_tls, glimpse_tls) are spoken to with.
+	// TLS, if not nil, makes the client connect with TLS. Addresses must then be itch_tls ports.
 	TLS *tls.Config
-	// Username and Password, where the server asks for them.
+	// Username and Password are needed only if the server requires them.
 	Username, Password string
-	// Session wanted; empty: the one now active. Whichever it is, a Run stays in it, and ends with
-	// ErrNewSession when the replicas have gone on to another.
+	// Session is the id of the feed session to follow, or empty for the current session. Run never
+	// changes to another session. It returns ErrNewSession if the replicas have begun a new session
+	// and the end of this one was not received.
 	Session string
-	// From is the number of the first message wanted (default 1); FromNow wants only what comes
-	// after the login.
+	// From is the feed number of the first message to deliver (default 1). If FromNow is true, Run
+	// ignores From and delivers only the messages that are published after its first login.
 	From    uint64
 	FromNow bool
-	// RetryAfter is the pause once every address was tried without success (default 50 ms); it
-	// doubles up to RetryAtMost (default 1 s).
+	// RetryAfter is the pause after Run has tried every address (default 50 ms). The pause doubles
+	// with each unsuccessful round, up to RetryAtMost (default 1 s).
 	RetryAfter, RetryAtMost time.Duration
-	// GiveUpAfter ends Run with an error when no replica took a login for so long (default: never).
+	// GiveUpAfter makes Run return an error if it has not been logged in at any replica for this
+	// long. By default, Run never gives up.
 	GiveUpAfter time.Duration
-	// NotServedAfter ends Run with ErrNotServed when every replica that answers has refused the
-	// next number for so long (default: never).
+	// NotServedAfter makes Run return ErrNotServed if all reachable replicas have rejected the next
+	// feed number for this long. By default, Run keeps trying.
 	NotServedAfter time.Duration
-	// Notice, if not nil, is told of connections made and lost.
+	// Notice, if not nil, is called when a login is accepted, and when a connection fails or is
+	// lost.
 	Notice func(Notice)
-	// Capture, if not nil, gets every packet that comes, whole and as it came: a stream of
-	// SoupBinTCP, of several connections one after another if it took several. Its error ends Run.
+	// Capture, if not nil, gets a copy of every received SoupBinTCP packet. The packets of
+	// successive connections follow each other in one stream. A write error ends Run.
 	Capture io.Writer
 }
 
@@ -47,50 +60,59 @@ const (
 	defaultRetryAfter  = 50 * time.Millisecond
 	defaultRetryAtMost = time.Second
 	dialTimeout        = 2 * time.Second
-	// loginPatience is how long a server may take to answer a login before the next one is tried.
+	// loginPatience is how long the client waits for the answer to a login before it tries the next
+	// server.
 	loginPatience = 3 * time.Second
-	// tickInterval is how often the timers are looked at while nothing comes.
+	// tickInterval is how often the client runs its timers while no data arrives.
 	tickInterval = 250 * time.Millisecond
-	// receiveBuffer takes many packets at once, and at least the longest one.
+	// receiveBuffer is the size of the read buffer. It holds many packets, and must be large enough
+	// for the longest packet.
 	receiveBuffer = 256 << 10
 )
 
 var (
-	// ErrRejected is wrapped by the error of a login that was refused.
+	// ErrRejected is wrapped by every error for a rejected login.
 	ErrRejected = errors.New("login rejected")
-	// ErrNotServed is a number that no replica serves: it is no longer kept, or the market has
-	// begun anew. A snapshot helps.
+	// ErrNotServed means that no replica serves the next feed number. Either the message is no
+	// longer kept, or the market was started again from the beginning. The caller can recover with
+	// a snapshot.
 	ErrNotServed = errors.New("no replica serves the next message")
 	errNoAnswer  = errors.New("no answer to the login")
 	errEnded     = errors.New("the session ended")
 )
 
-// stream is one Run of a Soup.
+// stream holds the state of one call of Soup.Run.
 type stream struct {
 	soup    *Soup
 	core    soupbin.Client
 	handler Handler
-	// failed is the handler's error: it ends Run.
+	// failed is the error of the handler or of Capture. It ends Run.
 	failed error
 	start  time.Time
 	in     []byte
 	out    []byte
-	// met: a login was accepted, so that the session is known to have been there.
+	// met is true once a login has been accepted, which proves that the session has begun.
 	met bool
-	// answers is what each address said last; see answers.go.
+	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
-	// silent is since when the connection brings no message; elsewhere looks at the other replicas
-	// then.
+	// silent is the time of the connection's last message, or of its start. When that time is long
+	// ago, the client checks the other replicas. See stale_check.go.
 	silent    time.Time
 	elsewhere elsewhere
 }
 
-// Run calls the handler with every message until the context ends (its error is returned), the
-// session ends (nil), the handler fails (its error), the feed has begun a new session
-// (ErrNewSession), or no replica takes a login any more (GiveUpAfter, or all that answer refuse the
-// user).
+// Run calls the handler for every message of the feed session. It returns:
 //
-// A replica that has no news while another one has some is left: see stale_check.go.
+//   - nil when the session ends;
+//   - the context's error when the context ends;
+//   - the handler's error if the handler fails;
+//   - ErrNewSession if the replicas have begun a new session, and this session's end was not
+//     received;
+//   - ErrNotServed after NotServedAfter;
+//   - another error after GiveUpAfter, or if all reachable replicas reject the user.
+//
+// If the connected replica has no new messages while another replica has some, Run changes to that
+// other replica. See stale_check.go.
 func (s *Soup) Run(ctx context.Context, handler Handler) error {
 	if len(s.Addresses) == 0 {
 		return errors.New("feed client: no address to connect to")
@@ -108,7 +130,7 @@ func (s *Soup) Run(ctx context.Context, handler Handler) error {
 	return r.run(ctx)
 }
 
-// run connects to one address after another.
+// run follows the feed at one address after another, until Run has to return.
 func (r *stream) run(ctx context.Context) error {
 	pause := cmp.Or(max(r.soup.RetryAfter, 0), defaultRetryAfter)
 	lastGood := time.Now()
@@ -125,7 +147,8 @@ func (r *stream) run(ctx context.Context) error {
 		case errors.Is(err, errEnded):
 			return nil
 		case accepted:
-			lastGood, pause = time.Now(), cmp.Or(max(r.soup.RetryAfter, 0), defaultRetryAfter)
+			lastGood = time.Now()
+			pause = cmp.Or(max(r.soup.RetryAfter, 0), defaultRetryAfter)
 		}
 		notify(r.soup.Notice, Notice{Kind: Disconnected, Address: address, Number: r.core.NextNumber(), Err: err})
 		r.answers.note(place, accepted, err)
@@ -159,7 +182,8 @@ func (r *stream) run(ctx context.Context) error {
 
 func (r *stream) now() int64 { return int64(time.Since(r.start)) }
 
-// follow is one connection: login, then messages until it breaks.
+// follow logs in at one address, and delivers messages until the connection ends. accepted is true
+// if the replica accepted the login.
 func (r *stream) follow(ctx context.Context, address string) (accepted bool, err error) {
 	conn, hangUp, err := logIn(ctx, address, r.soup.TLS, r.core.Login(nil, r.soup.Username, r.soup.Password, r.now()))
 	if err != nil {
@@ -206,7 +230,7 @@ var (
 	errAllRefuseUser = fmt.Errorf("feed client: every replica that answers says: %w", errUnauthorized)
 )
 
-// rejected is the error of a login that was refused.
+// rejected returns the error for a login that was rejected with the given reason.
 func rejected(reason soupbin.Reason) error {
 	switch reason {
 	case soupbin.NotAuthorized:
@@ -217,7 +241,8 @@ func rejected(reason soupbin.Reason) error {
 	return fmt.Errorf("%w: %s", ErrRejected, reason)
 }
 
-// take handles the whole packets that have come.
+// take handles all complete packets in r.in, and removes them from the buffer. accepted is true if
+// one of them was Login Accepted.
 func (r *stream) take(address string) (accepted bool, err error) {
 	used := 0
 	defer func() { r.in = r.in[:copy(r.in, r.in[used:])] }()

@@ -19,7 +19,8 @@ import (
 	"exchange/testnet"
 )
 
-// patience bounds how long a test waits for what has to come; nothing is measured by it.
+// patience is the timeout for everything that a test expects to happen. It is generous, because no
+// test measures speed with it.
 const patience = time.Minute
 
 func messageOf(n uint64) []byte {
@@ -35,7 +36,7 @@ func session(t *testing.T, name string) soupbin.Session {
 	return s
 }
 
-// replica has its own copy of the feed and serves it, until it is killed.
+// replica serves its own copy of the feed. A test can kill it and start it again.
 type replica struct {
 	t       *testing.T
 	store   *feed.Store
@@ -52,7 +53,7 @@ func newReplica(t *testing.T, config marketdata.ServerConfig) *replica {
 	return r
 }
 
-// publish makes the replica's feed reach message n. By one goroutine only.
+// publish extends the replica's feed up to the feed number n. Only one goroutine may call it.
 func (r *replica) publish(n uint64) {
 	for i := r.store.Next(); i <= n; i++ {
 		r.store.Append(i, messageOf(i))
@@ -79,8 +80,8 @@ func (r *replica) start() {
 	r.mu.Unlock()
 }
 
-// listenAgain listens where a server was closed that may not have begun to serve: then it still has
-// to close its port.
+// listenAgain listens on the address of a server that was just closed. It retries while the address
+// is in use, because a server that had not begun to serve closes its listener a little later.
 func listenAgain(address string) (net.Listener, error) {
 	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 		if l, err := net.Listen("tcp4", address); !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {
@@ -96,8 +97,8 @@ func (r *replica) kill() {
 	server.Close()
 }
 
-// inOrder is a handler that insists on every message in order and once, and ends the context after
-// the last.
+// inOrder returns a handler that fails unless it gets each message once and in order, starting at
+// the feed number from. The handler calls done after the feed number last.
 func inOrder(from, last uint64, done func()) Handler {
 	next := from
 	return func(number uint64, message []byte) error {
@@ -111,8 +112,8 @@ func inOrder(from, last uint64, done func()) Handler {
 	}
 }
 
-// TestGoingOnAtAnotherReplica: three replicas at different places of the same feed are killed and
-// started again all the time.
+// TestGoingOnAtAnotherReplica follows the feed while three replicas are repeatedly killed and
+// restarted. The replicas are at different positions in the same feed.
 func TestGoingOnAtAnotherReplica(t *testing.T) {
 	const messages = 30_000
 	replicas := []*replica{newReplica(t, marketdata.ServerConfig{}), newReplica(t, marketdata.ServerConfig{}), newReplica(t, marketdata.ServerConfig{})}
@@ -224,7 +225,8 @@ func TestWhyRunEnds(t *testing.T) {
 	}
 }
 
-// TestPacketsInPieces: what the server sends may come in pieces of any size.
+// TestPacketsInPieces checks that the client handles the server's packets however the reads split
+// them.
 func TestPacketsInPieces(t *testing.T) {
 	server := soupbin.MakeServer(0)
 	core := soupbin.MakeClient(soupbin.Session{}, 1)

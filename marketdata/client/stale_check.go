@@ -8,10 +8,10 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// A replica that is cut off from the others goes on with heartbeats, as it does in a quiet market.
-// So a Soup whose connection brings no message for lookAfter asks the other replicas how far they
-// are, and again every lookAfter. If one has messages that do not come here within aMoment, the
-// client goes on there.
+// A replica that is cut off from the cluster may still send heartbeats, so its feed looks like a
+// quiet market. If a Soup gets no message for lookAfter, it therefore asks the other replicas for
+// their next feed number, and repeats that every lookAfter. If another replica is ahead, and still
+// no message arrives within aMoment, the Soup changes to that replica.
 const (
 	lookAfter = 2 * time.Second
 	aMoment   = 500 * time.Millisecond
@@ -19,42 +19,45 @@ const (
 
 var errBehind = errors.New("another replica has later messages")
 
-// elsewhere is what is known of the other replicas. Its goroutine, one at a time, gives what it
-// finds to found.
+// elsewhere holds the state of the check of the other replicas. Each check runs in a goroutine,
+// which sends its result to found. At most one check runs at a time.
 type elsewhere struct {
 	looked time.Time
 	found  chan place
-	// ahead is the replica that was further on, since when.
+	// ahead is the replica that the last check found to be ahead, or zero if there was none. since
+	// is when that result arrived.
 	ahead place
 	since time.Time
 }
 
-// place is how far a replica is.
+// place is a replica and its next feed number.
 type place struct {
-	index int // of its address
+	index int // index in Soup.Addresses
 	next  uint64
 }
 
-// leave gives the address to go on at, and forgets it.
+// leave returns the index of the replica that is ahead, and clears that result.
 func (e *elsewhere) leave() (index int) {
 	index, e.ahead = e.ahead.index, place{}
 	return index
 }
 
-// behind tells whether the replica at an address lacks messages that another one has. Called now
-// and then while a connection stands.
+// behind reports whether the connected replica, at address, lacks messages that another replica
+// has. follow calls it regularly. It never waits: it starts a check in the background when one is
+// due, and uses the result in a later call.
 func (r *stream) behind(ctx context.Context, address string) bool {
 	e := &r.elsewhere
 	select {
 	case p := <-e.found:
-		e.found, e.looked, e.ahead, e.since = nil, time.Now(), p, time.Now()
+		e.found, e.looked = nil, time.Now()
+		e.ahead, e.since = p, time.Now()
 	default:
 	}
 	if e.ahead.next > 0 {
 		if r.silent.Before(e.since) && e.ahead.next > r.core.NextNumber() {
 			return time.Since(e.since) > aMoment
 		}
-		e.ahead = place{} // it came here too
+		e.ahead = place{} // the connected replica has sent new messages too
 	}
 	if len(r.soup.Addresses) > 1 && e.found == nil && time.Since(r.silent) > lookAfter &&
 		time.Since(e.looked) > lookAfter {
@@ -64,8 +67,8 @@ func (r *stream) behind(ctx context.Context, address string) bool {
 	return false
 }
 
-// look finds a replica of the session that is further on than number, and else gives the zero
-// place.
+// look searches for another replica that serves the same session and whose next feed number is
+// above number. It sends that replica to found, or the zero place if there is none.
 func (s *Soup) look(ctx context.Context, except string, session soupbin.Session, number uint64, found chan<- place) {
 	for i, address := range s.Addresses {
 		if address == except {
@@ -79,21 +82,22 @@ func (s *Soup) look(ctx context.Context, except string, session soupbin.Session,
 	found <- place{}
 }
 
-// inAnotherSession tells whether a replica that refuses this stream's next number serves another
-// session.
+// inAnotherSession reports whether the replica at address serves another session than this Run. It
+// is called after the replicas have rejected the next feed number.
 func (r *stream) inAnotherSession(ctx context.Context, address string) bool {
 	if !r.met {
-		return false // the wanted one may be yet to come
+		return false // the requested session may not have begun yet
 	}
 	there, _, err := r.soup.where(ctx, address, 0)
 	if err != nil {
-		there, _, err = r.soup.where(ctx, address, 1) // nothing was published yet
+		there, _, err = r.soup.where(ctx, address, 1) // a replica with an empty feed rejects a login for 0
 	}
 	return err == nil && there != r.core.Session()
 }
 
-// where asks a replica which session it serves, and which message comes next: by a login that wants
-// number, 0 for only what comes from now on.
+// where logs in at a replica with a blank session id and the given feed number, and logs out again.
+// It returns the session id and the feed number from Login Accepted. If number is 0, these are the
+// replica's current session and its next feed number.
 func (s *Soup) where(ctx context.Context, address string, number uint64) (session soupbin.Session, next uint64,
 	err error) {
 	ctx, cancel := context.WithTimeout(ctx, loginPatience)

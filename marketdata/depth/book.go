@@ -7,40 +7,43 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// Book is one instrument's, as the feed tells it.
+// Book is one instrument's order book, as far as the feed shows it.
 type Book struct {
-	// Locate is the instrument's number in the feed, Symbol its name, RoundLot its lot in shares.
+	// Locate is the instrument's locate code in the feed, Symbol is its feed symbol, and RoundLot
+	// is its lot size in shares.
 	Locate   uint16
 	Symbol   string
 	RoundLot uint32
-	// Decimals gives the units of all its prices and shares.
+	// Decimals defines the units of all prices and quantities in this book.
 	Decimals book.Decimals
-	// State is the trading state: H halted, P paused, Q quotation only, T trading; 0 while the feed
-	// has not said it. Phase tells more.
+	// State is the ITCH trading state: H (halted), P (paused), Q (quotation only) or T (trading).
+	// It is 0 until the first Trading Action. The method Phase gives the exact phase.
 	State byte
 	// Trades holds the last trades and the day's totals.
 	Trades Trades
 
 	stock itch.Symbol
-	// directory and action are the messages that listed the instrument and set its state last;
-	// their Type is 0 before they came.
+	// directory is the instrument's latest Stock Directory message, and action is its latest
+	// Trading Action. Type is 0 if no such message has arrived.
 	directory, action itch.Message
-	// imbalance and collar are the newest I and J of the call that is under way; Type 0: none.
+	// imbalance and collar are the latest Imbalance and Auction Collar messages of the call phase
+	// in progress. Type is 0 if there is no such message.
 	imbalance, collar itch.Message
 	bids, asks        side
 	orders            *orders
 }
 
-// Removed tells that the instrument is no longer listed. Its orders are deleted soon afterwards.
+// Removed reports whether the instrument is no longer listed. The feed deletes its orders soon
+// after the removal.
 func (b *Book) Removed() bool { return string(b.action.Reason[:]) == itch.ReasonRemoved }
 
-// gone tells that nothing is left of a removed instrument.
+// gone reports whether the instrument was removed and has no orders left.
 func (b *Book) gone() bool { return b.Removed() && len(b.bids.levels)+len(b.asks.levels) == 0 }
 
-// AppendBids appends the n best levels, the best one first.
+// AppendBids appends up to n bid levels to dst, starting with the best.
 func (b *Book) AppendBids(dst []Level, n int) []Level { return appendLevels(dst, &b.bids, n) }
 
-// AppendAsks appends the n best levels, the best one first.
+// AppendAsks appends up to n ask levels to dst, starting with the best.
 func (b *Book) AppendAsks(dst []Level, n int) []Level { return appendLevels(dst, &b.asks, n) }
 
 func appendLevels(dst []Level, s *side, n int) []Level {
@@ -50,13 +53,13 @@ func appendLevels(dst []Level, s *side, n int) []Level {
 	return dst
 }
 
-// Depth counts the levels of each side.
+// Depth returns the number of price levels on each side.
 func (b *Book) Depth() (bids, asks int) { return len(b.bids.levels), len(b.asks.levels) }
 
-// BestBid gives the best level of the side that buys.
+// BestBid returns the highest bid level. It returns false if there are no bids.
 func (b *Book) BestBid() (Level, bool) { return best(&b.bids) }
 
-// BestAsk gives the best level of the side that sells.
+// BestAsk returns the lowest ask level. It returns false if there are no asks.
 func (b *Book) BestAsk() (Level, bool) { return best(&b.asks) }
 
 func best(s *side) (Level, bool) {
@@ -66,19 +69,19 @@ func best(s *side) (Level, bool) {
 	return s.levels[len(s.levels)-1].Level, true
 }
 
-// Shares gives what rests at a price of a side (B or S).
+// Shares returns the quantity that rests at a price on one side (B or S).
 func (b *Book) Shares(sideLetter byte, price uint32) uint64 { return b.side(sideLetter).shares(price) }
 
-// Crossed tells that somebody bids as much as somebody asks. That happens in a call, but not
-// in continuous trading.
+// Crossed reports whether the best bid is at or above the best ask. That can happen in a call
+// phase, but not in continuous trading.
 func (b *Book) Crossed() bool {
 	bid, haveBid := b.BestBid()
 	ask, haveAsk := b.BestAsk()
 	return haveBid && haveAsk && bid.Price >= ask.Price
 }
 
-// AppendOrders appends every order of a side (B or S), the best level first, each level's oldest
-// order first.
+// AppendOrders appends all orders of one side (B or S) to dst, in the order of priority: the best
+// price first, and at each price the oldest order first.
 func (b *Book) AppendOrders(dst []Order, sideLetter byte) []Order {
 	s := b.side(sideLetter)
 	count := 0

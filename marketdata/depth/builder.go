@@ -7,8 +7,8 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// Why a message is impossible: the feed or its reader has a fault, and the books are not to be
-// trusted any further. The message changed nothing.
+// These errors mean that a message is invalid or contradicts the books. The message changes no
+// book. But the feed or its reader has a fault, so the books can no longer be trusted.
 var (
 	ErrUnknownInstrument = errors.New("the instrument was never listed")
 	ErrOtherInstrument   = errors.New("the number belongs to another instrument")
@@ -19,25 +19,26 @@ var (
 	ErrSide              = errors.New("the side is neither B nor S")
 )
 
-// Builder builds the books of a feed from its first message on.
+// Builder builds the order books of all instruments. It needs every message of the feed from the
+// start, or a snapshot and every message after it.
 type Builder struct {
-	books  []*Book // by locate
+	books  []*Book // indexed by locate code
 	symbol map[string]*Book
 	orders orders
-	// event is the last system event, its Code 0 before the first.
+	// event is the last System Event message. Its Code is 0 until the first one arrives.
 	event itch.Message
 }
 
-// NewBuilder makes a builder without books.
+// NewBuilder returns a Builder that has no books yet.
 func NewBuilder() *Builder {
 	return &Builder{symbol: make(map[string]*Book), orders: makeOrders()}
 }
 
-// Book gives an instrument's book, nil if it is not listed.
+// Book returns the book of the instrument with this symbol, or nil if the feed has not listed it.
 func (b *Builder) Book(symbol string) *Book { return b.symbol[symbol] }
 
-// Books gives all of them in the order of their numbers, without the empty ones of removed
-// instruments.
+// Books returns all books, sorted by locate code. It leaves out removed instruments that have no
+// orders left.
 func (b *Builder) Books() (all []*Book) {
 	for _, k := range b.books {
 		if k != nil && !k.gone() {
@@ -47,20 +48,21 @@ func (b *Builder) Books() (all []*Book) {
 	return all
 }
 
-// Orders counts what rests in all books.
+// Orders returns the number of resting orders in all books.
 func (b *Builder) Orders() int { return b.orders.at.count }
 
-// Day is the code of the last system event: O S Q M E C, 0 before the first.
+// Day returns the code of the last System Event (O, S, Q, M, E or C), or 0 if there has been none.
 func (b *Builder) Day() byte { return b.event.Code }
 
-// ApplyBytes applies a message as it came. Types that package itch does not know change no book and
-// are passed over (the Change's Type is 0).
+// ApplyBytes decodes and applies one message. It skips a message whose type package itch does not
+// know, and then returns a Change with Type 0.
 func (b *Builder) ApplyBytes(message []byte) (c Change, err error) {
 	err = b.ApplyInto(&c, message)
 	return c, err
 }
 
-// ApplyInto is ApplyBytes without the copy of the change, which takes a fifth of its time.
+// ApplyInto is like ApplyBytes, but writes the change to c. This avoids a copy of the Change, which
+// takes a fifth of the time of ApplyBytes.
 func (b *Builder) ApplyInto(c *Change, message []byte) error {
 	var m itch.Message
 	*c = Change{}
@@ -73,14 +75,15 @@ func (b *Builder) ApplyInto(c *Change, message []byte) error {
 	return b.apply(&m, c)
 }
 
-// Apply applies one message, which has to be the next one of the feed. An impossible one is an
-// error that says why, and changes nothing.
+// Apply applies one message, which must be the next message of the feed. If the message is invalid
+// or contradicts the books, Apply returns an error and leaves the books unchanged.
 func (b *Builder) Apply(m *itch.Message) (c Change, err error) {
 	err = b.apply(m, &c)
 	return c, err
 }
 
-// apply fills in an empty change, and leaves it empty after an error.
+// apply applies m and describes its effect in c, which must be zero. After an error, c is zero
+// again.
 func (b *Builder) apply(m *itch.Message, c *Change) (err error) {
 	c.Type, c.Ref, c.Match, c.Code, c.Timestamp = m.Type, m.Ref, m.Match, m.Code, m.Timestamp
 	switch m.Type {
@@ -89,7 +92,8 @@ func (b *Builder) apply(m *itch.Message, c *Change) (err error) {
 	case itch.StockDirectory:
 		err = b.list(m, c)
 	default:
-		if c.Book = b.at(m.Locate); c.Book == nil {
+		c.Book = b.at(m.Locate)
+		if c.Book == nil {
 			err = ErrUnknownInstrument
 			break
 		}
@@ -109,8 +113,9 @@ func (b *Builder) at(locate uint16) *Book {
 	return b.books[locate]
 }
 
-// list adds an instrument, or changes its lot if it is listed already. The symbol of a removed
-// instrument may come back under another number.
+// list applies a Stock Directory message. It adds the instrument, or updates the lot size if the
+// instrument is already listed. The symbol of a removed instrument may be listed again with another
+// locate code.
 func (b *Builder) list(m *itch.Message, c *Change) error {
 	symbol := m.Stock.String()
 	k := b.at(m.Locate)
@@ -130,7 +135,7 @@ func (b *Builder) list(m *itch.Message, c *Change) error {
 	return nil
 }
 
-// change applies a message about the instrument c.Book.
+// change applies a message to the book c.Book.
 func (b *Builder) change(m *itch.Message, c *Change) error {
 	broken := c.Book.Trades.brokenBefore(m)
 	switch m.Type {
@@ -153,7 +158,8 @@ func (b *Builder) change(m *itch.Message, c *Change) error {
 	case itch.OrderExecuted, itch.ExecutedWithPrice:
 		return b.execute(m, c)
 	case itch.OrderCancel:
-		// What is left keeps its place. The specification allows that nothing is left.
+		// The rest of the order keeps its time priority. The specification also allows a cancel of
+		// all its shares.
 		return b.take(m, c)
 	case itch.OrderDelete:
 		return b.delete(m, c)
@@ -190,7 +196,7 @@ func (b *Builder) add(m *itch.Message, c *Change) error {
 	return nil
 }
 
-// find gives the order that a message means.
+// find returns the index and the node of the order that m refers to.
 func (b *Builder) find(m *itch.Message) (at uint32, n *node, err error) {
 	at, known := b.orders.at.get(m.Ref)
 	if !known {
@@ -203,7 +209,8 @@ func (b *Builder) find(m *itch.Message) (at uint32, n *node, err error) {
 	return at, n, nil
 }
 
-// take takes shares off an order, fewer or all of what it has, and notes it in the change.
+// take removes m.Shares from an order, and describes that in c. The order leaves the book if it has
+// no shares left.
 func (b *Builder) take(m *itch.Message, c *Change) error {
 	at, n, err := b.find(m)
 	switch {
@@ -252,7 +259,7 @@ func (b *Builder) delete(m *itch.Message, c *Change) error {
 	return nil
 }
 
-// replace takes the old order out and puts the new one at the end of its level.
+// replace removes the old order, and adds the new order at the end of its price level's queue.
 func (b *Builder) replace(m *itch.Message, c *Change) error {
 	at, n, err := b.find(m)
 	switch _, known := b.orders.at.get(m.NewRef); {

@@ -21,7 +21,7 @@ func apply(t *testing.T, b *Builder, m itch.Message) Change {
 	return c
 }
 
-// listed makes a builder with ABC (1) and XYZ (2).
+// listed returns a Builder with two instruments: ABC with the locate code 1, and XYZ with 2.
 func listed(t *testing.T) *Builder {
 	b := NewBuilder()
 	apply(t, b, itch.Message{Type: 'S', Code: 'O'})
@@ -95,7 +95,7 @@ func TestADayByHand(t *testing.T) {
 	if !k.Crossed() {
 		t.Error("not crossed")
 	}
-	// What the package does not know changes nothing.
+	// A message of an unknown type changes nothing.
 	if c, err := b.ApplyBytes([]byte("K and some more")); err != nil || c != (Change{}) {
 		t.Errorf("unknown type: %+v, %v", c, err)
 	}
@@ -163,8 +163,8 @@ func TestTheImpossibleIsAnErrorAndChangesNothing(t *testing.T) {
 	}
 }
 
-// TestAgainstAListOfOrders: random messages, and after each the book is what a plain list of
-// orders, oldest first, says.
+// TestAgainstAListOfOrders applies random messages. After each message, it compares the book with a
+// simple model: a list of all orders, oldest first.
 func TestAgainstAListOfOrders(t *testing.T) {
 	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 3))
@@ -283,7 +283,7 @@ func TestBrokenTradesCorrectTheTotals(t *testing.T) {
 	apply(t, b, add(2, 'S', 100, 10_0000))
 	for _, m := range []itch.Message{
 		{Type: 'P', Shares: 5, Price: 9_0000, Match: 1},
-		{Type: 'C', Ref: 1, Shares: 10, Price: 11_0000, Match: 2, Printable: 'N'}, // the peak of an iceberg
+		{Type: 'C', Ref: 1, Shares: 10, Price: 11_0000, Match: 2, Printable: 'N'}, // an iceberg's displayed part
 		{Type: 'C', Ref: 2, Shares: 30, Price: 11_0000, Match: 2, Printable: 'N'},
 		{Type: 'C', Ref: 2, Shares: 20, Price: 11_0000, Match: 3, Printable: 'N'},
 		{Type: 'Q', Shares: 50, Price: 11_0000, Match: 4},

@@ -1,35 +1,38 @@
 package depth
 
-// Change is what one message did, for whoever shows it or passes it on.
+// Change describes the effect of one message, for callers that display or forward the feed.
 type Change struct {
 	// Type is the ITCH message type.
 	Type byte
-	// Book that was meant; nil for a system event.
+	// Book is the book that the message refers to. It is nil for a System Event.
 	Book *Book
-	// Ref of the order, OldRef the one it had before a replace.
+	// Ref is the order's reference. After a replace, OldRef is its previous reference.
 	Ref, OldRef uint64
-	// Side of the order, or of the resting order of an execution: B or S.
+	// Side is the order's side, B or S. In an execution, it is the side of the resting order.
 	Side byte
-	// Price of the order, or of the trade. OrderPrice is the resting order's in an execution, the
-	// one before in a replace.
+	// Price is the price of the order or of the trade. OrderPrice is the resting order's price
+	// before the message. It can differ from Price in an execution and in a replace.
 	Price, OrderPrice uint32
-	// Shares added, executed, taken off or deleted; of a replace the new ones, OldShares those
-	// before. Left is what the order has left.
+	// Shares is the quantity that was added, executed, cancelled or deleted. In a replace, Shares
+	// is the new quantity and OldShares is the previous one. Left is the order's remaining
+	// quantity.
 	Shares, OldShares, Left uint64
-	// LevelShares is what rests at Price on Side afterwards (at OrderPrice, in an execution).
+	// LevelShares is the total quantity at the order's price level after the message. That level is
+	// at OrderPrice in an execution, and at Price otherwise.
 	LevelShares uint64
-	// Match numbers an execution or trade.
+	// Match is the match number of an execution or a trade.
 	Match uint64
-	// Code is the event code, trading state or cross type.
+	// Code is the message's event code, trading state or cross type. See itch.Message.Code.
 	Code byte
-	// Timestamp in nanoseconds since midnight UTC.
+	// Timestamp is in nanoseconds since midnight UTC.
 	Timestamp uint64
-	// Unprinted tells that a C or Q adds nothing to the volume. The fills of an auction are such,
-	// since its Q has their sum, and so is the Q of an auction without a trade.
+	// Unprinted is true if an Order Executed With Price (C) or a Cross Trade (Q) adds nothing to
+	// the volume. This applies to the fills of an auction, because the Cross Trade has their total.
+	// It also applies to the Cross Trade of an auction in which nothing traded.
 	Unprinted bool
 }
 
-// Traded tells that the change was an execution or a trade that counts in the volume.
+// Traded reports whether the change is an execution or a trade that counts towards the volume.
 func (c *Change) Traded() bool {
 	switch c.Type {
 	case 'E', 'C', 'P', 'Q':

@@ -1,16 +1,17 @@
-// Package depth builds order books from ITCH messages, order by order. Apply the feed's messages in
-// order to a Builder, and read its Books.
+// Package depth builds order-by-order books from ITCH messages. Apply the feed's messages in order
+// to a Builder, and then read its Books.
 //
-//	builder.go  Builder: applies messages, refuses impossible ones
-//	change.go   Change: the effect of a message
-//	book.go     Book: one instrument's levels, queues of orders, trading state
-//	auction.go  the phase, and the indication and corridor of a call
-//	side.go     the levels of one side, best last
-//	order.go    the orders, in one slice
-//	places.go   finds an order by its reference number
-//	snapshot.go Messages: the books as messages that build them again
-//	trades.go   the last trades and the day's totals
+//	builder.go   Builder applies messages, and rejects those that contradict the books
+//	change.go    Change describes the effect of one message
+//	book.go      Book has one instrument's price levels, orders and trading state
+//	auction.go   the phase, and the indicative price and price band of a call phase
+//	side.go      the price levels of one side of a book
+//	order.go     the storage for the orders of all books
+//	places.go    a hash table that finds an order by its order reference
+//	snapshot.go  Builder.Messages turns the books back into messages
+//	trades.go    the last trades and the day's totals
 //
-// Prices are in 1/10,000, quantities in shares, times in nanoseconds since midnight UTC, as in the
-// feed. Only one goroutine at a time may use a Builder and its Books.
+// The units are those of the feed. By default, prices are in 1/10,000 and quantities are in shares
+// (see Book.Decimals). Times are in nanoseconds since midnight UTC. Only one goroutine at a time
+// may use a Builder and its Books.
 package depth

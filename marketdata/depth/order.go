@@ -1,39 +1,40 @@
 package depth
 
-// Order rests in a book.
+// Order is a resting order in a book.
 type Order struct {
 	Ref    uint64
 	Price  uint32
 	Shares uint64
 	Side   byte // B or S
 	MPID   [4]byte
-	// Timestamp is when it took its place in the book, nanoseconds since midnight UTC.
+	// Timestamp is the time at which the order got its place in the queue, in nanoseconds since
+	// midnight UTC.
 	Timestamp uint64
 }
 
-// none is the place of no order.
+// none is the index that stands for no order, like a nil pointer.
 const none = ^uint32(0)
 
-// node is an order in its queue.
+// node is an order with the indexes of its neighbours in the queue of its price level.
 type node struct {
 	Order
 	locate     uint16
 	prev, next uint32
 }
 
-// orders holds every resting order of all books, and finds them by reference. Places are used
-// again.
+// orders stores the resting orders of all books. Each order has an index, which is reused after the
+// order is removed. The table at maps order references to indexes.
 type orders struct {
-	blocks []*[blockNodes]node // which stay where they are when more are needed
-	used   uint32              // so many places have had an order
+	blocks []*[blockNodes]node // separate blocks, so that nodes never move when the storage grows
+	used   uint32              // number of indexes that have ever been used
 	free   []uint32
 	at     places
 }
 
-// blockNodes is how many nodes lie together, a power of two.
+// blockNodes is the number of nodes in one block. It is a power of two.
 const blockNodes = 512
 
-// node is the one at a place.
+// node returns the node with the given index.
 func (o *orders) node(at uint32) *node { return &o.blocks[at/blockNodes][at%blockNodes] }
 
 func makeOrders() orders { return orders{at: makePlaces()} }
@@ -43,7 +44,8 @@ func (o *orders) add(locate uint16, order Order) uint32 {
 	if n := len(o.free); n > 0 {
 		at, o.free = o.free[n-1], o.free[:n-1]
 	} else {
-		if at = o.used; at%blockNodes == 0 {
+		at = o.used
+		if at%blockNodes == 0 {
 			o.blocks = append(o.blocks, new([blockNodes]node))
 		}
 		o.used++

@@ -1,22 +1,24 @@
 package depth
 
-// places finds the place of an order by its reference. It is a hash table with linear probing, at
-// most half full. Feeds number their orders one after another, so references that follow each other
-// lie together: what comes next is in the processor's cache already.
+// places maps an order reference to the order's index in orders. It is a hash table with linear
+// probing, and is at most half full. A feed assigns consecutive references, so the hash keeps small
+// groups of consecutive references in adjacent slots. The slot for the next order is then often in
+// the processor's cache already.
 type places struct {
-	slots []placed // a power of two
+	slots []placed // the length is a power of two
 	count int
-	shift uint // 64 less the binary digits of a slot's number
+	shift uint // 64 - log2(len(slots)), which turns a hash into a slot index
 }
 
-// placed is one entry; at is the place + 1, 0: the slot is free.
+// placed is one slot of the table. at is the order's index plus 1, or 0 if the slot is free.
 type placed struct {
 	ref uint64
 	at  uint32
 }
 
 const (
-	// together so many references, a power of two, lie side by side.
+	// together is the number of consecutive references that hash to adjacent slots. It must be a
+	// power of two.
 	together    = 4
 	fewestSlots = 64
 )
@@ -39,7 +41,7 @@ func (p *places) resize(slots int) {
 	}
 }
 
-// home is the slot in which a reference lies unless others are there.
+// home returns the slot at which the search for a reference starts.
 func (p *places) home(ref uint64) uint64 {
 	const golden = 0x9e3779b97f4a7c15
 	return (ref/together*golden)>>p.shift&^(together-1) | ref%together
@@ -57,7 +59,7 @@ func (p *places) get(ref uint64) (at uint32, known bool) {
 	}
 }
 
-// put adds a reference that is not there.
+// put adds a reference, which must not be in the table yet.
 func (p *places) put(ref uint64, at uint32) {
 	if 2*p.count >= len(p.slots) {
 		p.resize(2 * len(p.slots))
@@ -70,8 +72,9 @@ func (p *places) put(ref uint64, at uint32) {
 	p.count++
 }
 
-// remove takes a reference out that is there. Those behind it which lie further from home than the
-// freed slot move up, so that nothing between a reference and its home is ever free.
+// remove deletes a reference, which must be in the table. A search stops at the first free slot, so
+// no free slot may lie between an entry and its home slot. remove therefore moves later entries
+// back into the freed slot where necessary.
 func (p *places) remove(ref uint64) {
 	i, last := p.home(ref), uint64(len(p.slots)-1)
 	for p.slots[i&last].ref != ref || p.slots[i&last].at == 0 {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The table answers as a map does, for references that follow each other, lie far apart or are
-// random, while orders come and go.
+// The hash table gives the same results as a Go map while orders are added and removed. The test
+// uses consecutive, widely spaced and random references.
 func TestPlacesAreThoseOfAMap(t *testing.T) {
 	for name, ref := range map[string]func(n uint64) uint64{
 		"one after another": func(n uint64) uint64 { return n },

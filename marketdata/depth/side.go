@@ -1,39 +1,45 @@
 package depth
 
-// Level is what rests at one price.
+// Level has the total shares and the number of orders that rest at one price.
 type Level struct {
 	Price  uint32
 	Shares uint64
 	Orders int
 }
 
-// level is a queue of orders, oldest first.
+// level is a Level with its queue of orders. head is the index of the oldest order, and tail is
+// that of the newest.
 type level struct {
 	Level
 	head, tail uint32
 }
 
-// side holds the levels of one side, the best one last, for most changes are near the best.
+// side holds the price levels of one side of a book. The best level is last, because most changes
+// are near the best price, and inserting near the end of a slice is cheap.
 type side struct {
 	buy    bool
 	levels []level
 }
 
-// find gives the place of a price's level, and whether it is there.
+// find returns the index of the level with this price, and whether that level exists. If it does
+// not exist, the index is where it would be inserted.
 func (s *side) find(price uint32) (int, bool) {
-	flip := ^uint32(0) // makes better prices higher numbers
+	flip := ^uint32(0) // for asks, XOR with flip makes a better price a higher number
 	if s.buy {
 		flip = 0
 	}
 	i := 0
-	for n := len(s.levels); n > 0; n /= 2 { // without a branch on prices, which could not be predicted
+	// This binary search does not branch on prices, because the processor could not predict such a
+	// branch.
+	for n := len(s.levels); n > 0; n /= 2 {
 		worse := (int64(s.levels[i+n/2].Price^flip) - int64(price^flip)) >> 63
 		i += int(worse) & (n - n/2)
 	}
 	return i, i < len(s.levels) && s.levels[i].Price == price
 }
 
-// enqueue puts an order at the end of its level's queue, and gives the level's shares.
+// enqueue adds the order with the index at to the end of its level's queue, and creates the level
+// if necessary. It returns the level's new total of shares.
 func (s *side) enqueue(o *orders, at uint32) uint64 {
 	n := o.node(at)
 	i, there := s.find(n.Price)
@@ -55,8 +61,8 @@ func (s *side) enqueue(o *orders, at uint32) uint64 {
 	return l.Shares
 }
 
-// take takes shares off an order, and the order off the book when none are left. It gives the
-// level's shares.
+// take removes shares from the order with the index at, and removes the order if it has no shares
+// left. It returns the shares that remain at the order's price level.
 func (s *side) take(o *orders, at uint32, shares uint64) uint64 {
 	n := o.node(at)
 	i, _ := s.find(n.Price)
@@ -77,14 +83,15 @@ func (s *side) take(o *orders, at uint32, shares uint64) uint64 {
 	} else {
 		o.node(n.next).prev = n.prev
 	}
-	if l.Orders--; l.Orders == 0 {
+	l.Orders--
+	if l.Orders == 0 {
 		s.levels = append(s.levels[:i], s.levels[i+1:]...)
 	}
 	o.remove(at)
 	return left
 }
 
-// shares at a price.
+// shares returns the total shares at a price, or 0 if there is no such level.
 func (s *side) shares(price uint32) uint64 {
 	if i, there := s.find(price); there {
 		return s.levels[i].Shares

@@ -2,19 +2,25 @@ package depth
 
 import "exchange/marketdata/itch"
 
-// Messages gives the books as they are as the messages that build them again in an empty Builder,
-// in GLIMPSE's order: the last system event, every instrument's directory and trading state with
-// the collar and imbalance of its call, then every order as an addition, instrument by instrument,
-// buyers before sellers, in the order in which they would trade. Times are those of the messages
-// that they stand for. Trades are no part of it. It ends when yield says false.
+// Messages calls yield with messages that rebuild the current books in an empty Builder. It stops
+// when yield returns false. The messages come in the same order as in a GLIMPSE snapshot:
 //
-// The same messages applied give the same bytes here, on every replica.
+//  1. The last System Event.
+//  2. For each instrument, its Stock Directory and its Trading Action. In a call phase, its latest
+//     Auction Collar and Imbalance follow.
+//  3. For each instrument, an Add Order for each resting order. Bids come before asks, and each
+//     side is in the order of priority.
+//
+// Each message has the timestamp of the original message. Trades are not included. Builders that
+// have applied the same feed yield the same messages, on every replica.
 func (b *Builder) Messages(yield func(*itch.Message) bool) {
 	if b.event.Type != 0 && !yield(&b.event) {
 		return
 	}
 	books := b.Books()
-	for _, removed := range []bool{true, false} { // a listed instrument may have the symbol of a removed one
+	// Removed instruments come first, because a listed instrument may have reused the symbol of a
+	// removed one.
+	for _, removed := range []bool{true, false} {
 		for _, k := range books {
 			if k.Removed() == removed && !k.stateMessages(yield) {
 				return

@@ -9,7 +9,7 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// messagesOf gives a builder's snapshot as bytes.
+// messagesOf returns the encoded messages of a builder's snapshot.
 func messagesOf(b *Builder) (all [][]byte) {
 	for m := range b.Messages {
 		all = append(all, itch.Append(nil, m))

@@ -6,53 +6,67 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// Trade is one execution, or a whole auction.
+// Trades follows the feed's trade cancels as well as its trades. There are three cases:
+//
+//  1. A Broken Trade alone cancels a trade. The trade stays in the list, marked as Broken.
+//  2. A Broken Trade followed by a Trade of the same command is a correction. The new trade is
+//     added, but for the last price it counts at the time of the original trade.
+//  3. The cancel of one fill of an auction has three messages: a Broken Trade for the fill, a
+//     Broken Trade for the auction's Cross Trade, and a new Cross Trade with the remaining volume.
+//     The new Cross Trade restores the auction's entry in the list.
+
+// Trade is one execution, or the total of one auction.
 type Trade struct {
-	// Match numbers it. Taker is the side of the order that came in, B or S; 0 if the feed does not
-	// tell.
+	// Match is the trade's match number. Taker is the side of the incoming order (B or S), or 0 if
+	// the feed does not give it.
 	Match  uint64
 	Price  uint32
 	Shares uint64
 	Taker  byte
-	// Timestamp in nanoseconds since midnight UTC.
+	// Timestamp is in nanoseconds since midnight UTC.
 	Timestamp uint64
-	// Broken tells that the trade was cancelled afterwards.
+	// Broken is true if the trade was cancelled later.
 	Broken bool
-	// Auction tells that the trade is a Cross Trade. A broken fill lowers its Shares.
+	// Auction is true if the trade is the Cross Trade of an auction. If one of the auction's fills
+	// is cancelled, Shares falls by that fill's quantity.
 	Auction bool
 }
 
-// TradesKept is how many trades a book remembers, and how many fills of auctions.
+// TradesKept is the number of trades that a book remembers. It also remembers up to this many
+// auction fills.
 const TradesKept = 64
 
-// Trades holds a book's last trades and its totals of the day. A Broken Trade has only a match
-// number, so it corrects the totals only if that trade is still remembered. An auction that is
-// printed again keeps its place and its first match number.
+// Trades holds a book's last trades and its totals for the day. A Broken Trade message has only a
+// match number, so it corrects the totals only if its trade is among the last TradesKept trades. If
+// the feed sends a corrected Cross Trade for an auction, the auction keeps its position in the list
+// and its first match number.
 type Trades struct {
-	// Count of the trades that count in the volume, Volume in shares, and their highest and lowest
-	// price.
+	// Count is the number of trades, and Volume is their total in shares. An auction counts as one
+	// trade. High and Low are the highest and the lowest trade price.
 	Count, Volume uint64
 	High, Low     uint32
 
 	last [TradesKept]Trade
-	seen uint64 // all, the broken ones too
-	// olderHigh and olderLow are of the trades that are no longer remembered.
+	seen uint64 // number of trades ever added to last, including cancelled trades
+	// olderHigh and olderLow are the highest and lowest price of the trades that have dropped out
+	// of last.
 	olderHigh, olderLow uint32
-	fills               [TradesKept]fill // by match number
-	// aliases has a second match number for some of last: for a correction that of the first trade,
-	// and for an auction that of its newest print.
+	fills               [TradesKept]fill // auction fills, indexed by match number modulo TradesKept
+	// aliases[i] is a second match number for last[i], or 0. For a correction, it is the match
+	// number of the original trade. For an auction, it is that of the newest corrected Cross Trade.
 	aliases [TradesKept]uint64
 	broken  brokenTrade
 }
 
-// brokenTrade is the book's last message, if that was a Broken Trade.
+// brokenTrade remembers a Broken Trade message until the book's next message arrives.
 type brokenTrade struct {
 	match, timestamp uint64
 	tracking         uint16
 }
 
-// brokenBefore takes each message about the book. It returns the match number that the message
-// before has broken, if both are of one command; 0: none.
+// brokenBefore must be called for each message about the book. If the previous message was a Broken
+// Trade of the same command as m, it returns the cancelled match number. Otherwise it returns 0.
+// Messages of one command have the same timestamp and tracking number.
 func (t *Trades) brokenBefore(m *itch.Message) (match uint64) {
 	if t.broken.match == 0 {
 		return 0
@@ -64,7 +78,7 @@ func (t *Trades) brokenBefore(m *itch.Message) (match uint64) {
 	return match
 }
 
-// corrects notes that the latest trade corrects a broken one.
+// corrects records that the latest trade is the correction of the trade with this match number.
 func (t *Trades) corrects(match uint64) {
 	for i := range t.last {
 		if t.last[i].Match == match {
@@ -74,7 +88,8 @@ func (t *Trades) corrects(match uint64) {
 	t.aliases[(t.seen-1)%TradesKept] = match
 }
 
-// placeOf returns the match number by which last[i] counts for the last price.
+// placeOf returns the match number that gives the position of last[i] in time, for LastPrice. A
+// correction has the position of the original trade.
 func (t *Trades) placeOf(i int) uint64 {
 	if t.last[i].Auction {
 		return t.last[i].Match
@@ -82,7 +97,8 @@ func (t *Trades) placeOf(i int) uint64 {
 	return cmp.Or(t.aliases[i], t.last[i].Match)
 }
 
-// printOf returns the index of the auction whose print has a match number; -1: none is remembered.
+// printOf returns the index in last of the auction whose current Cross Trade has this match number.
+// It returns -1 if there is no such auction.
 func (t *Trades) printOf(match uint64) int {
 	for i := range t.last {
 		if t.last[i].Auction && cmp.Or(t.aliases[i], t.last[i].Match) == match {
@@ -92,20 +108,24 @@ func (t *Trades) printOf(match uint64) int {
 	return -1
 }
 
-// reprint gives the auction whose print was broken the shares that are left of it.
+// reprint restores an auction whose Cross Trade, with the match number broken, was just cancelled.
+// match and shares are those of the new Cross Trade. If shares is 0, the auction stays cancelled.
 func (t *Trades) reprint(broken, match, shares uint64) {
 	if i := t.printOf(broken); i >= 0 && shares > 0 {
 		a := &t.last[i]
-		a.Broken, a.Shares, t.aliases[i] = false, shares, match
+		a.Broken, a.Shares = false, shares
+		t.aliases[i] = match
 		t.Count, t.Volume = t.Count+1, t.Volume+shares
 		t.High, t.Low = widen(t.High, t.Low, a)
 	}
 }
 
-// fill is a trade within an auction, with the larger of the shares that its two orders showed.
+// fill is one trade within an auction. The feed has only the displayed shares of its two orders, so
+// shares is the larger of those two quantities.
 type fill struct{ match, shares uint64 }
 
-// Last gives the i-th trade counted back from the latest, which is Last(0).
+// Last returns the i-th most recent trade, where Last(0) is the latest. It returns false if the
+// book does not remember that many trades.
 func (t *Trades) Last(i int) (Trade, bool) {
 	if i < 0 || i >= TradesKept || uint64(i) >= t.seen {
 		return Trade{}, false
@@ -113,8 +133,8 @@ func (t *Trades) Last(i int) (Trade, bool) {
 	return t.last[(t.seen-1-uint64(i))%TradesKept], true
 }
 
-// LastPrice gives the price of the latest trade that is not broken; false: none is remembered. A
-// correction counts at the time of the trade that it corrects.
+// LastPrice returns the price of the latest trade that was not cancelled. It returns false if the
+// book remembers no such trade. A correction counts at the time of the trade that it corrects.
 func (t *Trades) LastPrice() (price uint32, ok bool) {
 	latest := uint64(0)
 	for back := range min(t.seen, TradesKept) {
@@ -141,7 +161,8 @@ func (t *Trades) add(trade Trade) {
 	t.High, t.Low = widen(t.High, t.Low, place)
 }
 
-// widen takes a trade into a range of prices, which is 0 to 0 before the first.
+// widen extends the price range from low to high so that it includes t. It ignores a cancelled or
+// empty trade. The range is 0 to 0 before the first trade.
 func widen(high, low uint32, t *Trade) (uint32, uint32) {
 	if t.Broken || t.Shares == 0 {
 		return high, low
@@ -155,9 +176,12 @@ func (t *Trades) addFill(match, shares uint64) {
 	}
 }
 
-// bust takes a broken trade back, if it is still remembered.
+// bust applies a Broken Trade: it takes the cancelled trade or auction fill out of the totals. It
+// does nothing if the book no longer remembers that trade.
 func (t *Trades) bust(match uint64) {
-	var b *Trade // the trade itself, or else the one behind it, which may be its auction
+	// Find the trade with this match number, or else the trade with the next higher match number.
+	// If match belongs to an auction fill, that next trade is the auction's Cross Trade.
+	var b *Trade
 	for i := range t.last {
 		if c := &t.last[i]; c.Match >= match && (b == nil || c.Match < b.Match) {
 			b = c
@@ -174,12 +198,14 @@ func (t *Trades) bust(match uint64) {
 		if f.match != match || !b.Auction {
 			return
 		}
-		if f.match = 0; f.shares < b.Shares {
+		f.match = 0
+		if f.shares < b.Shares {
 			b.Shares, t.Volume = b.Shares-f.shares, t.Volume-f.shares
 			return
 		}
 	}
-	b.Broken, t.Count, t.Volume = true, t.Count-1, t.Volume-b.Shares
+	b.Broken = true
+	t.Count, t.Volume = t.Count-1, t.Volume-b.Shares
 	t.High, t.Low = t.olderHigh, t.olderLow
 	for i := range t.last {
 		t.High, t.Low = widen(t.High, t.Low, &t.last[i])

@@ -7,15 +7,15 @@ import (
 )
 
 var (
-	// ErrUnknownType is a message of a type that this package does not know. A reader of a longer
-	// feed may pass over it.
+	// ErrUnknownType means that this package does not know the message's type. A reader may skip
+	// such a message, for example in a feed that has more types than this exchange sends.
 	ErrUnknownType = errors.New("unknown ITCH message type")
-	// ErrLength is a message that is not as long as its type says, or empty.
+	// ErrLength means that a message is empty, or has the wrong length for its type.
 	ErrLength = errors.New("wrong length of an ITCH message")
 )
 
-// Decode reads one message, the whole of b. Codes are not checked: unknown ones are for the reader
-// to pass over.
+// Decode decodes b, which must be exactly one message, into m. It does not check one-letter codes,
+// so the caller must handle unknown codes.
 func Decode(b []byte, m *Message) error {
 	if len(b) == 0 {
 		return fmt.Errorf("%w: empty", ErrLength)
@@ -34,8 +34,8 @@ func Decode(b []byte, m *Message) error {
 	return nil
 }
 
-// decodeBody reads what follows the header; offsets are from the start of the message, as the
-// specification counts them.
+// decodeBody decodes the fields after the header. Offsets count from the start of the message, as
+// in the specification.
 func decodeBody(b []byte, m *Message) {
 	switch m.Type {
 	case SystemEvent:

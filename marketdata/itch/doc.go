@@ -1,17 +1,19 @@
-// Package itch is NASDAQ TotalView-ITCH 5.0: the messages of the market data feed, and their
-// encoding from events of the state machine.
+// Package itch implements NASDAQ TotalView-ITCH 5.0, the message format of the market data feed. It
+// also encodes the state machine's events as ITCH messages.
 //
-//	message.go   Message: every field of every type, in one struct
-//	encode.go    Append: a Message as bytes
-//	decode.go    Decode: bytes as a Message
-//	event.go     AppendEvent: a book.Event as bytes; a pure function, the same on every replica
-//	phase.go     an instrument's phase as the state and the reason of a Trading Action
+//	message.go   Message, one struct with the fields of all message types
+//	encode.go    Append encodes a Message
+//	decode.go    Decode decodes a Message
+//	event.go     AppendEvent encodes a book.Event, with the same result on every replica
+//	phase.go     maps trading phases to the state and reason of a Trading Action, and back
 //
-// Integers are big-endian, text is left-justified and padded with spaces, prices of four bytes are
-// in 1/10,000, times in nanoseconds since midnight UTC. A message contains neither its length nor
-// its number; SoupBinTCP and MoldUDP64 provide both.
+// Integers are big-endian. Text is left-aligned and padded with spaces. Prices have four bytes, and
+// are in units of 1/10,000 unless the instrument has its own decimals. Times are in nanoseconds
+// since midnight UTC. A message contains neither its length nor its feed number, because SoupBinTCP
+// and MoldUDP64 provide both.
 //
-// ITCH's terms: a stock is an instrument, the locate its number, shares are lots times the lot
-// size. The reference number identifies an order at its place in the queue: an order gets a new one
-// whenever it loses priority.
+// The package uses ITCH's terms. A stock is an instrument, and its locate code is its number in the
+// feed. A quantity in shares is the number of lots times the lot size. An order reference
+// identifies an order at its place in the queue, so an order gets a new reference whenever it loses
+// its time priority.
 package itch

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Append appends the message. An unknown type, shares that do not fit the type's field, or a time
-// beyond 48 bits are the caller's error and panic.
+// Append appends the encoded message to dst. It panics if the type is unknown, if Shares does not
+// fit the type's field, or if Timestamp needs more than 48 bits.
 func Append(dst []byte, m *Message) []byte {
 	dst = appendHeader(dst, m.Type, m.Locate, m.Tracking, m.Timestamp)
 	switch m.Type {

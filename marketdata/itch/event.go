@@ -12,41 +12,46 @@ import (
 
 const nanosPerDay = 24 * 60 * 60 * 1_000_000_000
 
-// InstrumentInfo is what the feed needs of an instrument beside its events.
+// InstrumentInfo holds the data about an instrument that AppendEvent needs and that events do not
+// contain.
 type InstrumentInfo struct {
 	Symbol Symbol
-	// Tick is the tick size in units of the price, Lot the lot size in units of the quantity.
+	// Tick is the tick size in the feed's price units, and Lot is the lot size in its quantity
+	// units.
 	Tick, Lot int64
-	// Decimals gives those units; by default they are 1/10,000 and shares.
+	// Decimals defines the price and quantity units. By default they are 1/10,000 and whole shares.
 	Decimals book.Decimals
-	// Locate is the instrument's number on the feed, which a new tick or lot does not change; 0:
-	// its number in the book.
+	// Locate is the instrument's locate code in the feed. Unlike the instrument's number in the
+	// book, it stays the same when the tick or lot size changes. If Locate is 0, the feed uses the
+	// number in the book.
 	Locate uint16
 }
 
-// MakeInstrumentInfo takes a symbol of at most 8 bytes, a tick size in 1/10,000 and a lot size in
-// shares.
+// MakeInstrumentInfo returns the InstrumentInfo for an instrument with the default decimals. The
+// symbol has at most 8 bytes, tick is in units of 1/10,000, and lot is in shares.
 func MakeInstrumentInfo(symbol string, tick, lot int64) InstrumentInfo {
 	return InstrumentInfo{Symbol: MakeSymbol(symbol), Tick: tick, Lot: lot}
 }
 
-// InfoOf takes the event that lists an instrument.
+// InfoOf returns the InstrumentInfo from the event that lists an instrument.
 func InfoOf(listed *book.Event) InstrumentInfo {
 	symbol, _, _ := bytes.Cut(listed.ClientID[:], []byte{0})
 	return InstrumentInfo{MakeSymbol(string(symbol)), listed.Price, listed.Qty, listed.Decimals(), listed.Locate()}
 }
 
-// listedDirectory is what every instrument's directory message says beside symbol and lot: a live
-// instrument of no NASDAQ tier.
+// listedDirectory has the Stock Directory fields that are the same for all instruments. They
+// describe a live (not a test) instrument that belongs to no NASDAQ market tier.
 var listedDirectory = Directory{
 	MarketCategory: ' ', FinancialStatus: ' ', RoundLotsOnly: 'Y', Classification: 'C', SubType: [2]byte{'Z', ' '},
 	Authenticity: 'P', ShortSaleThreshold: ' ', IPO: ' ', LULDTier: ' ', ETP: 'N', ETPLeverage: 0, Inverse: 'N',
 }
 
-// AppendEvent appends the one message that an event with a feed number is on the feed. It is a pure
-// function of the event and the instrument (zero for events about none), so every replica makes the
-// same bytes. An event that is not on the feed, or a price or quantity that no message can carry,
-// is a broken state machine and panics.
+// AppendEvent appends the ITCH message for an event that has a feed number. info describes the
+// event's instrument, and is zero for an event without an instrument. The result depends only on e
+// and info, so every replica produces the same bytes.
+//
+// AppendEvent panics if the event does not belong on the feed, or if a price or quantity does not
+// fit its field. Both would be a bug in the state machine.
 func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	dst = appendHeader(dst, e.Feed, cmp.Or(info.Locate, e.Instrument), uint16(e.Index), sinceMidnight(e.Time))
 	switch e.Feed {
@@ -66,7 +71,7 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 		return appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match)
 	case ExecutedWithPrice:
 		printable := byte('Y')
-		if e.Code != 0 { // an auction's volume is in its Cross Trade
+		if e.Code != 0 { // an auction fill is not printable, because the Cross Trade has its volume
 			printable = 'N'
 		}
 		dst = append(appendExecuted(dst, e.Ref, lots(shown(e, e.LastQty), info.Lot), e.Match), printable)
@@ -79,13 +84,14 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	case OrderReplace:
 		return appendReplace(dst, e.OldRef, e.Ref, lots(shown(e, e.Leaves), info.Lot), ticks(e.Price, info.Tick))
 	case Trade:
-		// of an order that was never shown, or a correction: no reference, and always B, as the
-		// specification has it since 2014
+		// This is a trade of an order that was not displayed, or a corrected trade. The order
+		// reference is 0 and the side is always B, as the specification has required since 2014.
 		dst = appendAdd(dst, 0, 'B', lots(e.LastQty, info.Lot), info.Symbol, ticks(e.LastPrice, info.Tick))
 		return binary.BigEndian.AppendUint64(dst, e.Match)
 	case CrossTrade:
 		auction := e.Indication()
-		return appendCross(dst, uint64(auction.Volume*info.Lot), info.Symbol, ticks(auction.Price, info.Tick), e.Match, e.Code)
+		return appendCross(dst, uint64(auction.Volume*info.Lot), info.Symbol, ticks(auction.Price, info.Tick),
+			e.Match, e.Code)
 	case BrokenTrade:
 		return binary.BigEndian.AppendUint64(dst, e.Match)
 	case Imbalance:
@@ -98,8 +104,8 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	panic(fmt.Sprintf("itch: event of kind %d with feed type %q has no message", e.Kind, e.Feed))
 }
 
-// appendIndication appends the body of an Imbalance. There is one book for the auction, so the far,
-// near and reference price are all the indicative price.
+// appendIndication appends the body of an Imbalance message. An auction here has a single book, so
+// the far, near and reference prices are all the indicative price.
 func appendIndication(dst []byte, e *book.Event, info *InstrumentInfo) []byte {
 	auction := e.Indication()
 	price := ticks(auction.Price, info.Tick)
@@ -116,7 +122,9 @@ func appendIndication(dst []byte, e *book.Event, info *InstrumentInfo) []byte {
 	return appendImbalance(dst, &m)
 }
 
-// Attribute makes an addition, which is the whole of message, one with attribution.
+// Attribute turns an encoded Add Order message into an Add Order with attribution to mpid. It
+// changes message in place, and returns the extended slice. It panics unless message is exactly one
+// Add Order.
 func Attribute(message []byte, mpid [4]byte) []byte {
 	if len(message) != AddOrderLen || message[0] != AddOrder {
 		panic(fmt.Sprintf("itch: a message of type %q cannot be attributed", message[:1]))
@@ -125,7 +133,8 @@ func Attribute(message []byte, mpid [4]byte) []byte {
 	return append(message, mpid[:]...)
 }
 
-// shown is what the feed tells of a quantity: less than all of it for an order that shows a part.
+// shown returns the quantity that the feed publishes for an event. That is the displayed part for
+// an iceberg order, and otherwise the whole quantity, all.
 func shown(e *book.Event, all int64) int64 {
 	if e.Shown != 0 {
 		return e.Shown
@@ -133,8 +142,8 @@ func shown(e *book.Event, all int64) int64 {
 	return all
 }
 
-// deletedRef is the reference that left the book: that of a cancelled order, and the old one of an
-// order that was replaced by one that traded.
+// deletedRef returns the order reference for an Order Delete message. For a cancel, it is the
+// order's reference. For a replace whose new order trades at once, it is the old order's reference.
 func deletedRef(e *book.Event) uint64 {
 	if e.Kind == book.Replaced {
 		return e.OldRef
@@ -142,7 +151,7 @@ func deletedRef(e *book.Event) uint64 {
 	return e.Ref
 }
 
-// sinceMidnight turns time since the epoch into time of the day, UTC.
+// sinceMidnight converts nanoseconds since the Unix epoch to nanoseconds since midnight UTC.
 func sinceMidnight(t int64) uint64 {
 	t %= nanosPerDay
 	if t < 0 {
@@ -158,14 +167,14 @@ func sideLetter(s book.Side) byte {
 	return 'S'
 }
 
-// lots gives a quantity in shares.
+// lots converts a quantity in lots to shares.
 func lots(quantity, lot int64) uint32 { return field32("shares", quantity, lot) }
 
-// ticks gives a price in 1/10,000.
+// ticks converts a price in ticks to the feed's price units.
 func ticks(price, tick int64) uint32 { return field32("price", price, tick) }
 
-// field32 is n units as a field of 32 bits. The state machine's own limits keep it from
-// overflowing.
+// field32 returns n * unit for a 32-bit field, and panics if the product does not fit. The state
+// machine's limits on prices and quantities ensure that it fits.
 func field32(what string, n, unit int64) uint32 {
 	if high, low := bits.Mul64(uint64(n), uint64(unit)); unit <= 0 || high != 0 || low >= 1<<32 {
 		panic(fmt.Sprintf("itch: %s of %d x %d does not fit 32 bits", what, n, unit))

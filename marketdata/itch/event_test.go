@@ -9,14 +9,15 @@ import (
 	"exchange/book"
 )
 
-// noon is 12:00:00.000000005 on some day: the feed says 43,200,000,000,005 ns, hexadecimal
-// 274a48a78005.
+// noon is 12:00:00.000000005 UTC. Its timestamp in the feed is 43,200,000,000,005 ns, or
+// 274a48a78005 in hexadecimal.
 var noon = time.Date(2026, 3, 9, 12, 0, 0, 5, time.UTC).UnixNano()
 
 var abc = MakeInstrumentInfo("ABC", 100, 10) // tick 0.01, lot 10
 
-// Each event the feed knows, and its bytes, written by hand: header, then fields. Index 0x30201:
-// tracking number 0x0201.
+// eventCases pairs events with their expected bytes in hexadecimal: first the header, then the
+// fields. The bytes do not come from the encoder. The Index 0x30201 gives the tracking number
+// 0x0201.
 var eventCases = []struct {
 	name  string
 	event book.Event

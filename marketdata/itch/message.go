@@ -6,8 +6,9 @@ import (
 	"exchange/book"
 )
 
-// The message types. Those of NASDAQ's own rules that this venue has no use for (MWCB, IPO,
-// RPII …) are not among them; Decode gives ErrUnknownType for them.
+// The message types. Types that serve only NASDAQ's own rules, such as those for circuit breakers
+// (MWCB), IPOs and retail price improvement (RPII), are left out. Decode returns ErrUnknownType for
+// them.
 const (
 	SystemEvent         = 'S'
 	StockDirectory      = 'R'
@@ -18,10 +19,10 @@ const (
 	AddOrderMPID        = 'F'
 	OrderExecuted       = 'E'
 	ExecutedWithPrice   = 'C'
-	OrderCancel         = 'X' // shares taken off, the order stays
+	OrderCancel         = 'X' // a partial cancel: it takes shares off an order
 	OrderDelete         = 'D'
 	OrderReplace        = 'U'
-	Trade               = 'P' // of an order that was not displayed
+	Trade               = 'P' // a trade of an order that was not displayed
 	CrossTrade          = 'Q'
 	BrokenTrade         = 'B'
 	Imbalance           = 'I'
@@ -48,11 +49,11 @@ const (
 	BrokenTradeLen         = 19
 	ImbalanceLen           = 50
 	AuctionCollarLen       = 35
-	// MaxLen is the longest message.
+	// MaxLen is the length of the longest message.
 	MaxLen = ImbalanceLen
 )
 
-// Len is the length of a message of the type, 0 for one that is not known.
+// Len returns the length of a message of the given type, or 0 if the type is unknown.
 func Len(messageType byte) int { return int(lengths[messageType]) }
 
 var lengths = [256]uint8{
@@ -66,7 +67,7 @@ var lengths = [256]uint8{
 // Symbol is an instrument's name, padded with spaces on the right.
 type Symbol [8]byte
 
-// MakeSymbol pads a name of at most 8 bytes; what is longer is cut.
+// MakeSymbol returns name padded with spaces. A name of more than 8 bytes is truncated.
 func MakeSymbol(name string) (s Symbol) {
 	for n := copy(s[:], name); n < len(s); n++ {
 		s[n] = ' '
@@ -76,65 +77,77 @@ func MakeSymbol(name string) (s Symbol) {
 
 func (s Symbol) String() string { return string(bytes.TrimRight(s[:], " \x00")) }
 
-// PriceUnit is what a price of 1.0000 is as a number, unless Directory.Decimals says otherwise.
+// PriceUnit is the integer that stands for a price of 1.0000, unless the instrument has its own
+// decimals. See Directory.Decimals.
 const PriceUnit = 10000
 
 // MaxPrice is the highest price that ITCH allows: 200,000.0000.
 const MaxPrice = 200000 * PriceUnit
 
-// Message is any ITCH message, flat. Which fields a type has is said at the fields; the others are
-// not encoded, and zero after Decode.
+// Message is one struct for all types of ITCH messages. The comment on each field names the message
+// types that use it, by their letters (see the constants above). Append ignores the fields that a
+// type does not use, and Decode sets them to zero.
 type Message struct {
 	Type byte
-	// Locate is the instrument's number, 0 if the message is about none.
+	// Locate is the instrument's locate code, or 0 if the message is not about an instrument.
 	Locate uint16
-	// Tracking is the low 16 bits of the number of the command that caused the message.
+	// Tracking has the low 16 bits of the index of the command that caused the message.
 	Tracking uint16
-	// Timestamp is in nanoseconds since midnight UTC, 48 bits.
+	// Timestamp is in nanoseconds since midnight UTC. It must fit into 48 bits.
 	Timestamp uint64
-	// Code is the event code of S (O S Q M E C), the trading state of H (H P Q T), the action of Y
-	// (0 1 2), the cross type of Q and I (O C H I).
+	// Code is a one-letter code whose meaning depends on the message type:
+	//
+	//   - In a System Event, it is the event code: O, S, Q, M, E or C.
+	//   - In a Trading Action, it is the trading state: H, P, Q or T.
+	//   - In a Reg SHO message, it is the action: 0, 1 or 2.
+	//   - In a Cross Trade or an Imbalance, it is the cross type: O, C, H or I.
 	Code byte
-	// Stock of R H Y L A F P Q I J.
+	// Stock is the instrument's symbol, in the message types R, H, Y, L, A, F, P, Q, I and J.
 	Stock Symbol
-	// Ref is the order's reference of A F E C X D P, and the old one of U; NewRef is the new one of
-	// U.
+	// Ref is the order reference, in the message types A, F, E, C, X, D and P. In an Order Replace
+	// (U), Ref is the old reference and NewRef is the new one.
 	Ref, NewRef uint64
-	// Side of A F P: B or S; the imbalance's direction of I: B S N O.
+	// Side is the order's side (B or S) in the message types A, F and P. In an Imbalance (I), it is
+	// the direction of the imbalance: B, S, N (none) or O (nothing would trade).
 	Side byte
-	// Shares of A F U: displayed; of E C P Q: executed; of X: taken off. 32 bits but for Q.
+	// Shares is the displayed quantity in the message types A, F and U, the executed quantity in E,
+	// C, P and Q, and the cancelled quantity in X. It must fit into 32 bits, except in Q.
 	Shares uint64
-	// Price of A F U C P Q, in 1/10,000.
+	// Price is the price in the message types A, F, U, C, P and Q, by default in units of 1/10,000.
 	Price uint32
-	// Match is the number of the trade of E C P Q B.
+	// Match is the trade's match number, in the message types E, C, P, Q and B.
 	Match uint64
-	// Printable of C: Y if the execution counts in the volume, else N.
+	// Printable is Y if an Order Executed With Price (C) counts towards the volume, and N
+	// otherwise.
 	Printable byte
-	// MPID of F and L names a participant.
+	// MPID identifies a market participant, in the message types F and L.
 	MPID [4]byte
 
-	// Reason of H, spaces if there is none.
+	// Reason is the reason of a Trading Action (H), or spaces if there is none.
 	Reason [4]byte
 
-	// RoundLot is the round lot size of R in shares; Directory holds its other fields.
+	// RoundLot is the lot size in shares, in a Stock Directory message (R). Directory holds that
+	// message's other fields.
 	RoundLot  uint32
 	Directory Directory
 
-	// Position holds the fields of L.
+	// Position holds the fields of a Market Participant Position message (L).
 	Position Position
 
-	// Paired and Unpaired are the paired and the imbalance shares of I; Far, Near and Reference its
-	// prices in 1/10,000; Variation its price variation indicator.
+	// These fields belong to an Imbalance message (I). Paired is the paired shares, and Unpaired is
+	// the imbalance shares. Far, Near and Reference are its prices, in the same units as Price.
+	// Variation is its price variation indicator.
 	Paired, Unpaired     uint64
 	Far, Near, Reference uint32
 	Variation            byte
 
-	// Upper and Lower are the collars of J around its Reference, in 1/10,000. Extensions counts how
-	// often the call was extended.
+	// These fields belong to an Auction Collar message (J), which also uses Reference. Upper and
+	// Lower are the edges of the price band, in the same units as Price. Extensions counts how
+	// often the call phase has been extended.
 	Upper, Lower, Extensions uint32
 }
 
-// Directory holds the one- and two-letter fields of a Stock Directory message.
+// Directory holds the fields of a Stock Directory message, except for the symbol and the lot size.
 type Directory struct {
 	MarketCategory, FinancialStatus, RoundLotsOnly, Classification byte
 	SubType                                                        [2]byte
@@ -142,22 +155,29 @@ type Directory struct {
 	ETPLeverage                                                    uint32
 }
 
-// ITCH has no field for decimals. An instrument that is no ETP has no use for ETPLeverage, so one
-// with other decimals than shares has them there: 10205 says 2 for prices and 5 for quantities.
-// Negative decimals count back from 100: 10897 says 8 and -3.
+// decimalsMark marks an ETPLeverage value that holds an instrument's decimals. ITCH has no field
+// for decimals, and ETPLeverage is unused for an instrument that is not an exchange-traded product
+// (ETP). So an instrument with its own decimals stores there:
+//
+//	decimalsMark + 100*(price decimals) + (quantity decimals)
+//
+// For example, 10205 means 2 decimals for prices and 5 for quantities. Negative decimals count back
+// from 100, so 10897 means 8 and -3.
 const decimalsMark = 10_000
 
-// Decimals gives the units of the instrument's prices and quantities.
+// Decimals returns the decimals of the instrument's prices and quantities. It returns 0, the
+// default decimals, if ETPLeverage does not hold valid decimals.
 func (d *Directory) Decimals() book.Decimals {
 	digits := int(d.ETPLeverage % decimalsMark)
-	told := book.MakeDecimals((digits/100+50)%100-50, (digits+50)%100-50)
-	if d.ETP != 'N' || d.ETPLeverage/decimalsMark != 1 || !told.Valid() {
+	stored := book.MakeDecimals((digits/100+50)%100-50, (digits+50)%100-50)
+	if d.ETP != 'N' || d.ETPLeverage/decimalsMark != 1 || !stored.Valid() {
 		return 0
 	}
-	return told
+	return stored
 }
 
-// SetDecimals puts the units into the directory of an instrument that is no ETP.
+// SetDecimals stores the instrument's decimals in ETPLeverage, or 0 for the default decimals. The
+// instrument must not be an ETP.
 func (d *Directory) SetDecimals(decimals book.Decimals) {
 	d.ETPLeverage = 0
 	if decimals.WithFee(0) != 0 {
@@ -165,11 +185,12 @@ func (d *Directory) SetDecimals(decimals book.Decimals) {
 	}
 }
 
-// ReasonRemoved is the Reason of a halt that says that the instrument is no longer listed.
+// ReasonRemoved is the Reason of the Trading Action that announces an instrument's removal.
 const ReasonRemoved = "D   "
 
 // Position holds the one-letter fields of a Market Participant Position message.
 type Position struct {
-	// Primary: Y or N. Mode: N P S R L. State: A E W S D.
+	// Primary is the primary market maker flag (Y or N), Mode is the market maker mode (N, P, S, R
+	// or L), and State is the participant's state (A, E, W, S or D).
 	Primary, Mode, State byte
 }

@@ -2,15 +2,15 @@ package itch
 
 import "exchange/book"
 
-// The Reasons of a Trading Action that name a phase. NASDAQ has only the last one. Continuous
-// trading and a halt of an open instrument have no reason.
+// These values of a Trading Action's Reason field name a trading phase. Only LUDP is defined by
+// NASDAQ. The Reason is blank for continuous trading, and for a halt of an open instrument.
 const (
-	ReasonClosed          = "CLSD" // with the state H, as the next one
+	ReasonClosed          = "CLSD" // this reason and the next one come with the state H
 	ReasonClosedAndHalted = "CLSH"
-	ReasonOpeningCall     = "OCAL" // with the state Q, as the next two
+	ReasonOpeningCall     = "OCAL" // this reason and the next two come with the state Q
 	ReasonClosingCall     = "CCAL"
 	ReasonIntradayCall    = "ICAL"
-	ReasonVolatilityCall  = "LUDP" // with the state P
+	ReasonVolatilityCall  = "LUDP" // this reason comes with the state P
 
 	noReason = "    "
 )
@@ -21,7 +21,8 @@ var phaseReasons = [...]string{
 	book.PhaseVolatilityCall: ReasonVolatilityCall,
 }
 
-// actionReason is the Reason of the Trading Action that a TradingStateChanged is on the feed.
+// actionReason returns the Reason field of the Trading Action message for a TradingStateChanged
+// event.
 func actionReason(e *book.Event) string {
 	switch {
 	case e.Reason == book.InstrumentRemoved:
@@ -34,8 +35,9 @@ func actionReason(e *book.Event) string {
 	return phaseReasons[e.TradingPhase()]
 }
 
-// Phase gives the phase that a Trading Action names. Under a halt it is PhaseClosed or else
-// PhaseContinuous: the feed does not tell a call.
+// Phase returns the phase that a Trading Action announces, and whether the instrument is halted.
+// For a halted instrument, the feed says only whether it is closed. So the phase is then
+// PhaseClosed or PhaseContinuous, even if the halt interrupted a call phase.
 func (m *Message) Phase() (phase book.TradingPhase, halted bool) {
 	for phase, reason := range phaseReasons {
 		if reason != noReason && reason == string(m.Reason[:]) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// field is one line of the specification's tables: offset, length, and the bytes that the test puts
-// there, in hexadecimal or, after a quote, as text.
+// field is one row of a table in the specification: an offset, a length and a test value. The value
+// is hexadecimal, or text if it starts with a quote.
 type field struct {
 	off, len int
 	value    string
@@ -26,8 +26,8 @@ func (f field) bytes(t *testing.T) []byte {
 	return b
 }
 
-// tables holds every message as the specification lays it out, written by hand from there, without
-// the encoder.
+// tables has an example of every message type. Its fields follow the tables of the specification,
+// and do not come from the encoder.
 var tables = []struct {
 	name    string
 	length  int
@@ -94,8 +94,8 @@ var tables = []struct {
 			Stock: MakeSymbol("ABC"), Far: 0x01020304, Near: 0x05060708, Reference: 0x090a0b0c, Code: 'C', Variation: 'L'}},
 }
 
-// laidOut puts the fields of a table in their places, and refuses a table with a hole or an
-// overlap.
+// laidOut builds a message from the fields of a table. It fails the test if the fields have a gap
+// or an overlap.
 func laidOut(t *testing.T, length int, fields []field) []byte {
 	b := make([]byte, length)
 	at := 0
@@ -169,8 +169,8 @@ func TestWhatNoFieldCanHoldPanics(t *testing.T) {
 	}
 }
 
-// FuzzDecode: what decodes, encodes to the same bytes (but for the one reserved byte of H, which is
-// written as a space).
+// FuzzDecode checks that every message that Decode accepts is encoded to the same bytes again. The
+// exception is the reserved byte of a Trading Action, which Append always writes as a space.
 func FuzzDecode(f *testing.F) {
 	for i := range tables {
 		f.Add(Append(nil, &tables[i].message))

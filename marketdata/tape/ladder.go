@@ -9,15 +9,17 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// Ladder shows a book as a frame of text: asks above bids, the best ones next to each other, and
-// the last trades below. Zero settings mean the defaults.
+// Ladder draws a book as a price ladder, one frame (screen of text) at a time. The asks are above
+// the bids, with the best prices in the middle. The last trades follow below. A setting that is
+// zero has its default value.
 type Ladder struct {
-	// Levels of each side (default 10), and Trades below (default 8; at most depth.TradesKept).
+	// Levels is the number of price levels shown on each side (default 10). Trades is the number of
+	// lines for trades (default 8). A book remembers at most depth.TradesKept trades.
 	Levels, Trades int
-	// Width of the terminal in columns (default 80). No line is longer; each is filled up to it, so
-	// that a frame written over another one leaves nothing of it.
+	// Width is the terminal's width in columns (default 80). Every line is truncated or padded to
+	// this width, so that a new frame completely overwrites the previous one.
 	Width int
-	// Color with ANSI escapes; see ColorWanted.
+	// Color turns on ANSI colors. See ColorWanted.
 	Color bool
 
 	asks, bids []depth.Level
@@ -33,21 +35,21 @@ const (
 	green, red, dim, plain = "\x1b[32m", "\x1b[31m", "\x1b[2m", "\x1b[0m"
 )
 
-// Home moves the cursor to the frame's first line before a frame is written over another one,
-// ClearBelow clears what is below it.
+// These ANSI escapes redraw a frame in place. Home moves the cursor to the top left corner, and is
+// written before a frame. ClearBelow clears the screen below the cursor, and is written after it.
 const (
 	Home       = "\x1b[H"
 	ClearBelow = "\x1b[J"
 )
 
-// ColorWanted tells whether a program that writes to a terminal should use color: NO_COLOR is not
-// set, and the terminal is not a dumb one.
+// ColorWanted reports whether a program should use color. That is the case if its output is a
+// terminal, NO_COLOR is empty or unset, and TERM is not "dumb".
 func ColorWanted(terminal bool) bool {
 	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
-// AppendFrame appends the frame of a book after message number of the feed. It has the same number
-// of lines whatever the book holds: 2 x Levels + Trades + 5.
+// AppendFrame appends one frame for the book b. number is the feed number of the last applied
+// message. A frame always has 2*Levels + Trades + 5 lines, whatever the book holds.
 func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	levels, trades := cmp.Or(max(l.Levels, 0), defaultLevels), cmp.Or(max(l.Trades, 0), defaultTrades)
 	l.asks, l.bids = b.AppendAsks(l.asks[:0], levels), b.AppendBids(l.bids[:0], levels)
@@ -90,7 +92,8 @@ func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	return dst
 }
 
-// decimals that the frame's prices need, so that they stand under each other.
+// decimals returns the most decimal places that any price level or trade in the frame needs. All
+// prices are shown with that many places, so that they line up.
 func (l *Ladder) decimals(b *depth.Book, trades int) int {
 	places := l.units.places(0)
 	for _, side := range [][]depth.Level{l.asks, l.bids} {
@@ -106,7 +109,8 @@ func (l *Ladder) decimals(b *depth.Book, trades int) int {
 	return places
 }
 
-// header: symbol, state, last price, the day's volume, the feed's number.
+// header writes the frame's first line: the symbol, the phase, the last price, the day's volume and
+// the feed number.
 func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	l.text(b.Symbol)
 	l.text("  " + phaseName(b))
@@ -119,7 +123,7 @@ func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	l.text("  #" + strconv.FormatUint(number, 10))
 }
 
-// spread: between the best ask and the best bid.
+// spread writes the line between the asks and the bids. It shows the spread, or why there is none.
 func (l *Ladder) spread(places int) {
 	switch {
 	case len(l.asks) == 0 && len(l.bids) == 0:
@@ -133,7 +137,8 @@ func (l *Ladder) spread(places int) {
 	}
 }
 
-// trade: time, price, shares and who took.
+// trade writes the line for a trade: its time, price, quantity and the taker's side. It returns the
+// line's color.
 func (l *Ladder) trade(t *depth.Trade, places int) (color string) {
 	l.line = AppendTime(append(l.line, "  "...), t.Timestamp, 6)
 	l.right(l.units.price(t.Price, places), 14)
@@ -155,7 +160,7 @@ func (l *Ladder) trade(t *depth.Trade, places int) (color string) {
 	return color
 }
 
-// columns writes the ladder's five columns, 62 wide together.
+// columns writes the ladder's five columns, which are 60 characters wide in total.
 func (l *Ladder) columns(bidOrders, bid, price, ask, askOrders string) {
 	l.right(bidOrders, 8)
 	l.right(bid, 14)
@@ -166,10 +171,12 @@ func (l *Ladder) columns(bidOrders, bid, price, ask, askOrders string) {
 
 func (l *Ladder) text(s string) { l.line = append(l.line, s...) }
 
-// right appends text right-justified in width columns, and a space before what is wider.
+// right writes s right-aligned in a column of the given width. It always writes at least one space
+// before s, so that long values do not run together.
 func (l *Ladder) right(s string, width int) { l.line = fmt.Appendf(l.line, " %*s", width-1, s) }
 
-// end cuts the line to the width or fills it up, colors it and appends it.
+// end finishes the current line. It truncates or pads the line to Width, colors it, and appends it
+// to dst.
 func (l *Ladder) end(dst []byte, color string) []byte {
 	width := cmp.Or(max(l.Width, 0), defaultWidth)
 	line := l.line[:min(len(l.line), width)]

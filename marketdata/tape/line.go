@@ -7,12 +7,13 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// AppendLine appends what a message did as one line, with its end:
+// AppendLine appends one line of text that describes a message's change, including the newline.
+// number is the message's feed number. For example:
 //
 //	12:00:00.000000005 #17 ABC add buy 100@99.50 order 5
 //	12:00:00.000000005 #18 ABC trade 40@99.50 sell hits order 5, 60 left, match 3
 //
-// A change that says nothing (of a type that is passed over) appends nothing.
+// It appends nothing if c.Type is 0, which means that the message had an unknown type.
 func AppendLine(dst []byte, number uint64, c *depth.Change) []byte {
 	if c.Type == 0 {
 		return dst
@@ -113,7 +114,7 @@ func phaseName(b *depth.Book) string {
 	return stateName(b.State)
 }
 
-// indication describes what the book's call would trade now.
+// indication formats the indicative price of the book's call phase, with its volume and imbalance.
 func (u units) indication(b *depth.Book) string {
 	in, _ := b.Indication()
 	switch {

@@ -13,7 +13,7 @@ const noon = 12 * 3600 * 1_000_000_000
 
 var abc = itch.MakeSymbol("ABC")
 
-// day is a short one: every type that the venue makes.
+// day is a short feed with the message types that the exchange sends, except F.
 var day = []itch.Message{
 	{Type: 'S', Code: 'O', Timestamp: noon},
 	{Type: 'R', Locate: 1, Stock: abc, RoundLot: 10, Timestamp: noon},
@@ -59,7 +59,8 @@ const lines = `12:00:00.000000000 #1 start of messages
 12:00:00.000000009 #20 ABC closed
 `
 
-// played applies the first messages of the day.
+// played applies the given number of messages from the start of day. It returns the books and the
+// lines of text for those messages.
 func played(t *testing.T, messages int) (*depth.Builder, string) {
 	t.Helper()
 	b := depth.NewBuilder()

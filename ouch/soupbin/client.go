@@ -2,27 +2,30 @@ package soupbin
 
 import "fmt"
 
-// ClientEventKind is what the server did.
+// ClientEventKind says what a packet from the server means for the client.
 type ClientEventKind uint8
 
 const (
-	// NothingFromServer: a heartbeat, debug text, a message that was delivered before, or no whole
-	// packet yet.
+	// NothingFromServer means that there is nothing to handle. The packet is incomplete, or it is a
+	// heartbeat, a debug packet or a message that was already delivered.
 	NothingFromServer ClientEventKind = iota
-	// LoginWasAccepted: Session, Number of the next message.
+	// LoginWasAccepted means that the server accepted the login. The event has the Session, and in
+	// Number the sequence number of the first message that the server will send.
 	LoginWasAccepted
-	// LoginWasRejected: Reason. The server closes.
+	// LoginWasRejected means that the server rejected the login, and will close the connection. The
+	// event has the Reason.
 	LoginWasRejected
-	// SequencedData: Number, Message, which lies in the buffer given to Receive. Numbers come
-	// without a hole and each once.
+	// SequencedData is the next message of the stream. The event has its sequence number in Number.
+	// Message points into the buffer that was passed to Receive. Each message is delivered once, in
+	// order and without gaps.
 	SequencedData
-	// UnnumberedData: Message from the server outside the stream.
+	// UnnumberedData is an unsequenced Message from the server, which is not part of the stream.
 	UnnumberedData
-	// SessionEnded: no message comes any more.
+	// SessionEnded means that the session will have no more messages.
 	SessionEnded
 )
 
-// ClientEvent is one packet of the server as the owner of a Client sees it.
+// ClientEvent is the result of Client.Receive for one packet from the server.
 type ClientEvent struct {
 	Kind    ClientEventKind
 	Reason  Reason
@@ -31,51 +34,57 @@ type ClientEvent struct {
 	Message []byte
 }
 
-// GapError says that a server continued at a later number than requested: it no longer keeps the
-// messages between.
+// GapError means that the server accepted the login at a higher sequence number (Offers) than the
+// client requested (Wanted). The server no longer keeps the messages in between.
 type GapError struct {
 	Session        Session
 	Wanted, Offers uint64
 }
 
 func (e *GapError) Error() string {
-	return fmt.Sprintf("session %s: message %d was requested, but the server no longer keeps messages before %d; use another replica, or begin with a snapshot",
-		e.Session, e.Wanted, e.Offers)
+	return fmt.Sprintf("session %s: message %d was requested, but the server no longer keeps messages before %d; "+
+		"use another replica, or begin with a snapshot", e.Session, e.Wanted, e.Offers)
 }
 
-// Client is a client's end of one stream over any number of connections, one at a time: it
-// remembers what was delivered, so that the next login goes on there. It is not safe for concurrent
-// use. The zero value wants the active session from its first message.
+// Client is the client's end of one session. It lasts across any number of connections, one at a
+// time. It remembers which messages it has delivered, so that the next login continues after them.
+// The zero value asks for the server's current session from its first message. A Client is not safe
+// for concurrent use.
 type Client struct {
-	// Silence is how long the server may send nothing before the link counts as dead, in ns; 0:
-	// DeadAfter. A server sends something each HeartbeatInterval. It is counted while Tick is
-	// called at least four times in that time: whoever was held up himself has yet to read what
-	// came.
+	// Silence is how long the server may send nothing before the connection counts as dead, in
+	// nanoseconds. If it is 0, only DeadAfter applies. A working server sends a packet at least
+	// every HeartbeatInterval.
+	//
+	// The count restarts if two calls of Tick are more than Silence/4 apart. In that case the
+	// client itself was paused, and may not have read the server's packets yet.
 	Silence int64
 
 	session      Session
-	want         uint64 // next number to deliver; 0: whatever comes next
-	next         uint64 // number of the next packet on this connection
-	connected    bool   // a login was sent
+	want         uint64 // sequence number of the next message to deliver; 0 if not fixed yet
+	next         uint64 // sequence number of the next message on this connection
+	connected    bool   // the client has sent a login
 	accepted     bool
 	ended        bool
 	fromNow      bool
 	lastReceived int64
 	lastSent     int64
 	lastTick     int64
-	watching     int64 // since when Tick has been called often enough
+	watching     int64 // time since which Tick has been called at least every Silence/4
 }
 
-// MakeClient makes a client that wants session (blank: the active one) from number on: 1 from the
-// start, 0 only what is new.
+// MakeClient returns a client that asks for the given session, starting at the given sequence
+// number. A blank session means the server's current session. The sequence number 1 means all
+// messages, and 0 means new messages only.
 func MakeClient(session Session, number uint64) Client {
 	return Client{session: session, want: number, fromNow: number == 0}
 }
 
-// Session is the stream's session, blank until the first login was accepted.
+// Session returns the session id. If the client asked for the current session, the id is blank
+// until the first login is accepted.
 func (c *Client) Session() Session { return c.session }
 
-// NextNumber is the number of the next message to be delivered, 0 if that is for the server to say.
+// NextNumber returns the sequence number of the next message to deliver. It returns 0 if the client
+// asked for new messages only and no login has been accepted yet.
 func (c *Client) NextNumber() uint64 {
 	if c.want == 0 && !c.fromNow {
 		return 1
@@ -83,11 +92,11 @@ func (c *Client) NextNumber() uint64 {
 	return c.want
 }
 
-// LoggedIn tells whether the connection stands.
+// LoggedIn reports whether the server has accepted the login and has not ended the session.
 func (c *Client) LoggedIn() bool { return c.accepted && !c.ended }
 
-// Login begins a connection: what was known of the last one is forgotten, the place in the stream
-// is not. It appends the login.
+// Login starts a new connection, and appends the Login Request to dst. It resets the state of the
+// previous connection, but keeps the position in the stream.
 func (c *Client) Login(dst []byte, username, password string, now int64) []byte {
 	c.connected, c.accepted, c.ended = true, false, false
 	c.lastReceived, c.lastSent = now, now
@@ -97,9 +106,9 @@ func (c *Client) Login(dst []byte, username, password string, now int64) []byte 
 	return l.AppendTo(dst)
 }
 
-// Receive takes the first packet off in and says what it means. n is how many bytes of in are done
-// with: 0 until the packet is whole. After an error the connection has to be closed; a GapError
-// will come again from the same server.
+// Receive decodes the first packet of in, and returns its event. n is the packet's length, or 0 if
+// the packet is incomplete. After an error, the caller must close the connection. After a GapError,
+// another login at the same server will fail in the same way.
 func (c *Client) Receive(in []byte, now int64) (e ClientEvent, n int, err error) {
 	if len(in) > 0 {
 		c.lastReceived = now
@@ -140,8 +149,9 @@ func (c *Client) Receive(in []byte, now int64) (e ClientEvent, n int, err error)
 	return e, n, fmt.Errorf("%w: type %q does not come from a server", ErrPacket, byte(p.Type))
 }
 
-// acceptedBy takes the answer to our login. The server may begin earlier than was asked (what is
-// known is skipped), never later.
+// acceptedBy handles the payload of Login Accepted. The server may start at a lower sequence number
+// than requested, and Receive then skips the messages that it has already delivered. A higher
+// sequence number is a GapError.
 func (c *Client) acceptedBy(payload []byte) (e ClientEvent, err error) {
 	if !c.connected || c.accepted {
 		return e, fmt.Errorf("%w: login accepted without a login", ErrPacket)
@@ -165,21 +175,21 @@ func (c *Client) acceptedBy(payload []byte) (e ClientEvent, err error) {
 	return ClientEvent{Kind: LoginWasAccepted, Session: session, Number: next}, nil
 }
 
-// AppendUnsequenced appends a message to the server. It may be lost with the connection, so it must
-// bear being sent again.
+// AppendUnsequenced appends a message for the server to dst. The message may be lost if the
+// connection fails, so the protocol on top must make it safe to send the message again.
 func (c *Client) AppendUnsequenced(dst, message []byte, now int64) []byte {
 	c.lastSent = now
 	return AppendPacket(dst, Unsequenced, message)
 }
 
-// Logout appends the request to close.
+// Logout appends a Logout Request to dst, which asks the server to close the connection.
 func (c *Client) Logout(dst []byte, now int64) []byte {
 	c.lastSent = now
 	return appendHeader(dst, LogoutRequest, 0)
 }
 
-// Tick appends a heartbeat if it is time for one. ErrDead says that the connection has to be
-// closed.
+// Tick appends a heartbeat to dst if one is due. It returns ErrDead if the server has been silent
+// for too long. The caller must then close the connection.
 func (c *Client) Tick(dst []byte, now int64) ([]byte, error) {
 	if now-c.lastTick > c.Silence/4 {
 		c.watching = now

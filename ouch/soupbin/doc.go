@@ -1,23 +1,33 @@
-// Package soupbin is SoupBinTCP 3.00: a stream of numbered messages from a server to a client that
-// survives the TCP connection, and unnumbered messages from the client. It also accepts the login
-// of version 4.1, which is five bytes longer.
+// Package soupbin implements SoupBinTCP 3.00. The server sends a stream of sequenced messages,
+// which a client can continue on a new TCP connection. The client sends unsequenced messages. The
+// server also accepts the login of version 4.1, which is five bytes longer.
 //
-// packet.go has the packets. Server and Client are the two ends of a connection, without a socket
-// or a clock: the caller passes in bytes and a time, and takes out bytes to send and events. A time
-// is in nanoseconds of any clock that never goes back.
+// Server and Client are the two ends of a connection. Neither has a socket or a clock. The caller
+// passes in the received bytes and the time, and gets back events and the bytes to send. Times are
+// in nanoseconds, from any clock that never goes back.
 //
-//	packet     what is sent: 2-byte length, 1-byte type, payload
-//	message    the payload of a data packet, which belongs to the layer above
-//	sequenced  numbered, from server to client. The number is not sent: both ends count from the answer to
-//	           the login
-//	session    up to 10 letters and digits that name one stream; message numbers are unique within it
-//	next       the number of the next sequenced message
+// # Terms
 //
-// Both ends send a heartbeat after a second without other data, and regard the connection as dead
-// after 15 seconds without a byte. A client can set a shorter time (Silence).
+//   - A packet is the unit on the wire. It has a 2-byte length, a 1-byte type and a payload.
+//   - A message is the payload of a data packet. The protocol on top of SoupBinTCP defines its
+//     content.
+//   - A sequenced message goes from the server to the client, and has a sequence number. The
+//     sequence number is not sent. Both ends count messages, starting at the sequence number in
+//     Login Accepted.
+//   - A session is one stream of sequenced messages. Its id has up to 10 letters and digits.
+//     Sequence numbers are unique within a session.
 //
-// A server uses a connection like this: Receive returns LoginRequested. The caller decides (Decide
-// implements the rules for sessions and numbers) and calls Accept or Reject. Then it calls
-// AppendSequenced for each message, Tick about four times a second, and EndOfSession at the end of
-// the day.
+// # Use
+//
+// Each end sends a heartbeat when it has sent nothing for a second. It treats the connection as
+// dead when it has received nothing for 15 seconds. A client can set a shorter timeout in
+// Client.Silence.
+//
+// A server handles a connection in these steps:
+//
+//  1. Receive returns the event LoginRequested.
+//  2. The caller checks the login, and calls Accept or Reject. Login.Decide has the rules for
+//     session ids and sequence numbers.
+//  3. The caller calls AppendSequenced for each message, and Tick about four times a second.
+//  4. At the end of the day, the caller calls EndOfSession.
 package soupbin

@@ -2,22 +2,24 @@ package soupbin
 
 import "fmt"
 
-// Login is what a client asks for.
+// Login is the content of a client's Login Request.
 type Login struct {
-	// Username and Password are padded with spaces on the right; they are compared without case
-	// (Is).
+	// Username and Password are padded with spaces on the right. They are not case-sensitive, so
+	// compare them with the method Is.
 	Username [usernameLen]byte
 	Password [passwordLen]byte
-	// Session wanted; blank: the one now active.
+	// Session is the requested session. A blank id means the server's current session.
 	Session Session
-	// Number is the next message wanted: 1 from the start, 0 only messages from now on.
+	// Number is the sequence number of the first message that the client wants. 1 means all
+	// messages, and 0 means new messages only.
 	Number uint64
-	// TimeoutMillis is the heartbeat timeout that a 4.1 login carries, 0 in 3.00. It is only
-	// reported.
+	// TimeoutMillis is the heartbeat timeout in a login of version 4.1, and 0 in version 3.00.
+	// Server passes it to the caller, but does not use it.
 	TimeoutMillis uint64
 }
 
-// Is compares the login's user and password, without case, padding trimmed.
+// Is reports whether the login has the given user name and password. It ignores case and the
+// login's padding.
 func (l *Login) Is(username, password string) bool {
 	return sameText(l.Username[:], username) && sameText(l.Password[:], password)
 }
@@ -41,7 +43,8 @@ func upper(c byte) byte {
 	return c
 }
 
-// AppendTo appends the login as a packet of 3.00, or of 4.1 if it has a timeout.
+// AppendTo appends the Login Request packet to dst. It uses the format of version 4.1 if
+// TimeoutMillis is set, and that of version 3.00 otherwise.
 func (l *Login) AppendTo(dst []byte) []byte {
 	if l.TimeoutMillis == 0 {
 		dst = appendHeader(dst, LoginRequest, loginPayload)
@@ -61,7 +64,7 @@ func (l *Login) AppendTo(dst []byte) []byte {
 	return dst
 }
 
-// ParseLogin reads a login's payload, of either length.
+// ParseLogin decodes the payload of a Login Request of version 3.00 or 4.1.
 func ParseLogin(payload []byte) (l Login, err error) {
 	if len(payload) != loginPayload && len(payload) != loginPayload41 {
 		return l, fmt.Errorf("%w: login of %d bytes instead of %d or %d", ErrPacket, len(payload), loginPayload,
@@ -86,10 +89,13 @@ func ParseLogin(payload []byte) (l Login, err error) {
 	return l, nil
 }
 
-// Decide applies the rules of sessions and numbers to a login: active is the session now, first the
-// lowest number that is kept, next the number of the message to come. It gives the number to go on
-// from, or ok false: reject with SessionNotAvailable. A number beyond next is refused, for it says
-// that the client has seen what this server has not.
+// Decide checks the login's session id and sequence number. active is the server's current session,
+// first is the lowest sequence number that the server keeps, and next is that of the next new
+// message.
+//
+// Decide returns the sequence number at which to start sending. If ok is false, the caller rejects
+// the login with SessionNotAvailable. A sequence number above next is rejected too, because the
+// client has then received messages that this server does not have.
 func (l *Login) Decide(active Session, first, next uint64) (number uint64, ok bool) {
 	if !l.Session.Blank() && l.Session != active {
 		return 0, false

@@ -10,7 +10,7 @@ import (
 type PacketType byte
 
 const (
-	Debug           PacketType = '+' // both ways: free text, ignored
+	Debug           PacketType = '+' // free text that either end may send; it has no effect
 	LoginRequest    PacketType = 'L'
 	LoginAccepted   PacketType = 'A'
 	LoginRejected   PacketType = 'J'
@@ -22,7 +22,7 @@ const (
 	LogoutRequest   PacketType = 'O'
 )
 
-// Reason of a rejected login.
+// Reason says why a login was rejected.
 type Reason byte
 
 const (
@@ -41,14 +41,15 @@ func (r Reason) String() string {
 }
 
 const (
-	// HeaderLen is the length and the type.
+	// HeaderLen is the size of a packet's header: 2 bytes of length and 1 byte of type.
 	HeaderLen = 3
 	// MaxPayload is the longest payload that the 2-byte length allows.
 	MaxPayload = 1<<16 - 2
-	// MaxPacket is the longest packet.
+	// MaxPacket is the size of the longest packet, with its header.
 	MaxPacket = HeaderLen + MaxPayload
 
-	// LoginAcceptedLen is the longest packet a Server makes by itself.
+	// LoginAcceptedLen is the size of a Login Accepted packet. Apart from data packets, it is the
+	// longest packet that a Server produces.
 	LoginAcceptedLen = HeaderLen + acceptedPayload
 
 	usernameLen     = 6
@@ -64,21 +65,22 @@ const (
 )
 
 var (
-	// ErrPacket is wrapped by every error about bytes that are no SoupBinTCP: the connection has to
-	// be closed.
+	// ErrPacket is wrapped by every error about input that violates SoupBinTCP. The caller must
+	// close the connection after such an error.
 	ErrPacket = errors.New("not a SoupBinTCP packet")
-	// ErrTooLong is a packet above the receiver's bound; it wraps ErrPacket.
+	// ErrTooLong means that a packet's payload exceeds the receiver's limit. It wraps ErrPacket.
 	ErrTooLong = fmt.Errorf("%w: longer than this end accepts", ErrPacket)
 )
 
-// Packet is one packet of a stream; Payload lies in the stream's buffer.
+// Packet is one decoded packet. Payload points into the buffer that was passed to Next.
 type Packet struct {
 	Type    PacketType
 	Payload []byte
 }
 
-// Next cuts the first packet off in. n is its length in bytes, 0 if it is not whole yet. A payload
-// longer than max bytes is ErrTooLong, seen before it has arrived.
+// Next decodes the first packet of in. n is the packet's length in bytes, or 0 if the packet is
+// incomplete. If the payload is longer than max bytes, Next returns ErrTooLong as soon as it has
+// read the length field.
 func Next(in []byte, max int) (p Packet, n int, err error) {
 	if len(in) < 2 {
 		return Packet{}, 0, nil
@@ -96,7 +98,7 @@ func Next(in []byte, max int) (p Packet, n int, err error) {
 	return Packet{Type: PacketType(in[2]), Payload: in[HeaderLen : 2+length : 2+length]}, 2 + length, nil
 }
 
-// AppendPacket appends a packet. A payload above MaxPayload is the caller's error and panics.
+// AppendPacket appends a packet to dst. It panics if the payload is longer than MaxPayload.
 func AppendPacket(dst []byte, t PacketType, payload []byte) []byte {
 	dst = appendHeader(dst, t, len(payload))
 	return append(dst, payload...)
@@ -109,11 +111,11 @@ func appendHeader(dst []byte, t PacketType, payload int) []byte {
 	return append(dst, byte((payload+1)>>8), byte(payload+1), byte(t))
 }
 
-// Session is a session's name as it is compared: left-justified, padded with spaces. All blank on a
-// login means the one now active.
+// Session is a session id. It is always left-aligned and padded with spaces, so that ids can be
+// compared with ==. In a login, a blank id means the server's current session.
 type Session [sessionLen]byte
 
-// MakeSession makes a session's name from 1 to 10 letters and digits.
+// MakeSession returns the session id for name, which must have 1 to 10 letters and digits.
 func MakeSession(name string) (Session, error) {
 	var s Session
 	if len(name) == 0 || len(name) > sessionLen {
@@ -127,7 +129,7 @@ func MakeSession(name string) (Session, error) {
 	return sessionOf([]byte(name)), nil
 }
 
-// sessionOf reads a name that may be justified to either side and padded with spaces or NULs.
+// sessionOf decodes a session id, which may be padded on either side with spaces or zero bytes.
 func sessionOf(b []byte) (s Session) {
 	b = trim(b)
 	n := copy(s[:], b)
@@ -137,7 +139,7 @@ func sessionOf(b []byte) (s Session) {
 	return s
 }
 
-// Blank tells that no session was named.
+// Blank reports whether the session id is empty.
 func (s Session) Blank() bool { return len(trim(s[:])) == 0 }
 
 func (s Session) String() string { return string(trim(s[:])) }
@@ -154,7 +156,7 @@ func trim(b []byte) []byte {
 	return b
 }
 
-// appendLeft appends text left-justified in n bytes, cut if it is longer.
+// appendLeft appends text to dst, left-aligned in a field of n bytes. Longer text is truncated.
 func appendLeft[T string | []byte](dst []byte, text T, n int) []byte {
 	dst = append(dst, text[:min(len(text), n)]...)
 	for range n - len(text) {
@@ -163,7 +165,7 @@ func appendLeft[T string | []byte](dst []byte, text T, n int) []byte {
 	return dst
 }
 
-// appendRight appends text right-justified in n bytes.
+// appendRight appends text to dst, right-aligned in a field of n bytes.
 func appendRight(dst []byte, text []byte, n int) []byte {
 	for range n - len(text) {
 		dst = append(dst, ' ')
@@ -185,8 +187,8 @@ func appendNumber(dst []byte, number uint64) []byte {
 	return appendRight(dst, digits[at:], numberLen)
 }
 
-// parseNumber reads a decimal number with padding on either side, zeros or spaces; nothing but
-// padding is 0.
+// parseNumber decodes a decimal number, which may be padded on either side with spaces or zero
+// bytes. A field with only padding has the value 0.
 func parseNumber(b []byte) (uint64, error) {
 	var number uint64
 	for _, c := range trim(b) {
@@ -199,8 +201,8 @@ func parseNumber(b []byte) (uint64, error) {
 	return number, nil
 }
 
-// AppendRefusal appends what a client gets whose connection is not taken, before its login is read:
-// the reason as a debug packet, and a rejected login.
+// AppendRefusal appends the answer for a connection that the server refuses before it has read the
+// login. The answer is a debug packet with the text why, followed by Login Rejected.
 func AppendRefusal(dst []byte, reason Reason, why string) []byte {
 	return AppendPacket(AppendPacket(dst, Debug, []byte(why)), LoginRejected, []byte{byte(reason)})
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The packets as the specification lays them out, written by hand.
+// These packets follow the tables of the specification, and do not use this package's encoder.
 const (
 	login300  = "\x00\x2fL" + "alice " + "secret    " + "   DAY0001" + "                   7"
 	login41   = "\x00\x34L" + "alice " + "secret    " + "   DAY0001" + "                   7" + "01500"

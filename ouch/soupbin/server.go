@@ -6,39 +6,42 @@ import (
 	"time"
 )
 
-// The timers of both ends.
+// The timers of a connection. Only the server uses LoginLimit.
 const (
-	HeartbeatInterval = time.Second      // of silence, then a heartbeat
-	DeadAfter         = 15 * time.Second // without a byte the link is dead
-	LoginLimit        = 30 * time.Second // from connection to login
+	HeartbeatInterval = time.Second      // an end that has sent nothing for this long sends a heartbeat
+	DeadAfter         = 15 * time.Second // a connection is dead if nothing arrives for this long
+	LoginLimit        = 30 * time.Second // a client must log in within this time after it connects
 )
 
-// ServerMaxPayload bounds what a server takes in one packet from a client: orders and logins are
-// far shorter.
+// ServerMaxPayload is the longest payload that a server accepts from a client. Orders and logins
+// are much shorter.
 const ServerMaxPayload = 4096
 
 var (
-	// ErrDead is a link that was silent for DeadAfter, or a client's Silence.
+	// ErrDead means that nothing was received for DeadAfter, or for the time in Client.Silence.
 	ErrDead = errors.New("nothing was received for too long; the connection is dead")
-	// ErrNoLogin is a connection without a login for LoginLimit.
+	// ErrNoLogin means that the client did not send a login within LoginLimit.
 	ErrNoLogin = errors.New("no login within 30 seconds")
 )
 
-// ServerEventKind is what the client did.
+// ServerEventKind says what a packet from the client means for the server.
 type ServerEventKind uint8
 
 const (
-	// NothingFromClient: a heartbeat or debug text, or no whole packet yet.
+	// NothingFromClient means that there is nothing to handle. The packet is incomplete, is a
+	// heartbeat or a debug packet, or came after Reject or EndOfSession.
 	NothingFromClient ServerEventKind = iota
-	// LoginRequested: Login. The owner answers with Accept or Reject.
+	// LoginRequested means that the client sent the event's Login. The caller must answer with
+	// Accept or Reject.
 	LoginRequested
-	// UnsequencedData: Message, which lies in the buffer given to Receive.
+	// UnsequencedData means that the client sent a message. The event's Message points into the
+	// buffer that was passed to Receive.
 	UnsequencedData
-	// LogoutRequested: the client wants the connection closed.
+	// LogoutRequested means that the client asks the server to close the connection.
 	LogoutRequested
 )
 
-// ServerEvent is one packet of the client as the owner of a Server sees it.
+// ServerEvent is the result of Server.Receive for one packet from the client.
 type ServerEvent struct {
 	Kind    ServerEventKind
 	Login   Login
@@ -63,17 +66,19 @@ type Server struct {
 	next         uint64
 }
 
-// MakeServer starts the end of a connection accepted now.
+// MakeServer returns the Server for a connection that was accepted at the time now.
 func MakeServer(now int64) Server { return Server{connected: now, lastReceived: now, lastSent: now} }
 
-// LoggedIn tells whether messages may be sent.
+// LoggedIn reports whether the login was accepted and the session has not ended, so that messages
+// may be sent.
 func (s *Server) LoggedIn() bool { return s.state == loggedIn }
 
-// NextNumber is the number of the next sequenced message, from 1; 0 before the login.
+// NextNumber returns the sequence number of the next message to send. It returns 0 until the login
+// is accepted.
 func (s *Server) NextNumber() uint64 { return s.next }
 
-// Receive takes the first packet off in and says what it means. n is how many bytes of in are done
-// with: 0 until the packet is whole. After an error the connection has to be closed.
+// Receive decodes the first packet of in, and returns its event. n is the packet's length, or 0 if
+// the packet is incomplete. After an error, the caller must close the connection.
 func (s *Server) Receive(in []byte, now int64) (e ServerEvent, n int, err error) {
 	if len(in) > 0 {
 		s.lastReceived = now
@@ -111,8 +116,8 @@ func (s *Server) Receive(in []byte, now int64) (e ServerEvent, n int, err error)
 	return e, n, fmt.Errorf("%w: type %q does not come from a client", ErrPacket, byte(p.Type))
 }
 
-// Accept appends the answer to a login that is taken: the next message sent is number next. Only
-// after LoginRequested.
+// Accept appends Login Accepted to dst. next is the sequence number of the first message that will
+// follow. Accept panics if next is 0, or if no login is waiting for an answer.
 func (s *Server) Accept(dst []byte, session Session, next uint64, now int64) []byte {
 	if s.state != loginPending || next == 0 {
 		panic(fmt.Sprintf("soupbin: Accept in state %d with next number %d", s.state, next))
@@ -121,8 +126,8 @@ func (s *Server) Accept(dst []byte, session Session, next uint64, now int64) []b
 	return appendAccepted(dst, session, next)
 }
 
-// Reject appends the answer to a login that is refused. The connection is to be closed once it is
-// sent.
+// Reject appends Login Rejected to dst. The caller must close the connection after sending it.
+// Reject panics if no login is waiting for an answer.
 func (s *Server) Reject(dst []byte, reason Reason, now int64) []byte {
 	if s.state != loginPending {
 		panic(fmt.Sprintf("soupbin: Reject in state %d", s.state))
@@ -131,7 +136,7 @@ func (s *Server) Reject(dst []byte, reason Reason, now int64) []byte {
 	return append(appendHeader(dst, LoginRejected, rejectedPayload), byte(reason))
 }
 
-// AppendSequenced appends the next message. Only while LoggedIn.
+// AppendSequenced appends the stream's next message to dst. It panics unless LoggedIn is true.
 func (s *Server) AppendSequenced(dst, message []byte, now int64) []byte {
 	if s.state != loggedIn {
 		panic(fmt.Sprintf("soupbin: sequenced data in state %d", s.state))
@@ -141,25 +146,25 @@ func (s *Server) AppendSequenced(dst, message []byte, now int64) []byte {
 	return AppendPacket(dst, Sequenced, message)
 }
 
-// EndOfSession appends the packet after which no message comes any more; the connection is to be
-// closed once it is sent.
+// EndOfSession appends the End of Session packet to dst, which says that the session has no more
+// messages. The caller must close the connection after sending it.
 func (s *Server) EndOfSession(dst []byte, now int64) []byte {
 	s.state, s.lastSent = ended, now
 	return appendHeader(dst, EndOfSession, 0)
 }
 
-// ClockStepped says that the caller's clock has stepped by so many ns, forward or back. Each timer
-// keeps the time that it has left.
+// ClockStepped adjusts the timers after the caller's clock was set forward (by > 0) or back (by <
+// 0), in nanoseconds. Each timer keeps its remaining time.
 func (s *Server) ClockStepped(by int64) {
 	s.connected += by
 	s.lastReceived += by
 	s.lastSent += by
 }
 
-// Tick appends a heartbeat if it is time for one. An error says that the connection has to be
-// closed: ErrDead or ErrNoLogin.
+// Tick appends a heartbeat to dst if one is due. It returns ErrDead or ErrNoLogin after a timeout.
+// The caller must then close the connection.
 func (s *Server) Tick(dst []byte, now int64) ([]byte, error) {
-	// A clock that is set back must not hold up the heartbeats.
+	// If the clock was set back, the next heartbeat must not be delayed.
 	s.lastSent = min(s.lastSent, now)
 	switch {
 	case s.state == awaitingLogin && now-s.connected >= int64(LoginLimit):

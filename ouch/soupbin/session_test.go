@@ -10,7 +10,7 @@ import (
 
 const second = int64(time.Second)
 
-// link is a server and a client with the bytes between them.
+// link connects a Server and a Client, and holds the bytes in transit between them.
 type link struct {
 	t        *testing.T
 	server   Server
@@ -26,7 +26,8 @@ func newLink(t *testing.T, c *Client) *link {
 	return l
 }
 
-// fromClient gives the next event of the client's that is one.
+// fromClient passes the client's bytes to the server, and returns the server's next event. It skips
+// heartbeats and debug packets.
 func (l *link) fromClient(now int64) (ServerEvent, error) {
 	for {
 		e, n, err := l.server.Receive(l.toServer, now)
@@ -37,7 +38,8 @@ func (l *link) fromClient(now int64) (ServerEvent, error) {
 	}
 }
 
-// fromServer takes everything the server sent; messages go to got.
+// fromServer passes all the server's bytes to the client, and appends the sequenced messages to
+// l.got.
 func (l *link) fromServer(now int64) (last ClientEvent, err error) {
 	for {
 		e, n, err := l.client.Receive(l.toClient, now)
@@ -84,7 +86,7 @@ func TestAStreamGoesOnOverConnections(t *testing.T) {
 		for range 3 {
 			l.toClient = l.server.AppendSequenced(l.toClient, []byte{byte('a' + l.server.NextNumber())}, 0)
 		}
-		// A fourth message is cut off with the connection.
+		// The connection is lost in the middle of a fourth message.
 		whole := len(l.toClient)
 		l.toClient = l.server.AppendSequenced(l.toClient, []byte("lost"), 0)[:whole+5]
 		if _, err := l.fromServer(0); err != nil {
@@ -116,8 +118,8 @@ func TestTheRulesOfSessionAndNumber(t *testing.T) {
 		{Login{Number: 1}, 1, 10, 1, true},
 		{Login{Number: 0}, 1, 10, 10, true},
 		{Login{Number: 10}, 1, 10, 10, true},
-		{Login{Number: 11}, 1, 10, 0, false}, // ahead of us
-		{Login{Number: 4}, 5, 10, 0, false},  // no longer kept
+		{Login{Number: 11}, 1, 10, 0, false}, // the client is ahead of the server
+		{Login{Number: 4}, 5, 10, 0, false},  // the message is no longer kept
 		{Login{Number: 5}, 5, 10, 5, true},
 		{Login{Number: 1, Session: day}, 1, 10, 1, true},
 		{Login{Number: 1, Session: other}, 1, 10, 0, false},
@@ -157,7 +159,7 @@ func TestAServerThatBeginsElsewhere(t *testing.T) {
 	c := MakeClient(day, 5)
 	l := newLink(t, &c)
 	l.fromClient(0)
-	l.toClient = l.server.Accept(nil, day, 3, 0) // earlier: what is known is skipped
+	l.toClient = l.server.Accept(nil, day, 3, 0) // the server starts too early, so the client skips 3 and 4
 	for i := range 4 {
 		l.toClient = l.server.AppendSequenced(l.toClient, []byte{byte('3' + i)}, 0)
 	}
@@ -166,7 +168,7 @@ func TestAServerThatBeginsElsewhere(t *testing.T) {
 	}
 	l = newLink(t, &c)
 	l.fromClient(0)
-	l.toClient = l.server.Accept(nil, day, 9, 0) // later: a gap
+	l.toClient = l.server.Accept(nil, day, 9, 0) // the server starts too late, which is a gap
 	var gap *GapError
 	if _, err := l.fromServer(0); !errors.As(err, &gap) || gap.Wanted != 7 || gap.Offers != 9 {
 		t.Errorf("a gap: %v", err)
@@ -200,7 +202,7 @@ func TestHeartbeatsAndDeadLinks(t *testing.T) {
 		l.fromClient(now)
 		l.fromServer(now)
 	}
-	// Data put the next heartbeat off.
+	// Sending a message postpones the next heartbeat.
 	l.server.AppendSequenced(nil, nil, 40*second+second/2)
 	if b, _ := l.server.Tick(nil, 41*second); len(b) != 0 {
 		t.Error("heartbeat half a second after data")
