@@ -18,6 +18,7 @@ import (
 func serveCommand() *cobra.Command {
 	o := daemon.Options{Terminal: onTerminal(os.Stderr), Colour: bool(colours(os.Stderr))}
 	var drillDisk, drillClock string
+	var ofDemo config.Demo
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
@@ -38,7 +39,10 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 			if o.File == "" && o.Join.Address == "" {
 				return errors.New("--config is missing; name the replica's file with -c FILE, or a running member with --id ID --join ADDRESS")
 			}
-			o.Drill = func(cfg *config.Config) { useDrillFiles(cfg, drillDisk, drillClock) }
+			o.Drill = func(cfg *config.Config) {
+				cfg.Demo = ofDemo
+				useDrillFiles(cfg, drillDisk, drillClock)
+			}
 			return daemon.Run(o)
 		},
 	}
@@ -49,6 +53,10 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	c.Flags().StringVar(&drillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")
 	c.Flags().StringVar(&drillClock, "drill-clock", "", "file that says how far the clock is ahead")
 	c.Flags().StringVar(&o.DrillPoison, "drill-poison", "", "panic at requests whose client id has this text")
+	c.Flags().StringVar(&ofDemo.OpeningFile, "demo-opening", "", "clients wait while this file exists")
+	c.Flags().Int64Var(&ofDemo.ResetAt, "demo-reset-at", 0, "when the demo was reset, in microseconds since 1970")
+	_ = c.Flags().MarkHidden("demo-opening")
+	_ = c.Flags().MarkHidden("demo-reset-at")
 	_ = c.Flags().MarkHidden("drill-poison")
 	_ = c.Flags().MarkHidden("leashed")
 	_ = c.Flags().MarkHidden("drill-clock")

@@ -69,6 +69,9 @@ type Config struct {
 	Timing      Timing      `toml:"timing"`
 	Limits      Limits      `toml:"limits"`
 
+	// Demo is what a demo tells its replicas on the command line. No file can set it.
+	Demo Demo `toml:"-" json:"-"`
+
 	inForce  *inForce // nil: Members are in force
 	included []string // the paths of the files that its file includes
 
@@ -222,6 +225,15 @@ func MemberAt(host string, base, id int) Member {
 	at := func(decade int) string { return net.JoinHostPort(host, fmt.Sprint(base+decade+id)) }
 	return Member{ID: id, FIX: at(0), OUCH: at(10), ITCH: at(20), MoldRequest: at(30), Glimpse: at(40), HTTP: at(50),
 		Mold: at(60), Replication: at(70)}
+}
+
+// Demo has the two facts that a replica needs to know of its demo.
+type Demo struct {
+	// OpeningFile exists while the demo builds its market. Clients wait until it is gone.
+	OpeningFile string
+	// ResetAt is when the market took the place of another one, in µs since the Unix epoch. It is 0
+	// for a demo's first market.
+	ResetAt int64
 }
 
 // Encode writes the configuration as commented TOML.

@@ -22,4 +22,7 @@ type Config struct {
 	FeedSession   string // which the streams of OUCH accounts are named after
 	Currency      string // of all prices
 	InboxCommands int    // room for commands that wait to be sequenced; a power of two
+	// ResetAt is when a demo's market took the place of another one, in µs since the Unix epoch.
+	// It is 0 in any other market.
+	ResetAt int64
 }

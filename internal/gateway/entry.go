@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/gateway/admission"
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/ringlink"
 	"exchange/internal/store/reports"
@@ -33,6 +34,8 @@ type Exchange struct {
 	Processors int
 	// Pause delays a logon that follows failed ones.
 	Pause func(time.Duration)
+	// Opening holds clients back while a demo builds its market; nil: they need not wait.
+	Opening *admission.Opening
 	// Listen opens the port of a setting.
 	Listen func(setting, address string) (net.Listener, error)
 	// Wake wakes the loop: a command has come, or a socket is ready. Stopping tells whether the
@@ -273,6 +276,10 @@ func (e *Entry) Admit(c *book.Command) {
 	case c.Kind == book.Logon && e.on.Market().Behaviour() >= book.IsolationBehaviour &&
 		e.accepted.outdate(c, e.on.Wall()):
 		c.Reason = book.LogonOutdated
+	case c.Kind == book.Logon && e.continuesOldMarket(c):
+		c.Reason = book.LogonOutdated
+		e.on.Log.Warn().Str("session", e.on.Market().SessionEntry(c.Session).Name).
+			Msg("FIX logon refused: the demo was reset; set both sequence numbers to 1, or send 141=Y")
 	}
 }
 

@@ -24,6 +24,9 @@ type protocol struct {
 	// what the client sent first.
 	refusal      func(why error, received []byte, now time.Time) []byte
 	answersLogon bool
+	// holdsLogins: the protocol itself lets a login wait for a demo's opening, because the demo's
+	// own clients use it. The connections of other protocols wait before they are read.
+	holdsLogins bool
 }
 
 // gateway has the ports of one protocol and the clients that came through them. The ports refuse
@@ -67,6 +70,10 @@ func (g *gateway) acceptFrom(l net.Listener, p *orderPort) {
 			// out of descriptors, most likely: give some back first
 			time.Sleep(10 * time.Millisecond)
 			continue
+		}
+		if !g.holdsLogins && !g.e.on.Opening.Await(g.e.on.Stopping) {
+			socket.Close()
+			return
 		}
 		if c := g.admit(socket, p); c != nil {
 			go c.Start()

@@ -62,5 +62,10 @@ func (d *Directory) newestHistory(fits func(*History) bool) History {
 			}
 		}
 	}
+	// The market after a demo's reset has no marks in its log, but needs sequences of its own too.
+	first := History{FirstMatch: 1, Began: time.UnixMicro(d.cfg.ResetAt)}
+	if d.cfg.ResetAt != 0 && fits(&first) {
+		return first
+	}
 	return History{}
 }

@@ -48,7 +48,7 @@ func newOUCHLogin(number uint16, a logon.OUCHAccount, stored bool) *ouchLogin {
 	return login
 }
 
-var ouchProtocol = protocol{name: "OUCH", adapt: newOUCHClient, refusal: ouchRefusal}
+var ouchProtocol = protocol{name: "OUCH", adapt: newOUCHClient, refusal: ouchRefusal, holdsLogins: true}
 
 // ouchClient decides on the login of one OUCH connection. It is the directory of its acceptor.
 type ouchClient struct {
@@ -70,6 +70,10 @@ func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	c.spoke.Store(true)
 	c.username = string(ouch.Trim(l.Username[:]))
+	if !c.awaitOpening() {
+		c.Abandon()
+		return account, false
+	}
 	entry := c.d.logons.named(book.OUCH, c.username)
 	a := entry.ouch
 	if a != nil {
@@ -87,6 +91,13 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	account.Stream, account.Earliest = c.StreamName(account.Session), c.d.earliest.Load()
 	account.Gateway = c.g.e.cfg.ID
 	return account, true
+}
+
+// awaitOpening holds a login until a demo's market is whole. It returns false if the client has
+// left meanwhile, or if the replica stops.
+func (c *ouchClient) awaitOpening() bool {
+	on := &c.g.e.on
+	return !on.Opening.Holds(c.username) || on.Opening.Await(func() bool { return c.HungUp() || on.Stopping() })
 }
 
 // StreamName is that of ouch.StreamNames.

@@ -39,3 +39,14 @@ func (all acceptedLogons) outdate(c *book.Command, wall int64) bool {
 	// An OUCH login has no times, and its account may have the number of a removed FIX session.
 	return sent != 0 && c.Epoch == 0 && older && arrived < last.applied && last.applied <= wall
 }
+
+// continuesOldMarket reports whether a session's first FIX Logon after the reset of a demo has a
+// sequence number from before it. The market would ask for the missing messages, and so execute the
+// old market's orders. A drop copy would take the new reports for the continuation of its old ones.
+func (e *Entry) continuesOldMarket(c *book.Command) bool {
+	if e.cfg.ResetAt == 0 || c.Protocol != book.FIX || c.InSeq == 1 || c.Flags&book.ResetNumbers != 0 {
+		return false
+	}
+	m := e.on.Market()
+	return int(c.Session) <= m.NumSessions() && m.Session(c.Session).Epoch == 0
+}

@@ -18,6 +18,7 @@ func orderEntry(c *config.Config) gateway.Config {
 		FIX: m.FIX, FIXTLS: m.FIXTLS, OUCH: m.OUCH, OUCHTLS: m.OUCHTLS, Gateway: c.Gateway, FIXSessions: c.FIXSessions,
 		OUCHAccounts: c.OUCHAccounts, Proxies: c.Access.Proxies(),
 		FeedSession: c.FeedSession, Currency: c.Web.Quote, InboxCommands: c.Limits.InboxCommands,
+		ResetAt: c.Demo.ResetAt,
 	}
 }
 
@@ -26,7 +27,7 @@ func orderEntry(c *config.Config) gateway.Config {
 func (r *Replica) forOrderEntry(messages *reports.Store) gateway.Exchange {
 	return gateway.Exchange{
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,
-		Steady: r.host.steady, Ahead: r.host.ahead,
+		Steady: r.host.steady, Ahead: r.host.ahead, Opening: r.ports.Opening,
 		Listen: ports.ListenTCP, Check: r.host.check, Processors: runtime.GOMAXPROCS(0),
 		Wake: func() { r.loop.Wake() }, Stopping: func() bool { return r.loop.Stopping() },
 		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.Wake() },

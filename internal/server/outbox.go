@@ -49,6 +49,8 @@ func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSe
 // servedFeed returns the feed's session for its ports.
 func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
+	takenOver := !r.tookOver.IsZero() && r.tookOver.UnixNano() > r.market.DayBegan()
+	followsReset := r.cfg.Demo.ResetAt != 0 && r.outbox.FeedSession() == r.cfg.FeedSession
 	return publish.Session{Name: r.feedSession(), Store: r.outbox.Feed, Earlier: earlier, Cancels: cancels,
-		TakenOver: !r.tookOver.IsZero() && r.tookOver.UnixNano() > r.market.DayBegan()}
+		NeedsName: takenOver || followsReset}
 }

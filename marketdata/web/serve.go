@@ -15,8 +15,8 @@ type Source struct {
 	// Feed is the replica's copy of the feed, Session its name.
 	Feed    *feed.Store
 	Session string
-	// NeedsSession refuses a resume that names no session, because a lost site has used the same
-	// sequence numbers for other events.
+	// NeedsSession refuses a resume that names no session, because a lost site, or a demo before
+	// its reset, has used the same sequence numbers for other events.
 	NeedsSession bool
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures

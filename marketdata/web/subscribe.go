@@ -80,8 +80,8 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 			q.Session)}
 	}
 	if q.Resume && q.Session == "" && q.After > 0 && w.NeedsSession {
-		return &refusal{"other_session", fmt.Sprintf("another site has taken over, and this is session %s: "+
-			"name the session of from_sequence, or take a snapshot", w.Session)}
+		return &refusal{"other_session", fmt.Sprintf("another site has taken over or the market was reset, "+
+			"and this is session %s: name the session of from_sequence, or take a snapshot", w.Session)}
 	}
 	waits := make([]bool, len(entries))
 	for i := range entries {

@@ -9,5 +9,6 @@
 //	}
 //	defer door.Leave(address)
 //
-// NewListener does the same for servers that accept connections themselves.
+// NewListener does the same for servers that accept connections themselves. An Opening keeps all
+// clients waiting while a demo builds its market.
 package admission

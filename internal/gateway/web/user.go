@@ -243,7 +243,7 @@ func (g *Gateway) baseOfReport(session uint16, number uint64) uint64 {
 	return d.SequenceBase(report[0].Index)
 }
 
-const lostInRestore = "the exchange was restored to a point before that sequence: " +
+const lostInRestore = "the exchange was reset, or restored to a point before that sequence: " +
 	"subscribe without from_sequence, and read /orders and /fills"
 
 const tooOld = "those messages are no longer kept: subscribe without from_sequence, and read /orders and /fills"

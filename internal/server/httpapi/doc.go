@@ -17,6 +17,7 @@
 //	state.go          states and settings for other replicas
 //	log.go            the log for a bridge
 //	health.go         /healthz and /readyz
+//	opening.go        requests wait while a demo builds its market
 //	page.go           the public page
 //	page_call.go      when a call phase ends, for that page
 //	operator_page.go  the operator's page

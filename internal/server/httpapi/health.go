@@ -38,6 +38,9 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 		} else if !roles {
 			fine = "ready"
 		}
+		if problem == "" && !h.r.Opening.IsOpen() {
+			problem = notOpenYet
+		}
 		if !roles && problem != "" {
 			problem = "not ready"
 		}

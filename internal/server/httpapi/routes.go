@@ -16,7 +16,7 @@ import (
 // market answers questions about the market, from the feed's present session, and takes orders.
 // With roles, a health check may name the replica's role.
 func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
-	if !h.answerHealth(c, roles) && !h.r.Orders.Handle(c) {
+	if !h.answerHealth(c, roles) && h.awaitOpening(c) && !h.r.Orders.Handle(c) {
 		h.r.Feed.Handle(c)
 	}
 }

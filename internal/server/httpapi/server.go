@@ -11,6 +11,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
+	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
 	"exchange/internal/names"
 	"exchange/internal/records"
@@ -39,6 +40,8 @@ type Replica struct {
 	// Metrics answers /metrics.
 	Metrics  fasthttp.RequestHandler
 	LastHour *metrics.LastHour
+	// Opening holds clients back while a demo builds its market.
+	Opening *admission.Opening
 
 	// Status returns the last status that the loop has published; nil: none yet. FreshStatus has
 	// the loop publish one first. Complete adds to a copy what the loop does not publish.

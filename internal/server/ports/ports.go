@@ -24,6 +24,8 @@ import (
 // Ports opens the ports of one replica. The limits outlast a port that is closed and opened again.
 type Ports struct {
 	Limits ConnectionLimits
+	// Opening holds clients back while a demo builds its market.
+	Opening *admission.Opening
 
 	cfg *config.Config
 	log zerolog.Logger
@@ -31,7 +33,8 @@ type Ports struct {
 
 // New opens nothing yet.
 func New(cfg *config.Config, log zerolog.Logger) *Ports {
-	return &Ports{Limits: newConnectionLimits(&cfg.Feed), cfg: cfg, log: log}
+	return &Ports{Limits: newConnectionLimits(&cfg.Feed), Opening: admission.NewOpening(cfg.Demo.OpeningFile),
+		cfg: cfg, log: log}
 }
 
 // Port is a port of a member.
@@ -59,6 +62,9 @@ func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 				l.Close()
 			}
 			return nil, err
+		}
+		if strings.HasPrefix(port.Setting, "itch") || strings.HasPrefix(port.Setting, "glimpse") {
+			l = p.Opening.Hold(l) // the HTTP ports hold single requests, because operators use them too
 		}
 		if l = p.limit(port, p.behindProxies(port.Setting, l)); port.TLS != nil {
 			l = tls.NewListener(l, port.TLS)

@@ -77,8 +77,9 @@ type Session struct {
 	Store   *feed.Store
 	Earlier *ws.EarlierFigures
 	Cancels *ws.TradeCancels
-	// TakenOver: another site has served the beginning of the store under another name.
-	TakenOver bool
+	// NeedsName: readers may have the same sequence numbers from another session, of a lost site or
+	// of a demo before its reset. So a reader that resumes has to name its session.
+	NeedsName bool
 }
 
 // endedSession is a session that lingers until its time is over, or cut is closed.

@@ -56,7 +56,7 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	s := &sessionPorts{session: name, id: session, store: store, comparison: newComparison(cfg, name, store, r.Log),
 		contact: newContact(r, store)}
 	s.web = web.New(web.Source{Feed: store, Session: name, Instrument: r.instrument, Names: r.productNames,
-		NeedsSession: of.TakenOver,
+		NeedsSession: of.NeedsName,
 		MaxQty:       r.Directory.MaxQtyOnFeed,
 		Decided:      r.decidedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
 		OutOfDate: s.contact.lost, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
