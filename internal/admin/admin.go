@@ -153,6 +153,8 @@ func At(path string) *Operation {
 		return FollowFile
 	} else if path == countGoodTill.Path() {
 		return countGoodTill
+	} else if path == listPersons.Path() {
+		return listPersons
 	}
 	for _, o := range Operations {
 		if o.Path() == path {

@@ -80,7 +80,7 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 		err = r.Read(func(m *book.Market, _ bool) {
 			rates, opening = ratesOf(m, r.Config().Web.Quote)
 			for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-				if holdsFunds(m, number) {
+				if m.HasFunds(number) && !m.ParticipantEntry(number).Retired {
 					held[m.Participant(number)] = m.Balances(number)
 				}
 			}

@@ -30,6 +30,15 @@ func NewData(entries ...*Entry) *Data {
 	return d
 }
 
+// WholeData returns data that has these entries, and says that there are no others.
+func WholeData(entries ...*Entry) *Data {
+	d := NewData(entries...)
+	for k := range d.has {
+		d.has[k] = true
+	}
+	return d
+}
+
 func (d *Data) put(e *Entry) {
 	if d.byKey[e.Key] == nil && (e.Name != "" || e.Kind == Schedule) {
 		d.entries[e.Kind], d.byKey[e.Key] = append(d.entries[e.Kind], e), e
