@@ -39,7 +39,8 @@ XYZ4, which the sample traders do not use. The firms BOT1 and BOT2 have API keys
 has all addresses, passwords and keys. With --dir the directory may contain other files; they are not changed.
 
 With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it,
-with the same passwords. --fresh starts with an empty market, and exchange clean --dir removes it.
+with the same passwords. A market file with a ranking, or with --listen, makes disk the default for a demo with --dir.
+--fresh starts with an empty market, and exchange clean --dir removes it.
 
 ` + marketHelp,
 		Example: `  exchange demo
@@ -50,8 +51,10 @@ with the same passwords. --fresh starts with an empty market, and exchange clean
   exchange demo --gateways 2
   exchange demo --nats
   exchange demo --for 30s --quiet`,
-		RunE: func(c *cobra.Command, _ []string) error {
-			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), checkServe(o.Serve),
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			cluster.NoteStart(o.Dir)
+			defer func() { cluster.NoteEnd(o.Dir, err) }()
+			err = cmp.Or(localcluster.CheckReplicas(o.Replicas), checkServe(o.Serve),
 				within("--traders", o.Traders, 0, cluster.SampleTraders),
 				within("--gateways", o.Gateways, 0, cluster.MostMembers-o.Replicas))
 			if err != nil {

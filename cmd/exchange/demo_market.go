@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"net/url"
 	"strings"
 	"time"
 
+	"exchange/internal/admin"
 	"exchange/internal/cli"
 	"exchange/internal/cluster"
 	"exchange/internal/demo"
@@ -33,19 +36,21 @@ func loadMarket(name string) (*market.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, a := range m.Actions {
-		if err := checkAdminLine(a.Words); err != nil {
+	for i := range m.Actions {
+		a := &m.Actions[i]
+		if err := readAdminLine(a); err != nil {
 			return nil, fmt.Errorf("market %s: [[actions]] number %d: admin %q: %w", name, i+1, a.Admin, err)
 		}
 	}
 	return m, nil
 }
 
-func checkAdminLine(words []string) error {
-	if len(words) == 0 {
+// readAdminLine checks an action's command, and gives the action its operation and its request.
+func readAdminLine(a *market.Action) error {
+	if len(a.Words) == 0 {
 		return nil
 	}
-	c, rest, err := adminCommand().Find(words)
+	c, rest, err := adminCommand().Find(a.Words)
 	if err != nil || c.HasSubCommands() {
 		return errors.New("there is no such command; write what follows `exchange admin`, like 'halt ABC'")
 	}
@@ -58,14 +63,37 @@ func checkAdminLine(words []string) error {
 	if err := cmp.Or(c.ValidateArgs(c.Flags().Args()), c.ValidateFlagGroups()); err != nil {
 		return fmt.Errorf("%w; see `exchange %s --help`", err, c.CommandPath())
 	}
-	return nil
+	a.Operation = strings.TrimPrefix(c.CommandPath(), "admin ")
+	o := admin.At("/v1/" + strings.ReplaceAll(a.Operation, " ", "/"))
+	a.Request = typedParameters(o, c)
+	if o.Prepare == nil {
+		return nil
+	}
+	return o.Prepare(maps.Clone(a.Request))
+}
+
+// typedParameters returns a command's arguments and flags by the keys of its operation. Unlike
+// requestOf it reads no file and no password.
+func typedParameters(o *admin.Operation, c *cobra.Command) url.Values {
+	request, args := url.Values{}, c.Flags().Args()
+	for _, p := range o.Parameters {
+		switch f := c.Flags().Lookup(p.Flag); {
+		case p.Key == admin.PasswordKey:
+		case p.Flag == "" && len(args) > 0:
+			request[p.Key], args = args[:1], args[1:]
+		case f != nil && f.Changed:
+			request.Set(p.Key, f.Value.String())
+		}
+	}
+	return request
 }
 
 func demoWaitCommand() *cobra.Command {
 	return demoControl(&cobra.Command{
 		Use: "wait", Short: "Wait until a demo's market is ready",
 		Long: `Ends when the market takes orders, its firms have their keys and funds, and its flows have built the opening book.
-The demo need not have started yet. GET /demo/ready at the demo's page does the same.`,
+The demo need not have started yet. If it fails or ends, the command ends with status 1.
+GET /demo/ready at the demo's page does the same.`,
 		Example: "  exchange demo wait --dir /tmp/my-demo\n  exchange demo wait --json --timeout 10s",
 	}, "the market is ready", demo.Wait)
 }
@@ -74,7 +102,8 @@ func demoResetCommand() *cobra.Command {
 	return demoControl(&cobra.Command{
 		Use: "reset", Short: "Reset a demo's market to its initial state",
 		Long: `Removes all orders, trades and changes, and ends when the market is ready again: at the same ports, with the same keys,
-passwords and ids. Connections are closed, and sequence numbers begin at 1. POST /demo/reset at the demo's page does the same.`,
+passwords and ids. Connections are closed, sequence numbers begin at 1, and the feed has a new session.
+POST /demo/reset at the demo's page does the same.`,
 		Example: "  exchange demo reset\n  exchange demo reset --dir /tmp/my-demo --json",
 	}, "the market was reset, and is ready", func(ctx context.Context, dir string) (*cluster.File, error) {
 		found, _, err := findCluster(dir)

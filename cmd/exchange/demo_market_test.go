@@ -131,7 +131,7 @@ leader = 'stall'
 for = '10ms'
 [[actions]]
 at = '4ms'
-admin = 'block NOBODY'`))
+admin = 'trade cancel 4711'`))
 	said.wait(t, "the action at 4ms has failed", 1)
 	if !regexp.MustCompile(`(?s)at 1ms: admin halt ABC.*at 2ms: .*is stalled.*at 3ms: .*was killed`).MatchString(said.String()) {
 		t.Error("the actions are not in their order")
@@ -139,7 +139,8 @@ admin = 'block NOBODY'`))
 	if list := succeeds(t, "", "admin", "instrument", "list", "--dir", dir); !regexp.MustCompile(`ABC .* halted `).MatchString(list) {
 		t.Error(list)
 	}
-	for line, says := range map[string]string{"hlat": "no such command", "halt --now": "unknown flag", "block": "1 arg"} {
+	for line, says := range map[string]string{"hlat": "no such command", "halt --now": "unknown flag", "block": "1 arg",
+		"halt ABD": "did you mean ABC", "block NOBODY": "no participant", "phase ABC shut": "shut"} {
 		refused(t, exitCannotRun, []string{"demo", "--market", writeMarket(t, "[[actions]]\nat = '1h'\nadmin = '"+line+"'")}, says)
 	}
 }

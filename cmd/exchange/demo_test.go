@@ -55,6 +55,9 @@ func launchDemo(t *testing.T, args ...string) runningDemo {
 		if c.ProcessState == nil || !c.ProcessState.Success() {
 			t.Errorf("the demo ended with %v:\n%s", c.ProcessState, d.said)
 		}
+		if strings.Contains(d.said.String(), "the market stays in") { // a lesson outlasts its demo
+			succeeds(t, "", "clean", "--dir", d.dir)
+		}
 		if _, err := os.Stat(d.dir); !os.IsNotExist(err) {
 			left, _ := filepath.Glob(filepath.Join(d.dir, "*"))
 			t.Errorf("left behind: %v", left)

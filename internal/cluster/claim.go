@@ -39,6 +39,13 @@ type claim struct {
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 	// MarketFile is that of such a demo's last start.
 	MarketFile string `json:"market_file,omitempty"`
+	// Opened says that a market of the demo has been open, and that the demo keeps a record.
+	Opened bool `json:"opened,omitempty"`
+	// Unfinished says that the journals have no whole market: a first start or a reset has begun,
+	// and the market has not opened since.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// ResetAt is that of config.Demo.
+	ResetAt int64 `json:"reset_at,omitempty"`
 }
 
 // kinds of a replica's files. The replica makes those from incarnation to id, and a directory with
@@ -58,9 +65,11 @@ func fileName(id int, kind string) string { return fmt.Sprintf("replica-%d.%s", 
 // newClaim claims the names that a cluster of so many replicas needs. It fails if somebody has one
 // of them already.
 func newClaim(dir string, replicas int, directories []string) (*claim, error) {
-	c := &claim{Run: rand.Text(), Directories: directories, Replicas: replicas, Files: map[string]string{
-		FileName: "", "." + FileName: "", clockName: "", "." + clockName: "",
-	}}
+	c := &claim{Run: rand.Text(), Directories: directories, Replicas: replicas, Unfinished: true,
+		Files: map[string]string{FileName: "", "." + FileName: "", clockName: "", "." + clockName: ""}}
+	for _, name := range demoNames {
+		c.Files[name] = ""
+	}
 	for id := 1; id <= replicas; id++ {
 		for _, kind := range kinds {
 			c.Files[fileName(id, kind)] = ""

@@ -46,6 +46,7 @@ func Clean(dir string) (cleaned []Cleaned, err error) {
 		}
 	}
 	journal.Sweep()
+	removeOldEndNotes()
 	return cleaned, nil
 }
 

@@ -12,73 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/internal/apikey"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 )
-
-// Options says what cluster to start.
-type Options struct {
-	Dir      string // "": a temporary one, removed at the end
-	Demo     bool   // for people to use; others are for tests and measurements
-	Fresh    bool   // the market of a lasting demo in Dir is removed, not continued
-	Replicas int    // 3 or 5; 0: as in the market that continues, or 3
-	// Gateways are members without a vote, with the ids behind those of the Replicas; 0: as in the
-	// market that continues, or none.
-	Gateways     int
-	Spare        int // further places and ids, for a drill
-	Provider     string
-	Serve        string        // gateway.serve; "": only the leader takes connections
-	Durability   string        // "": as in the market that continues, or memory
-	BasePort     int           // 0: ports are chosen where there is room
-	Heartbeat    time.Duration // between two reads of another's counter; 0: the default
-	RestartAfter time.Duration // a replica that dies is started again after this; 0: never
-	Binary       string        // the exchange program; "": this one
-	Older        string        // another program, with which the replicas begin; see Install
-	Market       func(*config.Config)
-	// APIKeys are participants that get a key in cluster.json. The caller adds each (AddKey), and
-	// then calls KeysAdded.
-	APIKeys []string
-	// MarketFile names the file or the sample that Market follows; "": there is none.
-	MarketFile string
-	// Seed fixes the API keys and the operator's password; "": they are random.
-	Seed string
-	// Fixed names the sessions and accounts whose passwords from Market also hold in a demo that
-	// continues. It is called after Market, and may be nil.
-	Fixed func() []string
-	// Listen is the host name or address at which a demo also serves other hosts, over TLS; "": it
-	// serves only this host.
-	Listen   string
-	KeepLogs bool // leave the replicas' logs behind
-	// SameSession leaves the replicas in the caller's session, where a benchmark's baselines and
-	// peers are. Across sessions a loop cannot yield to the client that it has woken on its own
-	// processor, which costs a round trip some 2 µs.
-	SameSession bool
-	// DrillDisks gives the replicas disks that lose what was not synced with the process, and do
-	// what AskDisk says.
-	DrillDisks bool
-	// Poison, unless empty, makes the replicas panic at requests whose client id has this text.
-	Poison string
-	// ClocksAhead, unless 0, is how far the replicas' clocks are ahead of the host's at their
-	// start. SetClocks changes that.
-	ClocksAhead time.Duration
-	// LineReceivers is how many receivers every MoldUDP64 line is sent to beside the first, at
-	// 127.0.0.2, 127.0.0.3 … and the same port.
-	LineReceivers int
-	// Hosts are the replicas' addresses, by id from 1; nil: all are at 127.0.0.1. FeedHost is where
-	// their lines are sent then, and Within starts a process in a replica's own network.
-	Hosts    []string
-	FeedHost string
-	Within   func(id int, start func() error) error
-	// Sites are those of the members with Hosts, by id from 1; nil: none is named.
-	Sites []string
-	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.
-	OwnAddresses bool
-	// Notice is told one line for each change a person would want to know of; may be nil.
-	Notice func(string)
-}
-
-func (o *Options) members() int { return o.Replicas + o.Gateways }
 
 // Cluster is a running cluster. Its methods may be called by any goroutine.
 type Cluster struct {
@@ -100,9 +36,12 @@ type Cluster struct {
 	programs  sync.Map     // of Install, by id
 	nats      atomic.Value // string
 
-	keys        []apikey.Credentials
-	keySeed     string
-	keysPending atomic.Bool
+	keySeed  string
+	builders []string // see DemoMarket.Configure
+	offer    atomic.Pointer[offer]
+	opening  atomic.Bool // the clients of a demo wait for Open
+	// continues: the replicas have started with the journals of an earlier demo.
+	continues bool
 	// replaced: Reset has begun, and the directory will be another Cluster's.
 	replaced atomic.Bool
 }
@@ -162,7 +101,7 @@ func (c *Cluster) serve(id int, log string) localcluster.Command {
 		args = []string{"serve", "--id", fmt.Sprint(id), "--join", address.(string), "--dir", c.file(id, hostKind), "--leashed"}
 	}
 	return localcluster.Command{
-		Program: c.program(id), Args: args, Env: c.environment(id),
+		Program: c.program(id), Args: append(args, c.demoArguments()...), Env: c.environment(id),
 		Log: log, SameSession: c.options.SameSession,
 	}
 }
@@ -281,7 +220,8 @@ func (c *Cluster) Describe() File {
 	now.Members = c.Members()
 	f := FileOf(&now)
 	f.Leader, f.Demo, f.Operator = int(c.leader.Load()), c.options.Demo, c.operator
-	if f.APIKeys = c.keys; c.keysPending.Load() {
+	c.offer.Load().applyTo(&f)
+	if c.opening.Load() {
 		f.Leader = 0
 	}
 	if c.options.Demo {
@@ -314,6 +254,9 @@ func (c *Cluster) describe() error {
 	}
 	return localcluster.Describe(c.dir, c.Describe())
 }
+
+// Base returns the configuration that the cluster began with. The caller must not change it.
+func (c *Cluster) Base() *config.Config { return &c.base }
 
 // Dir is the cluster's directory.
 func (c *Cluster) Dir() string { return c.dir }
@@ -427,6 +370,7 @@ func (c *Cluster) release() {
 	}
 	if c.hasMarket(c.claim) {
 		c.removeOwn(FileName)
+		c.removeOwn(openingName)
 		c.lock.Close()
 		return
 	}

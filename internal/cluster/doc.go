@@ -11,13 +11,17 @@
 // # A cluster on this host
 //
 //	cluster.go     start, follow, stop; package localcluster supervises the processes
+//	options.go     what cluster to start
 //	file.go        DIR/cluster.json, by which commands find a running cluster
 //	prepare.go     writes the replicas' files; configure.go changes one for its next start
 //	ports.go       the replicas' ports; addresses.go their loopback addresses
 //	hosts.go       follows changes of members
 //	claim.go       which files in the directory belong to the cluster; lock.go, clean.go, trust.go
 //	persistent.go  a lasting demo: the next one continues its market
+//	earlier.go     what a lasting demo has left for the next one
+//	opening.go     a demo's clients wait until its market is whole
 //	reset.go       a demo's market begins anew
+//	ended.go       the note that a demo has ended, for those who wait for it
 //	network.go     a demo that other hosts reach: its ports and its certificate
 //	own_files.go   further files that a demo writes into its directory
 //	player.go      the account with which `exchange play` trades in a demo

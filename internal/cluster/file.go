@@ -175,12 +175,15 @@ func ReadFile(dir string) (*File, error) {
 	return f, nil
 }
 
+// ErrEnded says that a directory has what a killed cluster has left.
+var ErrEnded = errors.New("has ended")
+
 // ReadRunning is ReadFile, but refuses what a killed cluster has left: another cluster may have its
 // ports by now.
 func ReadRunning(dir string) (*File, error) {
 	f, err := ReadFile(dir)
 	if err == nil && !locked(filepath.Join(dir, lockName)) {
-		return nil, fmt.Errorf("the cluster in %s has ended; start one with `exchange demo --dir %[1]s`", dir)
+		return nil, fmt.Errorf("the cluster in %s %w; start one with `exchange demo --dir %[1]s`", dir, ErrEnded)
 	}
 	return f, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"exchange/internal/cli/outfile"
 
@@ -29,7 +30,7 @@ func lock(dir string) (*os.File, error) {
 			f.Close()
 			return nil, fmt.Errorf("directory %s: %w", dir, err)
 		}
-		if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		if err := lockAlone(f); err != nil {
 			f.Close()
 			if errors.Is(err, unix.EWOULDBLOCK) {
 				return nil, fmt.Errorf("directory %s: %w", dir, ErrRunning)
@@ -45,6 +46,20 @@ func lock(dir string) (*os.File, error) {
 		}
 		f.Close()
 	}
+}
+
+// lockAlone takes the lock of a file. It tries several times, because a command that only looks
+// whether a cluster runs holds the lock for a moment.
+func lockAlone(f *os.File) (err error) {
+	const tries, pause = 5, 3 * time.Millisecond
+	for range tries {
+		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		if !errors.Is(err, unix.EWOULDBLOCK) {
+			break
+		}
+		time.Sleep(pause)
+	}
+	return err
 }
 
 // locked tells whether a process holds the lock of a file.

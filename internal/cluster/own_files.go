@@ -43,3 +43,25 @@ func (c *Cluster) WriteFiles(texts map[string][]byte) error {
 	}
 	return nil
 }
+
+// WriteFolder makes the cluster's files in a folder equal to the texts, which are by name. A file
+// that has its text already is not touched, so that its readers never miss it.
+func (c *Cluster) WriteFolder(folder string, texts map[string][]byte) error {
+	changed := map[string][]byte{}
+	c.mu.Lock()
+	for name := range c.claim.Files {
+		if filepath.Dir(name) == folder && texts[filepath.Base(name)] == nil {
+			c.removeOwn(name)
+			delete(c.claim.Files, name)
+		}
+	}
+	for name, text := range texts {
+		name = filepath.Join(folder, name)
+		_, err := os.Lstat(filepath.Join(c.dir, name))
+		if err != nil || c.claim.Files[name] != sumOf(text) {
+			changed[name] = text
+		}
+	}
+	c.mu.Unlock()
+	return c.WriteFiles(changed)
+}

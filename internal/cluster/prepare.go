@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"exchange/consensus/replica"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
@@ -48,7 +47,10 @@ func (c *Cluster) prepare() error {
 		c.base.Timing.HeartbeatInterval = config.Duration(c.options.Heartbeat)
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, config.Duration(heartbeatsUnreachable*c.options.Heartbeat))
 	}
-	c.options.Market(&c.base)
+	record, err := c.configureMarket()
+	if err != nil {
+		return err
+	}
 	if c.options.Heartbeat > usualHeartbeat && c.base.Gateway.ServesAll() {
 		// Whoever raises the heartbeat has a slow host, whose stalls must not replace the leader.
 		c.base.Timing.SuspectAfter = cmp.Or(c.base.Timing.SuspectAfter, c.options.Heartbeat.String())
@@ -63,7 +65,7 @@ func (c *Cluster) prepare() error {
 		return err
 	}
 	if c.hasMarket(c.claim) {
-		if err := c.takeMarket(); err != nil {
+		if err := c.takeMarket(record); err != nil {
 			return err
 		}
 	}
@@ -73,19 +75,68 @@ func (c *Cluster) prepare() error {
 	seed := c.claim.Passwords[keySeed]
 	if c.options.lasts() {
 		c.claim.Lasts, c.claim.Gateways = c.options.Durability, c.options.Gateways
-		// The demo writes all replicas' files, so a flow or a firm that returns to the market file
-		// may have its account back.
-		c.claim.MarketFile, c.base.RolledOut = c.options.MarketFile, c.options.MarketFile != ""
+		c.claim.MarketFile = c.options.MarketFile
 		c.keepPasswords()
 	}
-	if c.makeKeys(seed); c.options.Demo {
+	c.chooseKeySeed(seed)
+	if c.options.Demo {
 		c.addOperator()
 	}
 	c.roster.Store(newRoster(0, c.base.Members))
+	err = c.writeReplicaFiles()
+	if err == nil && c.options.DemoMarket != nil {
+		err = c.beginOpening()
+	}
+	if err == nil && c.options.ClocksAhead != 0 {
+		err = c.SetClocks(c.options.ClocksAhead)
+	}
+	return err
+}
+
+// configureMarket puts the market into the configuration. It returns the record of a demo that
+// continues.
+func (c *Cluster) configureMarket() (record []byte, err error) {
+	m := c.options.DemoMarket
+	if m == nil {
+		c.options.Market(&c.base)
+		return nil, nil
+	}
+	if c.hasMarket(c.claim) && !c.options.Fresh {
+		earlier, err := c.readEarlier()
+		if err != nil {
+			return nil, err
+		}
+		record, err = m.Continue(earlier)
+		if err != nil {
+			return nil, fmt.Errorf("the market in %s cannot continue: %w", c.dir, err)
+		}
+	}
+	c.builders, err = m.Configure(&c.base)
+	return record, err
+}
+
+// replicaConfig returns what a replica's file says. When the market of a file continues, the demo
+// alone changes the reference data, because only it can tell an edit from an operator's command.
+// The replicas' files then have none.
+func (c *Cluster) replicaConfig(id int) config.Config {
+	own := c.base
+	own.ID = id
+	if c.continues && c.options.MarketFile != "" {
+		own.Calendars, own.Instruments, own.FIXSessions, own.OUCHAccounts, own.Operators = nil, nil, nil, nil, nil
+		own.Participants, own.ParticipantGroups, own.ParticipantLimits = nil, nil, nil
+		own.Day, own.Funds = config.Default().Day, config.Funds{}
+	}
+	return own
+}
+
+// writeReplicaFiles writes the replicas' configurations, and begins the logs that are missing.
+func (c *Cluster) writeReplicaFiles() error {
+	if at := c.claim.ResetAt; at != 0 {
+		c.base.Demo.ResetAt, c.base.FeedSession = at, sessionAfterReset(at)
+	}
 	texts := map[string][]byte{}
 	for _, m := range c.base.Members {
-		replica := c.base
-		replica.ID = m.ID
+		replica := c.replicaConfig(m.ID)
 		text, err := replica.Encode()
 		if err == nil && c.options.Older != "" {
 			text, err = forProgram(c.options.Older, text)
@@ -93,7 +144,7 @@ func (c *Cluster) prepare() error {
 		if err != nil {
 			return err
 		}
-		c.removeOwn(fileName(m.ID, "toml")) // that of a demo which continues
+		c.removeOwn(fileName(m.ID, "toml")) // that of the market before
 		c.claim.Files[fileName(m.ID, "toml")] = sumOf(text)
 		texts[c.file(m.ID, "toml")] = text
 	}
@@ -112,9 +163,6 @@ func (c *Cluster) prepare() error {
 			}
 			return fmt.Errorf("directory %s: %w", c.dir, outfile.Reason(err))
 		}
-	}
-	if c.options.ClocksAhead != 0 {
-		return c.SetClocks(c.options.ClocksAhead)
 	}
 	return nil
 }
@@ -162,7 +210,8 @@ func (c *Cluster) takeDir() (err error) {
 		before.remove(c.dir, false)
 		made = append(before.Directories, made...)
 	}
-	c.options.Durability, c.options.Replicas = cmp.Or(c.options.Durability, replica.DurabilityMemory), cmp.Or(c.options.Replicas, 3)
+	c.options.Durability = cmp.Or(c.options.Durability, c.options.defaultDurability())
+	c.options.Replicas = cmp.Or(c.options.Replicas, 3)
 	if c.claim, err = newClaim(c.dir, c.options.members()+c.options.Spare, made); err != nil {
 		c.claim = &claim{Directories: made}
 		return err

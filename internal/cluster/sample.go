@@ -78,7 +78,7 @@ func (c *Cluster) addOperator() {
 	}
 	others := slices.DeleteFunc(slices.Clone(c.base.Operators), func(o config.Operator) bool { return o.Name == demoOperator })
 	c.base.Operators = append(others, config.Operator{Name: demoOperator,
-		PasswordHash: sampleHash(demoOperator, c.operator.Password)})
+		PasswordHash: RepeatableHash(demoOperator, c.operator.Password)})
 }
 
 // SeededPassword returns the password that follows from a seed and a name. It fits OUCH too, and it
@@ -89,8 +89,9 @@ func SeededPassword(seed, name string) string {
 	return base32.StdEncoding.EncodeToString(mac.Sum(nil))[:logon.OUCHPasswordLen]
 }
 
-// sampleHash is the same at each start. Another hash of a password would be an edit of the files.
-func sampleHash(name, password string) string {
+// RepeatableHash returns the hash of a FIX session's or an operator's password. It is the same at
+// each start, because another hash would count as a change of the password.
+func RepeatableHash(name, password string) string {
 	return logon.RepeatableHash("demo's "+name, password)
 }
 

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -75,11 +76,23 @@ func (d *Demo) awaitReady() error {
 
 const controlPause = 10 * time.Millisecond
 
+// startTimeout is how long Wait expects another demo in the place of one that has ended. A script
+// may have started that demo a moment ago.
+const startTimeout = 3 * time.Second
+
 // Wait returns the description of the demo in a directory when its market is ready. The demo need
-// not have started yet. dir "" is the newest demo without a directory of its own.
+// not have started yet, but Wait returns an error if it fails or ends. dir "" is the newest demo
+// without a directory of its own.
 func Wait(ctx context.Context, dir string) (*cluster.File, error) {
+	end := endWatch{dir: dir}
 	for last := error(nil); ; time.Sleep(controlPause) {
 		found, err := cluster.Find(dir)
+		if err == nil {
+			_, err = cluster.ReadRunning(found)
+		}
+		if ended := end.look(err, time.Now()); ended != nil {
+			return nil, ended
+		}
 		var f *cluster.File
 		if err == nil {
 			f, err = ask(ctx, found, readyRoute)
@@ -91,9 +104,41 @@ func Wait(ctx context.Context, dir string) (*cluster.File, error) {
 			last = err
 		}
 		if ctx.Err() != nil {
-			return nil, last
+			return nil, cmp.Or(cluster.EndNote(dir), last)
 		}
 	}
+}
+
+// endWatch tells a demo that has ended from one that has not started yet.
+type endWatch struct {
+	dir string
+	// ran: the demo was seen running. noteIsNew: a look has found no note, so a note that is there
+	// now is that of the awaited demo.
+	ran, noteIsNew bool
+	// since is when the demo was first found ended; zero: it is not.
+	since time.Time
+}
+
+// look returns why the wait is in vain; nil: it is not. notRunning is nil if the demo runs.
+func (w *endWatch) look(notRunning error, now time.Time) error {
+	if notRunning == nil {
+		w.ran, w.noteIsNew, w.since = true, true, time.Time{}
+		return nil
+	}
+	note := cluster.EndNote(w.dir)
+	if note != nil && w.noteIsNew {
+		return note
+	}
+	w.noteIsNew = note == nil
+	switch {
+	case note == nil && !w.ran && !errors.Is(notRunning, cluster.ErrEnded):
+		w.since = time.Time{}
+	case w.since.IsZero():
+		w.since = now
+	case now.Sub(w.since) > startTimeout:
+		return cmp.Or(note, errors.New("the demo has ended; see its output"))
+	}
+	return nil
 }
 
 // Reset begins the market of the demo in a directory anew, and returns when it is ready.

@@ -5,6 +5,9 @@
 //	round.go      one market, from its opening to a reset: flows, traders and counterparties
 //	prices.go     the seeds of generated flows
 //	funds.go      the firms' deposits and keys
+//	setup.go      the market's configuration, and the record that a lasting demo keeps
+//	changes.go    the edits of a file between two starts; merge.go and apply.go are its steps
+//	state.go      what the market has now; operators.go follows what operators revoke
 //	actions.go    admin commands and faults at given times
 //	sample.go     the market without a file; short_day.go its instrument with auctions
 //	page.go       the page and the routes for this host; orders.go its routes for orders
@@ -15,16 +18,14 @@
 package demo
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 	"exchange/internal/demo/counterparty"
 	"exchange/internal/demo/market"
 )
@@ -48,13 +49,12 @@ type Demo struct {
 	// Handouts is the folder with the firms' handouts; "": there are none.
 	Handouts string
 
-	options     Options
-	market      *market.File
-	logons      market.Logons
-	fixSessions []config.FIXSession
-	ctx         context.Context // of Start
-	page        *demoPage
-	public      *publicPage
+	options Options
+	market  *market.File
+	logons  market.Logons
+	ctx     context.Context // of Start
+	page    *demoPage
+	public  *publicPage
 	// current is replaced by a reset, and resets counts those.
 	current atomic.Pointer[cluster.Cluster]
 	resets  atomic.Int64
@@ -68,36 +68,26 @@ type Demo struct {
 // Start starts the cluster, and waits until the market is ready.
 func Start(ctx context.Context, o Options) (_ *Demo, err error) {
 	d := &Demo{options: o, market: o.File, ctx: ctx, failed: make(chan error, 1)}
-	var configure func(*config.Config) market.Logons
+	s := setup{Demo: d}
 	if o.File == nil {
-		d.market, configure = sampleMarket(o.Traders)
-	} else {
-		seed := cmp.Or(o.File.Demo.Seed, rand.Text())
-		configure = func(cfg *config.Config) market.Logons { return o.File.Configure(cfg, seed) }
+		d.market, s.sample = sampleMarket(o.Traders)
 	}
 	for _, c := range d.market.Counterparties {
 		if err := counterparty.Check(c.Instrument); err != nil {
 			return nil, err
 		}
 	}
-	for _, firm := range d.market.Firms {
-		o.APIKeys = append(o.APIKeys, firm.Name)
-	}
-	o.Demo, o.Seed = true, d.market.Demo.Seed
-	o.Market = func(cfg *config.Config) {
-		d.logons = configure(cfg)
-		d.fixSessions = cfg.FIXSessions
-	}
-	o.Fixed = func() []string { return d.logons.Fixed }
+	o.Demo, o.DemoMarket, o.Seed, o.Keeps = true, s, d.market.Demo.Seed, o.isLesson()
 	c, err := cluster.Start(o.Options)
 	if err != nil {
 		return nil, err
 	}
 	d.current.Store(c)
 	d.page = newDemoPage(d)
-	if d.public, err = newPublicPage(d); err == nil {
-		err = d.writeHandouts()
+	if d.hasHandouts() {
+		d.Handouts = filepath.Join(c.Dir(), handoutsFolder)
 	}
+	d.public, err = newPublicPage(d)
 	if err == nil {
 		d.Leader, err = d.open()
 	}
@@ -152,8 +142,14 @@ func (d *Demo) reset() error {
 	if d.round == nil {
 		return errStopped
 	}
+	err := d.Cluster().CheckReset()
+	if err != nil {
+		return err
+	}
+	d.round.noteLastRevoked()
 	d.closeRound()
-	next, err := d.Cluster().Reset()
+	replaced := d.market.Record.Restart(d.options.isLesson())
+	next, err := d.Cluster().Reset(d.renewPasswords)
 	if err == nil {
 		d.current.Store(next)
 		d.page.orders.forget()
@@ -168,6 +164,10 @@ func (d *Demo) reset() error {
 	d.round.begin()
 	d.resets.Add(1)
 	d.options.Notice("the market was reset")
+	if len(replaced) > 0 {
+		d.options.Notice("new logins replace those that an operator had revoked; hand out the new handouts of " +
+			someOf(replaced))
+	}
 	return nil
 }
 

@@ -4,62 +4,157 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
-	"time"
 
+	"exchange/book"
+	"exchange/internal/admin"
 	"exchange/internal/cluster"
 	"exchange/internal/demo/market"
 )
 
-// equipTimeout bounds the repeats of a step, during which the leader may change.
-const (
-	equipTimeout = 5 * time.Second
-	equipPause   = 100 * time.Millisecond
-)
-
-// equipFirms gives each firm its funds and then its key, so that no order comes before a deposit.
-// It also adds the page's key. A demo that continues books nothing again. An error ends only the
-// new market of a file: in one that continues, an operator may have removed a firm.
-func (r *round) equipFirms() error {
-	c := r.cluster
-	goesOn := c.Lasts() || r.options.File == nil
-	var first error
-	try := func(what string, step func() error) {
-		if first != nil && !goesOn {
-			return
+// equipFirms gives each firm what the record says it lacks: its funds, and then its key. The page's
+// firm gets its key in the same way. A firm that an operator has removed gets nothing.
+func (r *round) equipFirms() (err error) {
+	r.opening, err = r.readState()
+	if err != nil {
+		return err
+	}
+	var changed []string
+	for _, firm := range append(slices.Clone(r.market.Firms), market.Firm{Name: market.PageFirm}) {
+		member := r.market.Record.Member(firm.Name)
+		known := member.Standing == market.Present
+		if r.gone[firm.Name] || known && !r.opening.hasFirm(firm.Name, member) {
+			continue
 		}
-		err := step()
-		for until := time.Now().Add(equipTimeout); err != nil && first == nil && r.ctx.Err() == nil &&
-			time.Now().Before(until); err = step() {
-			time.Sleep(equipPause)
+		if known && len(transfersFor(firm, member)) > 0 {
+			changed = append(changed, firm.Name)
 		}
+		err = r.equip(firm, member)
 		if err != nil {
-			first = cmp.Or(first, fmt.Errorf("%s: %w", what, err))
+			return cmp.Or(r.saveRecord(), err)
 		}
 	}
-	for _, firm := range r.market.Firms {
-		for _, currency := range slices.Sorted(maps.Keys(firm.Funds)) {
-			try("the funds of "+firm.Name, func() error {
-				return c.Deposit(firm.Name, currency, market.Text(firm.Funds[currency]), depositID(firm.Name, currency))
-			})
+	if len(changed) > 0 {
+		r.options.Notice("the funds have changed, and the difference is booked for " + someOf(changed))
+	}
+	return r.saveRecord()
+}
+
+func (r *round) equip(firm market.Firm, member *market.Member) error {
+	member.Person = r.opening.persons[firm.Name].Since
+	for _, t := range transfersFor(firm, member) {
+		err := r.book(firm.Name, member, t)
+		if err != nil {
+			return fmt.Errorf("the funds of %s: %w; correct them in the file, and start the demo again", firm.Name, err)
 		}
-		try("the key of "+firm.Name, func() error { return c.AddKey(c.KeyOf(firm.Name)) })
 	}
-	try("the key of the page", func() error { return c.AddKey(c.KeyOf(market.PageFirm)) })
-	if first != nil && goesOn && r.ctx.Err() == nil {
-		r.options.Notice("a firm with an API key lacks its key or some funds: " + first.Error())
-		return nil
+	if member.Standing != market.Present && !member.KeyRevoked {
+		err := r.twice(func() error { return r.cluster.AddKey(r.keyOf(firm.Name)) })
+		if err != nil {
+			return fmt.Errorf("the key of %s: %w", firm.Name, err)
+		}
 	}
-	return first
+	member.Standing = market.Present
+	return nil
+}
+
+// transfer is a deposit or a withdrawal that brings a firm's opening funds to a new total.
+type transfer struct {
+	currency      string
+	amount, total book.Amount
+	withdraws     bool
+}
+
+// transfersFor returns the differences between a firm's funds in the file and those that are
+// booked.
+func transfersFor(firm market.Firm, member *market.Member) (all []transfer) {
+	currencies := slices.AppendSeq(slices.Collect(maps.Keys(firm.Funds)), maps.Keys(member.Funds))
+	slices.Sort(currencies)
+	for _, currency := range slices.Compact(currencies) {
+		t, booked := transfer{currency: currency}, amountOf(member.Funds[currency])
+		if written, has := firm.Funds[currency]; has {
+			t.total = amountOf(market.Text(written))
+		}
+		t.amount = t.total.Sub(booked)
+		if t.amount.IsNegative() {
+			t.amount, t.withdraws = booked.Sub(t.total), true
+		}
+		if t.total != booked {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// amountOf reads an amount that was checked before. An empty text is 0.
+func amountOf(text string) book.Amount {
+	amount, _ := book.ParseAmount(text)
+	return amount
+}
+
+// book makes a transfer, and notes it in the record. Its id follows from the record, so a start
+// that repeats an interrupted one books nothing twice.
+func (r *round) book(firm string, member *market.Member, t transfer) error {
+	route, id := "/v1/deposit", depositID(firm, t.currency)
+	_, isChange := member.Funds[t.currency]
+	if isChange {
+		id = fmt.Sprint(id, "-change-", member.FundsChanges+1)
+	}
+	request := url.Values{"participant": {firm}, "currency": {t.currency}, "amount": {t.amount.String()},
+		admin.TransferIDKey: {id}}
+	if t.withdraws {
+		route = "/v1/withdraw"
+		request.Set("yes", "true") // an operator's withdrawals may have used up the total deposits
+	}
+	_, err := r.perform(route, request)
+	if err != nil {
+		return err
+	}
+	if isChange {
+		member.FundsChanges++
+	}
+	member.NoteFunds(t.currency, t.total.String())
+	return nil
 }
 
 var plainID = regexp.MustCompile(`^[\w.-]{1,40}$`)
 
-// depositID is the same at each start.
+// depositID is the id of a firm's first deposit in a currency.
 func depositID(firm, currency string) string {
 	if id := "demo-" + firm + "-" + currency; plainID.MatchString(id) {
 		return id
 	}
 	return "demo-" + cluster.SeededPassword(firm, currency)
+}
+
+// readOlderFirms completes the record of an older program's market from the market itself. If the
+// ledger no longer has a deposit, equip repeats it, and its id keeps it from being booked again.
+func (r *round) readOlderFirms(now *state) error {
+	members := r.market.Record.Members
+	if !slices.ContainsFunc(slices.Collect(maps.Values(members)), func(m *market.Member) bool { return m.Unread }) {
+		return nil
+	}
+	request := url.Values{"limit": {"1000"}}
+	for more := true; more; {
+		answer, err := r.perform("/v1/transfers", request)
+		if err != nil {
+			return fmt.Errorf("the firms' opening funds: %w", err)
+		}
+		page := answer.(*admin.Transfers)
+		for _, row := range page.Transfers {
+			if member := members[row.Participant]; member != nil && row.ID == depositID(row.Participant, row.Currency) {
+				member.NoteFunds(row.Currency, row.Amount)
+			}
+			request.Set("after", row.Row)
+		}
+		more = page.More
+	}
+	for name, member := range members {
+		if member.Unread {
+			member.Person, member.Unread = now.persons[name].Since, false
+		}
+	}
+	return nil
 }

@@ -14,7 +14,9 @@ import (
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
 	"exchange/internal/demo/counterparty"
+	"exchange/internal/demo/market"
 	"exchange/internal/play"
+	"exchange/internal/reference"
 )
 
 const (
@@ -27,10 +29,12 @@ const (
 // round is one market. It opens in steps, one at a time, so that every round has the same book
 // with the same ids when it is ready:
 //
-//  1. the firms get their funds and keys;
-//  2. each counterparty enters its resting orders;
-//  3. each flow plays what is due at its start;
-//  4. the actions at 0s are done.
+//  1. a market that continues takes the edits of the file;
+//  2. the firms get their funds and keys;
+//  3. each counterparty enters its resting orders;
+//  4. each flow plays what is due at its start;
+//  5. the actions at 0s are done;
+//  6. the handouts are written, and the replicas let the waiting clients in.
 //
 // Then begin lets the time run: for the flows, the sample traders and the other actions.
 type round struct {
@@ -41,19 +45,27 @@ type round struct {
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
 	begun   chan struct{}
+
+	// wanted is the file's reference data, and opening the market's state after step 1.
+	wanted  *reference.Data
+	opening *state
+	// gone has the firms of the file that an operator has removed in an earlier demo.
+	gone map[string]bool
+	// publishing guards the record once the round has begun.
+	publishing sync.Mutex
 }
 
 // open makes the round of the present cluster, and returns its first leader when it is ready.
 func (d *Demo) open() (leader int, err error) {
-	r := &round{Demo: d, cluster: d.Cluster(), begun: make(chan struct{})}
+	r := &round{Demo: d, cluster: d.Cluster(), begun: make(chan struct{}), gone: map[string]bool{}}
 	r.ctx, r.cancel = context.WithCancel(d.ctx)
 	d.round = r
 	if leader, err = r.awaitCluster(); err != nil {
 		return 0, err
 	}
 	r.file = r.cluster.Describe()
-	for _, step := range []func() error{r.equipFirms, r.checkRanking, r.openCounterparties, r.openFlows,
-		r.doOpeningActions, r.startNATS, r.cluster.KeysAdded} {
+	for _, step := range []func() error{r.followFile, r.equipFirms, r.checkRanking, r.openCounterparties,
+		r.openFlows, r.doOpeningActions, r.startNATS, r.publishLogins, r.cluster.Open} {
 		if err := cmp.Or(step(), r.ctx.Err()); err != nil {
 			return 0, err
 		}
@@ -78,8 +90,22 @@ func (r *round) account(name string) client.Options {
 		Addresses: r.file.Addresses(cluster.Replica.OUCHAddress)}
 }
 
+// canTrade reports whether one of the demo's own clients still has its account and its instrument.
+// If an operator has taken one of them away, it tells the user.
+func (r *round) canTrade(client, account, symbol string) bool {
+	if r.opening.hasInstrument(symbol) && r.opening.hasLogin(r.wanted.Entry(market.AccountKey(account))) {
+		return true
+	}
+	r.options.Notice(fmt.Sprintf("the %s of %s does not run, because an operator has removed the instrument, or "+
+		"revoked the account %s; exchange demo reset brings both back", client, symbol, account))
+	return false
+}
+
 func (r *round) openCounterparties() error {
 	for i, c := range r.market.Counterparties {
+		if !r.canTrade("counterparty", r.logons.Counterparties[i], c.Symbol) {
+			continue
+		}
 		opened := make(chan struct{})
 		r.work.Go(func() {
 			counterparty.Run(r.ctx, counterparty.Options{Instrument: c.Instrument, Opened: func() { close(opened) },
@@ -97,6 +123,9 @@ func (r *round) openCounterparties() error {
 
 func (r *round) openFlows() error {
 	for i := range r.market.Flows {
+		if !r.canTrade("flow", r.logons.Flows[i], r.market.Flows[i].Symbol) {
+			continue
+		}
 		opened := make(chan error, 1)
 		r.work.Go(func() { r.play(i, opened) })
 		if err := <-opened; err != nil {
@@ -166,6 +195,9 @@ func (r *round) begin() {
 	}
 	if o := r.options; o.Trade != nil {
 		r.work.Go(func() { watch.Trades(r.ctx, r.file.Addresses(cluster.Replica.ITCHAddress), o.Trade, o.Say) })
+	}
+	if r.options.File != nil || r.hasHandouts() {
+		r.work.Go(r.followOperators)
 	}
 	began := time.Now()
 	r.work.Go(func() { r.doTimedActions(began) })

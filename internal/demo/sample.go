@@ -21,7 +21,8 @@ const botMoney, botShares, botCoins = "10000000", "100000", "100"
 // Its firms are two bots, whose participants no sample trader or FIX session uses.
 func sampleMarket(traders int) (*market.File, func(*config.Config) market.Logons) {
 	funds := map[string]any{}
-	m := &market.File{Firms: []market.Firm{{Name: "BOT1", Funds: funds}, {Name: "BOT2", Funds: funds}}}
+	m := &market.File{Record: market.NewRecord(),
+		Firms: []market.Firm{{Name: "BOT1", Funds: funds}, {Name: "BOT2", Funds: funds}}}
 	return m, func(cfg *config.Config) (logons market.Logons) {
 		cluster.SampleMarket(cfg)
 		cfg.Participants = append(cfg.Participants, m.Firms[0].Name, m.Firms[1].Name, market.PageFirm)

@@ -10,7 +10,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/logon"
+	"exchange/internal/reference"
 )
 
 // PageFirm is the participant of the demo's page. It has an API key, and no funds.
@@ -33,12 +33,11 @@ type Logons struct {
 	Flows, Counterparties []string
 	// Traders lack their addresses and passwords.
 	Traders []client.SampleOptions
-	// Fixed names the sessions and accounts whose passwords the file decides.
-	Fixed []string
 }
 
-// Configure puts the market into a demo's configuration. Passwords that the file does not give
-// follow from the seed.
+// Configure puts the market into a demo's configuration. A firm keeps the user name and the
+// passwords that the Record has for it. Other passwords that the file does not give follow from the
+// seed. Check finds the mistakes that only show in the result.
 func (f *File) Configure(c *config.Config, seed string) Logons {
 	c.Instruments, c.Participants, c.FIXSessions, c.OUCHAccounts = nil, nil, nil, nil
 	from, to := reflect.ValueOf(f.reference).Elem(), reflect.ValueOf(c).Elem()
@@ -49,7 +48,7 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 	}
 	c.FIXSessions, c.OUCHAccounts = slices.Clone(c.FIXSessions), slices.Clone(c.OUCHAccounts)
 	c.ParticipantLimits = maps.Collect(maps.All(c.ParticipantLimits))
-	a := accounts{Config: c, firms: f.Firms, seed: seed, fixed: f.Demo.Seed != "",
+	a := accounts{Config: c, firms: f.Firms, seed: seed, record: f.Record,
 		Logons: Logons{FIX: map[string][]string{}, OUCH: map[string][]string{}}}
 	for i := range f.Firms {
 		a.addFirm(&f.Firms[i], i+1)
@@ -61,7 +60,7 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 		a.Counterparties = append(a.Counterparties, a.ownAccount(fmt.Sprint("CTP", i+1), counterpartyFirm))
 	}
 	for _, t := range f.Traders {
-		for number := range t.Count {
+		for number := range *t.Count {
 			a.addTrader(number, t.instruments)
 		}
 	}
@@ -96,9 +95,9 @@ func (f *File) NetworkWarnings() (warnings []string) {
 type accounts struct {
 	*config.Config
 	Logons
-	firms []Firm
-	seed  string
-	fixed bool // the seed is the file's
+	firms  []Firm
+	seed   string
+	record *Record
 }
 
 func (a *accounts) addParticipant(name string) {
@@ -116,21 +115,32 @@ func (a *accounts) addOwnFirm(name string) {
 	a.addParticipant(name)
 }
 
-// password returns the password of a session or an account.
-func (a *accounts) password(name, given string) string {
-	if given != "" || a.fixed {
-		a.Fixed = append(a.Fixed, name)
-	}
+// password returns the password of a login: the given one, or else the one that the login has had,
+// or else one that follows from a name. No two participants get the same password in that way.
+func (a *accounts) password(key reference.Key, owner, name, given string) string {
 	if given != "" {
 		return given
 	}
-	return cluster.SeededPassword(a.seed, name)
+	login := a.record.claim(key, owner)
+	if login.Password != "" {
+		return login.Password
+	}
+	password := cluster.SeededPassword(a.seed, name)
+	for _, other := range a.record.Logins {
+		if other.Password == password && other.Owner != owner {
+			password = cluster.SeededPassword(a.seed, name+" of "+owner)
+			break
+		}
+	}
+	login.Password = password
+	return password
 }
 
 // addFirm gives a firm a session and an account, unless the reference data has some. A hash there
 // stays, unless the firm has a password.
 func (a *accounts) addFirm(firm *Firm, number int) {
 	name := firm.Name
+	a.record.Member(name)
 	if a.addParticipant(name); !reflect.ValueOf(firm.ParticipantLimits).IsZero() {
 		a.ParticipantLimits[name] = firm.ParticipantLimits
 	}
@@ -144,21 +154,41 @@ func (a *accounts) addFirm(firm *Firm, number int) {
 			}
 		}
 	}
+	generated := ""
 	if !slices.ContainsFunc(a.OUCHAccounts, func(o config.OUCHAccount) bool { return o.Participant == name }) {
-		account := config.OUCHAccount{Username: name, Password: "-", Participant: name}
+		generated = a.usernameOf(name, number)
+		a.OUCHAccounts = append(a.OUCHAccounts, config.OUCHAccount{Username: generated, Participant: name})
+	}
+	for i := range a.OUCHAccounts {
+		o := &a.OUCHAccounts[i]
+		if o.Participant != name {
+			continue
+		}
+		a.OUCH[name] = append(a.OUCH[name], o.Username)
+		// Without a record, a generated user name may go to another firm at the next start. So its
+		// password follows from the firm's name, and the old handout does not fit the other firm.
+		source := o.Username
+		if o.Username == generated {
+			source = name
+		}
+		if o.Password+o.PasswordHash == "" || firm.Password != "" {
+			o.Password, o.PasswordHash = a.password(AccountKey(o.Username), name, source, firm.Password), ""
+		}
+	}
+}
+
+// usernameOf returns the name of the OUCH account that the demo makes for a firm. number is the
+// firm's position in the file, and counts only at the firm's first start.
+func (a *accounts) usernameOf(firm string, number int) string {
+	member := a.record.Member(firm)
+	if member.Account == "" {
+		account := config.OUCHAccount{Username: firm, Password: "-", Participant: firm}
 		if account.Check() != nil { // the name is too long for OUCH
 			account.Username = fmt.Sprint("F", number)
 		}
-		account.Password, account.Username = "", a.freeUsername(account.Username, name)
-		a.OUCHAccounts = append(a.OUCHAccounts, account)
+		member.Account = a.freeUsername(account.Username, firm)
 	}
-	for i := range a.OUCHAccounts {
-		if o := &a.OUCHAccounts[i]; o.Participant == name {
-			if a.OUCH[name] = append(a.OUCH[name], o.Username); o.Password+o.PasswordHash == "" || firm.Password != "" {
-				o.Password, o.PasswordHash = a.password(o.Username, firm.Password), ""
-			}
-		}
-	}
+	return member.Account
 }
 
 func newSession(name string) config.FIXSession {
@@ -166,16 +196,17 @@ func newSession(name string) config.FIXSession {
 }
 
 func (a *accounts) setPassword(s *config.FIXSession, given string) {
-	s.Password = a.password(s.Sender, given)
-	s.PasswordHash = logon.RepeatableHash("market's "+s.Name(), s.Password)
+	s.Password = a.password(SessionKey(s.Name()), s.Participant, s.Sender, given)
+	s.PasswordHash = cluster.RepeatableHash(s.Sender, s.Password)
 }
 
 // freeUsername returns the wanted name of an OUCH account, or another if that is taken. Another
-// firm's name is taken too, because a password follows from a name.
+// firm's name is taken too, and so is a name that another participant has had at any earlier start.
 func (a *accounts) freeUsername(name, participant string) string {
 	another := func(f Firm) bool { return f.Name != participant && strings.EqualFold(f.Name, name) }
 	taken := func(o config.OUCHAccount) bool { return strings.EqualFold(o.Username, name) }
-	for n := 1; slices.ContainsFunc(a.OUCHAccounts, taken) || slices.ContainsFunc(a.firms, another); n++ {
+	for n := 1; slices.ContainsFunc(a.OUCHAccounts, taken) || slices.ContainsFunc(a.firms, another) ||
+		a.record.otherOwner(AccountKey(name), participant) != ""; n++ {
 		name = fmt.Sprint("U", n)
 	}
 	return name
@@ -189,8 +220,8 @@ func (a *accounts) ownAccount(name, participant string) string {
 		return o.Username == name && o.Participant == participant
 	})
 	name = a.freeUsername(name, participant)
-	a.OUCHAccounts = append(a.OUCHAccounts,
-		config.OUCHAccount{Username: name, Password: a.password(name, ""), Participant: participant})
+	a.OUCHAccounts = append(a.OUCHAccounts, config.OUCHAccount{Username: name, Participant: participant,
+		Password: a.password(AccountKey(name), participant, name, "")})
 	return name
 }
 

@@ -74,18 +74,19 @@ func (f *File) check() error {
 			return err
 		}),
 		each("actions", f.Actions, (*Action).check))
+	if err != nil {
+		return err
+	}
 	clients := len(f.Flows) + len(f.Counterparties)
 	for _, t := range f.Traders {
-		clients += t.Count
+		clients += *t.Count
 	}
-	switch {
-	case err != nil:
-		return err
-	case clients > maxClients || len(f.Actions) > maxActions:
+	if clients > maxClients || len(f.Actions) > maxActions {
 		return fmt.Errorf("a demo has at most %d flows, traders and counterparties together, and %d actions",
 			maxClients, maxActions)
 	}
-	return f.expandFirms()
+	f.tables = f.Firms
+	return cmp.Or(f.checkCurrencies(), f.expandFirms())
 }
 
 // each checks the tables of a list, and names the first wrong one.
@@ -120,8 +121,8 @@ func (firm *Firm) check() error {
 	switch {
 	case !firmName.MatchString(firm.Name):
 		return fmt.Errorf("name %q: use 1 to 20 letters, digits and _ . -", firm.Name)
-	case firm.Count < 0 || firm.Count > maxFirms:
-		return fmt.Errorf("count %d: use 1 to %d", firm.Count, maxFirms)
+	case firm.Count != nil && (*firm.Count < 1 || *firm.Count > maxFirms):
+		return fmt.Errorf("count %d: use 1 to %d, or remove the table for no firm", *firm.Count, maxFirms)
 	case firm.Password != "" && logon.CheckOUCHPassword(firm.Password) != nil:
 		return fmt.Errorf("%w, because OUCH uses it too", logon.CheckOUCHPassword(firm.Password))
 	}
@@ -139,30 +140,6 @@ func Text(value any) string {
 		return strconv.FormatFloat(number, 'f', -1, 64)
 	}
 	return fmt.Sprint(value)
-}
-
-// expandFirms replaces a firm with a count by that many firms, with numbers after their name.
-func (f *File) expandFirms() error {
-	var all []Firm
-	for _, firm := range f.Firms {
-		name, count := firm.Name, firm.Count
-		for number := range max(count, 1) {
-			if firm.Count = 0; count > 0 {
-				firm.Name = fmt.Sprintf("%s%0*d", name, len(strconv.Itoa(count)), number+1)
-			}
-			switch {
-			case len(all) == maxFirms:
-				return fmt.Errorf("[[firms]]: there are more than %d", maxFirms)
-			case ownFirm.MatchString(firm.Name):
-				return fmt.Errorf("[[firms]]: the demo uses the name %s itself; choose another", firm.Name)
-			case slices.ContainsFunc(all, func(other Firm) bool { return strings.EqualFold(other.Name, firm.Name) }):
-				return fmt.Errorf("[[firms]]: %s appears twice; name each once", firm.Name)
-			}
-			all = append(all, firm)
-		}
-	}
-	f.Firms = all
-	return nil
 }
 
 func (flow *Flow) check(dir string, find finder) (err error) {
@@ -209,7 +186,8 @@ func (flow *Flow) Open(seed uint64, notice func(string)) (*play.Flow, error) {
 }
 
 func (t *Traders) check(find finder) error {
-	if t.Count = cmp.Or(t.Count, 2); t.Count < 1 || t.Count > maxClients || len(t.Symbols) == 0 {
+	t.Count = cmp.Or(t.Count, new(2))
+	if *t.Count < 1 || *t.Count > maxClients || len(t.Symbols) == 0 {
 		return fmt.Errorf("it needs a list of symbols, and a count from 1 to %d", maxClients)
 	}
 	for _, symbol := range t.Symbols {

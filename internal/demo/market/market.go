@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -33,7 +34,7 @@ type File struct {
 		// Ranking is the currency in which the page ranks the firms.
 		Ranking string `toml:"ranking"`
 	} `toml:"demo"`
-	// Firms has one element for each firm, with a Count of 0.
+	// Firms has one element for each firm, without a Count.
 	Firms          []Firm         `toml:"firms"`
 	Flows          []Flow         `toml:"flows"`
 	Traders        []Traders      `toml:"traders"`
@@ -43,6 +44,10 @@ type File struct {
 	// Dir is where the file's relative paths begin.
 	Dir string `toml:"-"`
 
+	// Record is what the market remembers of its earlier starts. Configure adds to it.
+	Record *Record `toml:"-"`
+
+	tables    []Firm // the [[firms]] as they are written
 	reference *config.Config
 	sections  map[string]bool // the keys of the reference data that the file has
 }
@@ -50,7 +55,7 @@ type File struct {
 // Firm is a participant with an API key, a FIX session and an OUCH account.
 type Firm struct {
 	Name     string `toml:"name"`
-	Count    int    `toml:"count"`
+	Count    *int   `toml:"count"`
 	Password string `toml:"password"`
 	// Funds has the opening balances by currency, as numbers or texts.
 	Funds map[string]any `toml:"funds"`
@@ -76,7 +81,7 @@ type Flow struct {
 // Traders are sample traders in some instruments.
 type Traders struct {
 	Symbols []string `toml:"symbols"`
-	Count   int      `toml:"count"`
+	Count   *int     `toml:"count"`
 
 	instruments []instrument
 }
@@ -97,6 +102,9 @@ type Action struct {
 
 	// Words are those of Admin.
 	Words []string `toml:"-"`
+	// Operation and Request are what the words ask for. The reader of the command line sets them.
+	Operation string     `toml:"-"`
+	Request   url.Values `toml:"-"`
 	// after counts from the market's start, or with byClock from midnight.
 	after   time.Duration
 	byClock bool
@@ -147,7 +155,7 @@ func Load(name string) (*File, error) {
 			return nil, fmt.Errorf("--market: %w", err)
 		}
 	}
-	f := new(File)
+	f := &File{Record: NewRecord()}
 	if f.Dir, err = filepath.Abs(filepath.Dir(name)); err != nil {
 		return nil, err
 	}

@@ -62,7 +62,9 @@ func TestManyFirmsInOneLine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, other := configured(t, f, "one"), configured(t, f, "two")
+	c := configured(t, f, "one")
+	f.Record = NewRecord() // the record would keep the first passwords
+	other := configured(t, f, "two")
 	if len(f.Firms) != 12 || f.Firms[0].Name != "STUDENT01" || Text(f.Firms[11].Funds["USD"]) != "1000000" ||
 		c.FIXSessions[11].Sender != "STUDENT12" || c.OUCHAccounts[11].Username != "F12" {
 		t.Errorf("firms %+v with the accounts %+v", f.Firms, c.OUCHAccounts)
@@ -102,6 +104,10 @@ func TestMistakesAreNamed(t *testing.T) {
 		"[[firms]]\nname = 'A1'\n[[firms]]\nname = 'A'\ncount = 2":  "A1 appears twice",
 		"[[firms]]\nname = 'PLAY'":                                  "uses the name PLAY itself",
 		"[[firms]]\nname = 'A'\nfunds = {USD = -1}":                 "an amount above 0",
+		"[[firms]]\nname = 'A'\nfunds = {usd = 1}":                  "did you mean USD",
+		"[[firms]]\nname = 'A'\ncount = 0":                          "count 0: use 1 to",
+		"[[traders]]\nsymbols = ['ABC']\ncount = 0":                 "a count from 1",
+		"[demo]\nranking = 'EUR'":                                   "the ranking of [demo]",
 		"[[flows]]\nsymbol = 'ABD'":                                 "not among the [[instruments]]",
 		"[[flows]]\nsymbol = 'ABC'\nloop = true":                    "need a file",
 		"[[flows]]\nsymbol = 'ABC'\nfile = 'none.csv'":              "no such file",
