@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/client"
 	"exchange/internal/client/rest"
@@ -128,20 +129,19 @@ func firstAnswer(t *testing.T, address string, subscription map[string]any) stri
 	return string(message)
 }
 
-// logsOn reports whether a FIX session gets in with a sequence number.
-func logsOn(t *testing.T, f *cluster.File, number uint64) bool {
+// logOn logs a FIX session on with a sequence number, and returns the refusal; empty: it is let in.
+func logOn(t *testing.T, f *cluster.File, number uint64) (refusal string) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	up := false
 	session := client.New(client.Options{Credentials: client.Credentials(f.FIXSessions[0]),
-		Addresses: []string{f.Replicas[0].FIX}, OnRefused: func(string, error) { cancel() },
-		OnUp: func(string) {
-			up = true
+		Addresses: []string{f.Replicas[0].FIX}, OnUp: func(string) { cancel() },
+		OnRefused: func(_ string, err error) {
+			refusal = err.Error()
 			cancel()
 		}})
-	session.Do(func(i *fix.Initiator, _ int64) { i.SetNumbers(1, number) })
+	session.Do(func(i *fix.Initiator, _ int64) { i.SetNumbers(number, number) })
 	session.Run(ctx)
-	return up
+	return refusal
 }
 
 func TestNoReaderResumesAcrossAReset(t *testing.T) {
@@ -187,8 +187,9 @@ func TestNoReaderResumesAcrossAReset(t *testing.T) {
 		c.reset()
 		newSession, newSequence := position()
 		resumes(session, sequence, false)
-		if logsOn(t, c.file, 7) || !logsOn(t, c.file, 1) {
-			t.Error("FIX takes an old sequence number, or does not take 1")
+		old, first := logOn(t, c.file, 7), logOn(t, c.file, 1)
+		if !strings.Contains(old, book.NumbersWereReset) || first != "" {
+			t.Errorf("FIX answers an old sequence number with %q, and 1 with %q", old, first)
 		}
 		session, sequence = newSession, newSequence
 	}

@@ -278,8 +278,6 @@ func (e *Entry) Admit(c *book.Command) {
 		c.Reason = book.LogonOutdated
 	case c.Kind == book.Logon && e.continuesOldMarket(c):
 		c.Reason = book.LogonOutdated
-		e.on.Log.Warn().Str("session", e.on.Market().SessionEntry(c.Session).Name).
-			Msg("FIX logon refused: the demo was reset; set both sequence numbers to 1, or send 141=Y")
 	}
 }
 

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"time"
 
 	"exchange/book"
@@ -19,6 +21,7 @@ type fixClient struct {
 	*Directory
 	fixadapter.Claims
 	sender, target string // as the client gave them, shortened
+	beginString    string // of its session
 }
 
 func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
@@ -29,10 +32,22 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second), Gateway: e.cfg.ID,
 		Originals: &e.directory.originals,
 	}
-	return fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Contest {
+	adapter := fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Contest {
 		c.Claims = claims
 		return c
-	}), c
+	})
+	if e.cfg.ResetAt != 0 {
+		adapter.Farewell = c.numbersWereReset
+	}
+	return adapter, c
+}
+
+// numbersWereReset returns the Logout for a Logon that continuesOldMarket. A Logon that is outdated
+// for another reason gets it too, but its client has given the connection up.
+func (c *fixClient) numbersWereReset() []byte {
+	c.why = errors.New(book.NumbersWereReset)
+	logon := fmt.Appendf(nil, "8=%s\x0149=%s\x0156=%s\x01", c.beginString, c.sender, c.target)
+	return fixRefusal(c.why, logon, time.Unix(0, c.g.e.on.Wall()))
 }
 
 // Session finds a session by the client's CompIDs, if its client may come from where this
@@ -56,6 +71,7 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	default:
 		c.beginLogon(entry)
 		config := s.config
+		c.beginString = cmp.Or(config.Version, fix.FIX44).BeginString
 		if s.check != nil {
 			config.Authenticate = func(username, password []byte) bool { return c.authenticate(s, username, password) }
 		}

@@ -28,6 +28,11 @@ type Adapter struct {
 	store *reports.Store
 	log   *zerolog.Logger
 
+	// Farewell, unless nil, returns what to send if the leader has dropped the client's Logon as
+	// outdated. The acceptor itself closes the connection without a message.
+	Farewell func() []byte
+	farewell []byte
+
 	session    uint16 // whose reports are followed; 0: none yet
 	cursor     uint64 // last report given to the acceptor
 	generation uint64 // of the session's sequence numbers
@@ -71,9 +76,38 @@ func (a *Adapter) Follow() (more bool) {
 		return true
 	}
 	for range events {
-		a.Deliver(a.conn.Wall(), <-a.conn.Events)
+		event := <-a.conn.Events
+		a.Deliver(a.conn.Wall(), event)
+		if event.Kind == book.CommandDropped && event.Reason == book.LogonOutdated {
+			a.prepareFarewell()
+		}
 	}
 	return a.Captures() && a.followTrades()
+}
+
+// prepareFarewell does nothing if the dropped Logon was another connection's.
+func (a *Adapter) prepareFarewell() {
+	closed, reason := a.Closed()
+	if a.Farewell != nil && closed && reason == book.LogonOutdated.String() && len(a.Bytes()) == 0 {
+		a.farewell = a.Farewell()
+	}
+}
+
+// Bytes returns what is to be sent.
+func (a *Adapter) Bytes() []byte {
+	if len(a.farewell) > 0 {
+		return a.farewell
+	}
+	return a.Acceptor.Bytes()
+}
+
+// Sent forgets the first n of Bytes.
+func (a *Adapter) Sent(n int) {
+	if len(a.farewell) > 0 {
+		a.farewell = a.farewell[n:]
+		return
+	}
+	a.Acceptor.Sent(n)
 }
 
 // tickWithin bounds the time between two Ticks while the log of trades is read, ns. The event loop
