@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -147,12 +146,12 @@ func (r *round) play(index int, opened chan<- error) {
 	defer flow.Close()
 	isOpen := false
 	// A flow whose orders are refused would otherwise leave a market empty without a word.
-	var warned sync.Once
+	var warned sync.Map
 	warn := func(result play.Result) {
-		if result.Rejected > 0 {
-			warned.Do(func() {
-				notice("orders are rejected: " + slices.Sorted(maps.Keys(result.RejectedFor))[0])
-			})
+		for _, reason := range result.LastingReasons() {
+			if _, before := warned.LoadOrStore(reason, true); !before {
+				notice("orders are rejected: " + reason)
+			}
 		}
 	}
 	result, err := play.Run(r.ctx, flow, play.Options{Session: r.account(r.logons.Flows[index]), Speed: spec.Pace,

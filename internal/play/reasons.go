@@ -2,7 +2,9 @@ package play
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"exchange/internal/fixedpoint"
 	"exchange/internal/lab/orderflow"
@@ -66,6 +68,15 @@ func marketReason(r ouch.RejectReason) string {
 		return text
 	}
 	return "the market refuses the order: " + r.String()
+}
+
+// LastingReasons returns the reasons of the rejects, in order. It leaves out halts and call phases
+// once an order was accepted, because they are then a normal part of the trading day.
+func (r *Result) LastingReasons() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.RejectedFor)), func(reason string) bool {
+		passes := reason == marketReasons[ouch.RejectHalted] || reason == marketReasons[ouch.RejectCross]
+		return passes && r.Accepted > 0
+	})
 }
 
 // toleratedPercent is the difference between a replay and its file that needs no warning.
