@@ -32,7 +32,8 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			return fs.SkipDir
 		}
 		file = filepath.ToSlash(file)
-		if tree.WriteString("/" + file); d.IsDir() {
+		tree.WriteString("/" + file)
+		if d.IsDir() {
 			tree.WriteString("/")
 		}
 		tree.WriteString("\n")
@@ -61,7 +62,8 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			}
 			checked++
 			file, anchor, _ := strings.Cut(m[1], "#")
-			if file = path.Join(path.Dir(page), file); strings.HasPrefix(m[1], "#") {
+			file = path.Join(path.Dir(page), file)
+			if strings.HasPrefix(m[1], "#") {
 				file = page
 			}
 			if _, err := os.Stat(file); err != nil {
@@ -71,7 +73,8 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			}
 		}
 		for _, m := range target.FindAllStringSubmatch(text, -1) {
-			if checked++; !strings.Contains(string(makefile), "\n"+m[1]+":") {
+			checked++
+			if !strings.Contains(string(makefile), "\n"+m[1]+":") {
 				t.Errorf("%s: the Makefile has no target %s", page, m[1])
 			}
 		}

@@ -208,7 +208,8 @@ func TestOnePackageExecutesEntries(t *testing.T) {
 			if !ok || mayCall[selector.Sel.Name] == nil {
 				continue
 			}
-			if found++; !within(file, mayCall[selector.Sel.Name]) {
+			found++
+			if !within(file, mayCall[selector.Sel.Name]) {
 				t.Errorf("%s calls %s: use state.Executor or state.AppendCommands", file, selector.Sel.Name)
 			}
 		}

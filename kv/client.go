@@ -249,7 +249,8 @@ func (c *Client) connect(until time.Time) error {
 		if err == nil || c.next == 1 && errors.Is(err, ErrRefused) {
 			return err // a client that was served waits for a place
 		}
-		if c.at++; time.Now().After(until) {
+		c.at++
+		if time.Now().After(until) {
 			return fmt.Errorf("%w (%w)", ErrTimeout, err)
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -272,7 +273,8 @@ func (c *Client) connectTo(address string, patience time.Duration) (err error) {
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	host, _, _ := net.SplitHostPort(conn.LocalAddr().String())
 	hello := Hello{Session: c.session, Next: c.next}
-	if hello.Host, err = memory.FreeAddress(host); err != nil {
+	hello.Host, err = memory.FreeAddress(host)
+	if err != nil {
 		return err
 	}
 	if err := json.NewEncoder(conn).Encode(hello); err != nil {
@@ -312,7 +314,8 @@ func open(link *memory.Link, opened <-chan error) error {
 		}
 		select {
 		case err := <-opened:
-			if told = true; err != nil {
+			told = true
+			if err != nil {
 				return err
 			}
 		case <-time.After(longPause):

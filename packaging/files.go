@@ -38,7 +38,10 @@ func (f files) addAll(to, from string, patterns ...string) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		if !slices.ContainsFunc(patterns, func(p string) bool { is, _ := path.Match(p, d.Name()); return is }) {
+		if !slices.ContainsFunc(patterns, func(p string) bool {
+			is, _ := path.Match(p, d.Name())
+			return is
+		}) {
 			return nil
 		}
 		below, err := filepath.Rel(from, name)

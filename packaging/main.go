@@ -54,7 +54,8 @@ func run(out string, platforms []string, verbs bool) error {
 		if err != nil {
 			return err
 		}
-		if all = append(all, p); platform == here {
+		all = append(all, p)
+		if platform == here {
 			host = p
 		}
 	}

@@ -35,7 +35,8 @@ func connect(t *testing.T) (*Conn, *replicaSide) {
 	r, accepted := &replicaSide{bell: make(chan struct{}, 1)}, make(chan error)
 	go func() {
 		var err error
-		if r.socket, err = l.Accept(); err == nil {
+		r.socket, err = l.Accept()
+		if err == nil {
 			r.Link, err = r.socket.(*ringlink.Socket).Handshake(1)
 		}
 		accepted <- err
@@ -44,7 +45,10 @@ func connect(t *testing.T) (*Conn, *replicaSide) {
 	if err = errors.Join(err, <-accepted); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { c.Close(); r.socket.Close() })
+	t.Cleanup(func() {
+		c.Close()
+		r.socket.Close()
+	})
 	go r.AwaitEnd(func() {
 		select {
 		case r.bell <- struct{}{}:
@@ -63,7 +67,8 @@ func (r *replicaSide) echo() {
 		for rest := b[:n]; len(rest) > 0 && err == nil; {
 			var written int
 			written, err = r.Write(rest, true)
-			if rest = rest[written:]; len(rest) > 0 && err == nil {
+			rest = rest[written:]
+			if len(rest) > 0 && err == nil {
 				<-r.bell
 			}
 		}
@@ -139,8 +144,14 @@ func TestADeadlineAndCloseEndCallsThatWait(t *testing.T) {
 	} {
 		c, r := connect(t)
 		results := make(chan error)
-		go func() { _, err := c.Read(make([]byte, 1)); results <- err }()
-		go func() { _, err := c.Write(make([]byte, 1<<20)); results <- err }()
+		go func() {
+			_, err := c.Read(make([]byte, 1))
+			results <- err
+		}()
+		go func() {
+			_, err := c.Write(make([]byte, 1<<20))
+			results <- err
+		}()
 		for !r.Watch().Ready() {
 			runtime.Gosched()
 		}

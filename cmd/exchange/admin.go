@@ -118,7 +118,8 @@ func parameterFlags(c *cobra.Command, o *admin.Operation) {
 			c.Flags().Var(new(singleFlag), p.Flag, p.Usage)
 		}
 	}
-	if c.Args = cobra.ExactArgs(needed); optional > 0 {
+	c.Args = cobra.ExactArgs(needed)
+	if optional > 0 {
 		c.Args = cobra.RangeArgs(needed, needed+optional)
 	}
 }
@@ -202,7 +203,8 @@ func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, requ
 	if o == admin.Apply {
 		var more bool
 		var err error
-		switch members, more, err = applyMembers(out, addresses, request, asJSON); {
+		members, more, err = applyMembers(out, addresses, request, asJSON)
+		switch {
 		case err != nil:
 			return failed(withFileName(err, name))
 		case !more && asJSON:
@@ -214,7 +216,8 @@ func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, requ
 	var advance func(int)
 	total := 0
 	changes, err := cluster.ApplyFile(addresses, o, request, func(planned *admin.Changes) {
-		if total = len(planned.Changes); !asJSON {
+		total = len(planned.Changes)
+		if !asJSON {
 			planned.PrintChanges(out)
 		}
 	}, func(done int) {

@@ -78,7 +78,8 @@ func askFirst(c *cobra.Command, addresses map[int]string, o *admin.Operation, re
 	}
 	fmt.Fprintf(c.ErrOrStderr(), "%s. This cannot be undone. Continue? [y/N] ", question)
 	answer, _ := bufio.NewReader(c.InOrStdin()).ReadString('\n') // the end of input is no yes
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	if answer != "y" && answer != "yes" {
 		return errors.New("nothing was changed; to confirm, answer yes or use --yes")
 	}
 	return nil

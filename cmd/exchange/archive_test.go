@@ -88,7 +88,8 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 }
 
 func (d longDay) must(err error) {
-	if d.Helper(); err != nil {
+	d.Helper()
+	if err != nil {
 		d.Fatal(err)
 	}
 }
@@ -123,8 +124,14 @@ func (d longDay) restart(meanwhile func(), ids ...int) {
 func (d longDay) run(client func(context.Context)) (end func()) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	ended := make(chan struct{})
-	go func() { client(ctx); close(ended) }()
-	return func() { cancel(); <-ended }
+	go func() {
+		client(ctx)
+		close(ended)
+	}()
+	return func() {
+		cancel()
+		<-ended
+	}
 }
 
 func (d longDay) get(id int, path string) string {
@@ -242,7 +249,8 @@ func (d longDay) readMarketData(id int) {
 		return strings.Contains(d.get(id, "/products/XYZ1-USD/book?level=2"), fmt.Sprintf(`"%d"`, 10*orders))
 	})
 	status, err := cluster.Ask(member.HTTP, false)
-	if d.must(err); status.Feed.First == 1 {
+	d.must(err)
+	if status.Feed.First == 1 {
 		d.Fatal("memory still has the whole feed")
 	}
 
@@ -250,7 +258,8 @@ func (d longDay) readMarketData(id int) {
 	soup := feedclient.Soup{Addresses: []string{member.ITCH}}
 	if err := soup.Run(d.ctx, func(_ uint64, message []byte) error {
 		if message[0] == 'A' {
-			if added++; added == orders {
+			added++
+			if added == orders {
 				return errAll
 			}
 		}
@@ -261,7 +270,8 @@ func (d longDay) readMarketData(id int) {
 
 	snapshot := feedclient.Snapshot{Addresses: []string{member.Glimpse}}
 	taken, err := snapshot.Take(d.ctx)
-	if d.must(err); taken.Books.Orders() != orders {
+	d.must(err)
+	if taken.Books.Orders() != orders {
 		d.Errorf("%d orders in a snapshot, want %d", taken.Books.Orders(), orders)
 	}
 

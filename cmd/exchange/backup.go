@@ -50,10 +50,12 @@ journal verify checks a backup, exchange replay --journal shows what is in it, a
 			if to == "" {
 				return errors.New("-o DIR is missing: the directory to write")
 			}
-			if o.RecordDays, err = recordDays(days); err != nil {
+			o.RecordDays, err = recordDays(days)
+			if err != nil {
 				return err
 			}
-			if o.Config, err = configIfNamed(config); err != nil {
+			o.Config, err = configIfNamed(config)
+			if err != nil {
 				return err
 			}
 			return copyAndSay(c.OutOrStdout(), backup.Write, from, to, o, asJSON)
@@ -151,7 +153,8 @@ func journalOf(dir, configFile string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if dir = cfg.JournalDir(); dir == "" {
+	dir = cfg.JournalDir()
+	if dir == "" {
 		return "", fmt.Errorf("config %s: with durability %s the replica has no journal", configFile, cfg.Durability)
 	}
 	return dir, nil
@@ -217,7 +220,8 @@ func stepProgress() func(step string, done, total int64) {
 		if show == nil && time.Since(began) > time.Second {
 			show = progress(step, int(total))
 		}
-		if done = min(done, total); show != nil && done != shown { // files grow while they are read
+		done = min(done, total)
+		if show != nil && done != shown { // files grow while they are read
 			shown = done
 			show(int(done))
 		}

@@ -57,7 +57,8 @@ func asBenchmark[R benchResult](c *cobra.Command, setup *bench.Setup, check func
 				return err
 			}
 		}
-		if setup.Binary, err = os.Executable(); err != nil {
+		setup.Binary, err = os.Executable()
+		if err != nil {
 			return err
 		}
 		ctx, stop := cli.UntilInterrupted()

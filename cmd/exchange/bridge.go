@@ -83,16 +83,19 @@ status 0.`,
 
 // forBridge is target.replicas for a bridge, which waits for replicas that do not answer yet.
 func (t *target) forBridge(o *bridge.Options) (err error) {
-	if o.Password, err = login.Password("", t.passwordFile); err != nil {
+	o.Password, err = login.Password("", t.passwordFile)
+	if err != nil {
 		return err
 	}
-	if o.TLS, err = t.secure.Config(); err != nil {
+	o.TLS, err = t.secure.Config()
+	if err != nil {
 		return err
 	}
 	if err := t.checkTLS(o.TLS != nil); err != nil {
 		return err
 	}
-	switch o.Operator = t.operator; {
+	o.Operator = t.operator
+	switch {
 	case t.http != "":
 		o.Replicas, err = addressesOf("--http", t.http)
 		return err

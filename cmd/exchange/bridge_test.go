@@ -34,7 +34,10 @@ func startBridge(t *testing.T, said io.Writer, args ...string) *exec.Cmd {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = c.Process.Kill(); _ = c.Wait() })
+	t.Cleanup(func() {
+		_ = c.Process.Kill()
+		_ = c.Wait()
+	})
 	return c
 }
 
@@ -72,10 +75,14 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 		s, f := waitFor(t, dir, whole)
 		kills := []func(){
 			func() { _ = syscall.Kill(f.Replicas[s.Leader-1].PID, syscall.SIGKILL) },
-			func() { streamLeader.Kill(); streamLeader.Restart() },
+			func() {
+				streamLeader.Kill()
+				streamLeader.Restart()
+			},
 			func() {
 				b := &bridges[round%2]
-				if _ = (*b).Process.Kill(); (*b).Wait() == nil || (*b).ProcessState.Exited() {
+				_ = (*b).Process.Kill()
+				if (*b).Wait() == nil || (*b).ProcessState.Exited() {
 					t.Fatal("a bridge had ended by itself")
 				}
 				*b = startBridge(t, said, "--dir", dir, "--nats", url)
@@ -85,7 +92,8 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 			time.Sleep(rand.N(300 * time.Millisecond))
 			kills[i]()
 		}
-		if grows(); round%4 == 0 {
+		grows()
+		if round%4 == 0 {
 			waitFor(t, dir, whole)
 			if _, errs, status := run(t, "", "admin", "new-day", "--dir", dir); status != 0 {
 				t.Fatalf("new-day: %s", errs)
@@ -114,7 +122,8 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	var exports [2]string
 	for i, command := range []string{"trades", "orders"} {
 		out, errs, status := run(t, "", command, "--dir", dir, "--day", "all", "--format", "jsonl", "--full-speed")
-		if exports[i] = out; status != 0 || strings.Count(out, "\n") < 10**bridgeKills {
+		exports[i] = out
+		if status != 0 || strings.Count(out, "\n") < 10**bridgeKills {
 			t.Fatalf("%s: status %d, %d rows: %s", command, status, strings.Count(out, "\n"), errs)
 		}
 	}
@@ -125,7 +134,8 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	})
 	t.Logf("%d trades and %d order events are equal", strings.Count(exports[0], "\n"), strings.Count(exports[1], "\n"))
 	for _, b := range bridges {
-		if _ = b.Process.Signal(syscall.SIGTERM); b.Wait() != nil {
+		_ = b.Process.Signal(syscall.SIGTERM)
+		if b.Wait() != nil {
 			t.Errorf("at SIGTERM a bridge ends with %v", b.ProcessState)
 		}
 	}
@@ -155,7 +165,10 @@ func crossOrders(t *testing.T, dir string) (stop func()) {
 			_ = c.Wait() // a new day has ended its session
 		}
 	})
-	return sync.OnceFunc(func() { close(done); trading.Wait() })
+	return sync.OnceFunc(func() {
+		close(done)
+		trading.Wait()
+	})
 }
 
 // A bridge on another host logs in at the port admin, and speaks TLS to both sides.

@@ -80,7 +80,8 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 			if o.curl.on {
 				return o.curl.print(c, o.config, o.dir)
 			}
-			if o.session.Password, err = login.Password(o.session.Password, o.passwordFile); err != nil {
+			o.session.Password, err = login.Password(o.session.Password, o.passwordFile)
+			if err != nil {
 				return err
 			}
 			o.named = c.Flags().Changed("sender") || c.Flags().Changed("target") || c.Flags().Changed("username")
@@ -137,7 +138,8 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	}
 	d.Find = finder(told, f.Products())
 	if given == ringAddresses {
-		if s.Addresses, err = ringsOf(f, rings); err != nil {
+		s.Addresses, err = ringsOf(f, rings)
+		if err != nil {
 			return d, fmt.Errorf("%s: %w", source, err)
 		}
 	} else if s.Addresses == nil {
@@ -153,7 +155,8 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	if d.OUCH {
 		at := slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return strings.EqualFold(a.Username, s.Username) })
 		if at < 0 && !o.named && f.Demo {
-			if at = slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return a.Password != "" }); at >= 0 {
+			at = slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return a.Password != "" })
+			if at >= 0 {
 				s.Username = f.OUCH[at].Username
 			}
 		}
@@ -205,7 +208,8 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 	if err != nil {
 		return err
 	}
-	if d.Session.TLS, err = o.secure.Config(); err != nil {
+	d.Session.TLS, err = o.secure.Config()
+	if err != nil {
 		return err
 	}
 	if err := checkNoTLSOnRings(d.Session.Addresses, d.Session.TLS); err != nil {

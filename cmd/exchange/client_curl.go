@@ -85,7 +85,8 @@ func (o *curlOptions) print(c *cobra.Command, configFile, dir string) error {
 	}
 	var options []string
 	if authority := c.Flag("tls-authority").Value.String(); authority != "" {
-		if options = []string{"--cacert", authority}; !strings.HasPrefix(replica, "https://") {
+		options = []string{"--cacert", authority}
+		if !strings.HasPrefix(replica, "https://") {
 			return fmt.Errorf("--tls-authority: %s has no TLS; name the port http_tls with --http https://HOST:PORT", replica)
 		}
 	}
@@ -103,9 +104,12 @@ func (o *curlOptions) key() (key rest.Key, err error) {
 		}
 	} else if text, err := textfile.Read(o.keyFile); err != nil {
 		return key, fmt.Errorf("--key-file: %w", err)
-	} else if source = "--key-file " + o.keyFile; json.Unmarshal(text, &key) != nil {
-		return key, fmt.Errorf("%s is not a JSON object; write the output of `exchange admin key "+
-			"add --json` there", source)
+	} else {
+		source = "--key-file " + o.keyFile
+		if json.Unmarshal(text, &key) != nil {
+			return key, fmt.Errorf("%s is not a JSON object; write the output of `exchange admin key "+
+				"add --json` there", source)
+		}
 	}
 	if secret, err := base64.StdEncoding.DecodeString(key.Secret); err != nil || len(secret) == 0 || key.Key == "" || key.Passphrase == "" {
 		return key, fmt.Errorf("%s: a key, a secret in base64 and a passphrase are needed, as `exchange admin key add` shows them", source)

@@ -44,7 +44,8 @@ func TestClientCurl(t *testing.T) {
 	var first, again, odd rest.Order
 	sample := printed("--dir", dir)
 	send(sample, &first)
-	if send(sample, &again); first.Status != "open" || again != first {
+	send(sample, &again)
+	if first.Status != "open" || again != first {
 		t.Errorf("the sample order is %+v, and then %+v", first, again)
 	}
 
@@ -70,7 +71,8 @@ func TestClientCurl(t *testing.T) {
 	t.Setenv("API_PASSPHRASE", key.Passphrase)
 	for _, flags := range [][]string{nil, {"--request", "GET /orders?status=all&limit=5"}} {
 		var listed []rest.Order
-		if send(printed(append(flags, "--http", f.Replicas[2].HTTP)...), &listed); len(listed) != 1 || listed[0] != odd {
+		send(printed(append(flags, "--http", f.Replicas[2].HTTP)...), &listed)
+		if len(listed) != 1 || listed[0] != odd {
 			t.Errorf("%q lists %+v", flags, listed)
 		}
 	}

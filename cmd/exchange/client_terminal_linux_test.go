@@ -114,7 +114,8 @@ func TestClientOrdersAndEditing(t *testing.T) {
 				}
 				return mode.Lflag&unix.ECHO != 0
 			}
-			if shown.wait(t, "logged in", 1); echoes() {
+			shown.wait(t, "logged in", 1)
+			if echoes() {
 				t.Error("the terminal is not in raw mode")
 			}
 			if end == "SIGTERM" {

@@ -80,7 +80,10 @@ func (c *clocked) awaitStatus(text string) {
 
 func (c *clocked) trade(price string) {
 	c.t.Helper()
-	c.until("all serve", func() bool { v := cluster.Look(c.addresses, false); return v.Leader != 0 && v.AllServe() })
+	c.until("all serve", func() bool {
+		v := cluster.Look(c.addresses, false)
+		return v.Leader != 0 && v.AllServe()
+	})
 	script := fmt.Sprintf("sell ABC 1@%s\nbuy ABC 1@%[1]s\nbuy ABC 1@1.00\n", price)
 	saysInOrder(c.t, succeeds(c.t, script, "client", "--ouch", "demo", "-c", c.file[1]), "filled 1@"+price)
 }
@@ -106,7 +109,10 @@ func TestWrongClocksDoNotMoveTheMarket(t *testing.T) {
 	c.says(1, "status", "365 days behind the clocks, so the market stays closed", "admin set-time")
 	c.expectAhead(0)
 	c.setClocks(0, 1, 2, 3)
-	c.until("the market opens", func() bool { _, _, status := run(t, "", "status", "-c", c.file[1]); return status == 0 })
+	c.until("the market opens", func() bool {
+		_, _, status := run(t, "", "status", "-c", c.file[1])
+		return status == 0
+	})
 	c.trade("10.02")
 
 	c.setClocks(48*time.Hour, 1, 2, 3)

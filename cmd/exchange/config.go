@@ -73,7 +73,8 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 			cfg.ID, cfg.Gateway.Serve = id, logon.ServeAll
 			encode := cfg.EncodeWithFunds
 			if short {
-				if encode = cfg.EncodeShort; len(hosts) == 0 {
+				encode = cfg.EncodeShort
+				if len(hosts) == 0 {
 					hosts = []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}
 				}
 			}
@@ -82,13 +83,18 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 			}
 			if n := len(hosts); n > 0 && n%2 == 0 {
 				return fmt.Errorf("--hosts names %d hosts; an odd number is needed: 3 survive the loss of one, 5 of two", n)
-			} else if n = cmp.Or(n, len(cfg.Members)) + len(gateways); id < 1 || id > n {
-				return fmt.Errorf("--id %d: there are %d replicas, so choose 1 to %d", id, n, n)
+			} else {
+				n = cmp.Or(n, len(cfg.Members)) + len(gateways)
+				if id < 1 || id > n {
+					return fmt.Errorf("--id %d: there are %d replicas, so choose 1 to %d", id, n, n)
+				}
 			}
 			// The check below refuses a ~ or $NAME that the shell has left.
-			if cfg.Dir = cmp.Or(dir, cfg.Dir); !strings.ContainsAny(cfg.Dir[:1], "~$") {
+			cfg.Dir = cmp.Or(dir, cfg.Dir)
+			if !strings.ContainsAny(cfg.Dir[:1], "~$") {
 				var err error
-				if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
+				cfg.Dir, err = filepath.Abs(cfg.Dir)
+				if err != nil {
 					return fmt.Errorf("%w; give --dir an absolute path", err)
 				}
 			}

@@ -25,8 +25,14 @@ func TestTheDayEnds(t *testing.T) {
 	defer cancel()
 	var soup, mold client.Handler
 	var counts [2]uint64
-	soup = func(number uint64, _ []byte) error { counts[0] = number; return nil }
-	mold = func(number uint64, _ []byte) error { counts[1] = number; return nil }
+	soup = func(number uint64, _ []byte) error {
+		counts[0] = number
+		return nil
+	}
+	mold = func(number uint64, _ []byte) error {
+		counts[1] = number
+		return nil
+	}
 	ended := make(chan error, 2)
 	addresses, servers, lines := []string{}, []string{}, []string{}
 	for _, r := range f.Replicas {
@@ -84,7 +90,10 @@ func TestTheDayEnds(t *testing.T) {
 	}
 	for _, r := range f.Replicas { // late
 		last := uint64(0)
-		err := (&client.Soup{Addresses: []string{r.ITCH}}).Run(ctx, func(number uint64, _ []byte) error { last = number; return nil })
+		err := (&client.Soup{Addresses: []string{r.ITCH}}).Run(ctx, func(number uint64, _ []byte) error {
+			last = number
+			return nil
+		})
 		if err != nil || last != result.FeedNumber {
 			t.Errorf("replica %d, late: messages up to %d of %d: %v", r.ID, last, result.FeedNumber, err)
 		}

@@ -70,7 +70,8 @@ with the same passwords. A market file with a ranking, or with --listen, makes d
 				o.Replicas = 0
 			}
 			if c.Flags().Changed("market") {
-				if o.File, err = loadMarket(o.MarketFile); err != nil {
+				o.File, err = loadMarket(o.MarketFile)
+				if err != nil {
 					return err
 				}
 			}
@@ -110,7 +111,8 @@ func runDemo(out io.Writer, o demoOptions) error {
 	ctx, stop := untilInterrupted()
 	defer stop()
 	o.Notice = func(line string) { print.painted(p.yellow, "* "+line) }
-	if o.Say = print.say; !o.quiet {
+	o.Say = print.say
+	if !o.quiet {
 		o.Trade = print.goOn
 	}
 	d, err := demo.Start(ctx, o.Options)

@@ -20,7 +20,8 @@ func TestADemoOnDiskContinues(t *testing.T) {
 	demo := func(resting int, end syscall.Signal, args ...string) (password string) {
 		t.Helper()
 		c := programCommand(append([]string{"demo", "--dir", dir, "--traders", "0", "--quiet"}, args...)...)
-		if c.Stderr = os.Stderr; c.Start() != nil {
+		c.Stderr = os.Stderr
+		if c.Start() != nil {
 			t.Fatal("the demo does not start")
 		}
 		defer func() { _, _ = c.Process.Signal(end), c.Wait() }()

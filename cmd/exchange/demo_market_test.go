@@ -69,7 +69,8 @@ file = 'opening.csv'`)
 	}
 	same := func(f cluster.File) {
 		t.Helper()
-		if f.Replicas[0].PID = first.Replicas[0].PID; !reflect.DeepEqual(f, first) {
+		f.Replicas[0].PID = first.Replicas[0].PID
+		if !reflect.DeepEqual(f, first) {
 			t.Errorf("after a reset the demo is\n%+v\nand was\n%+v", f, first)
 		}
 		if got := booksOf(t, dir); got != opening {
@@ -166,7 +167,8 @@ func TestCounterpartyFollowsItsTable(t *testing.T) {
 		want = append(want, strings.Fields(row[1])...)
 		said.wait(t, `"event":"filled"`, len(want))
 	}
-	if in.Close(); c.Wait() != nil {
+	in.Close()
+	if c.Wait() != nil {
 		t.Fatal(said.String())
 	}
 	var got []string
@@ -270,7 +272,8 @@ func TestClass(t *testing.T) {
 		conn.Close()
 		t.Error("the port admin is on the network")
 	}
-	if said.wait(t, "kill -9", 1); strings.Contains(said.String(), f.APIKeys[0].Secret) ||
+	said.wait(t, "kill -9", 1)
+	if strings.Contains(said.String(), f.APIKeys[0].Secret) ||
 		strings.Contains(said.String(), f.FIXSessions[0].Password) {
 		t.Error("the demo shows a team's secrets")
 	}

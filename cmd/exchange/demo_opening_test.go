@@ -60,7 +60,8 @@ func TestClientsWaitUntilTheMarketIsWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lastStep.Close()
-	if c.file, err = cluster.ReadFile(c.dir); err != nil {
+	c.file, err = cluster.ReadFile(c.dir)
+	if err != nil {
 		t.Fatal(err)
 	}
 	at := c.file.Replicas[0]
@@ -96,7 +97,8 @@ func TestClientsWaitUntilTheMarketIsWhole(t *testing.T) {
 			}
 		})
 	}
-	if requests.Wait(); letIn.Load() != 0 {
+	requests.Wait()
+	if letIn.Load() != 0 {
 		t.Errorf("%d clients are in before the opening", letIn.Load())
 	}
 	fmt.Fprint(lastStep, "symbol,tick\nDEF,0.01\n")

@@ -226,7 +226,8 @@ func (d *drillFlags) begin() (err error) {
 	if o.For < 0 {
 		return fmt.Errorf("--for %v: choose a time like 10m", o.For)
 	}
-	if o.Objectives, err = drill.ParseObjectives(d.slo); err != nil {
+	o.Objectives, err = drill.ParseObjectives(d.slo)
+	if err != nil {
 		return fmt.Errorf("--slo: %w", err)
 	}
 	if err := d.files.Prepare(o.Scenarios, o.Cluster.Replicas); err != nil {
@@ -248,7 +249,8 @@ func (d *drillFlags) choose(named []drill.Scenario) error {
 			return fmt.Errorf("scenario %s: %w", s.Name, err)
 		}
 	}
-	if d.o.Scenarios = named; named != nil {
+	d.o.Scenarios = named
+	if named != nil {
 		return nil
 	}
 	for _, s := range drill.Scenarios {
@@ -298,7 +300,8 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 	})
 	wrong, status := d.o.Run(ctx, results, func(r *drill.Report) { aboveProgress(r.Summary()) }), 0
 	for _, err := range wrong {
-		if status = max(status, cli.StatusOf(failed(err))); errors.As(err, new(drill.Unsafe)) {
+		status = max(status, cli.StatusOf(failed(err)))
+		if errors.As(err, new(drill.Unsafe)) {
 			status = exitUnsafe
 		}
 	}

@@ -60,7 +60,8 @@ func runBadClients(out io.Writer, o drill.BadClientsOptions, asJSON bool) error 
 	ctx, stop := untilInterrupted()
 	defer stop()
 	report, err := drill.RunBadClients(ctx, o)
-	switch err = unlessStopped(ctx, err); {
+	err = unlessStopped(ctx, err)
+	switch {
 	case err != nil:
 		return failed(err)
 	case asJSON:

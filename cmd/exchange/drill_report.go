@@ -91,7 +91,8 @@ func (d *drillFlags) report(out io.Writer, results *drill.Results, alone bool) e
 	case d.asJSON:
 		err = errors.Join(err, printJSON(out, results))
 	default:
-		if results.Print(out); d.files.Before != nil {
+		results.Print(out)
+		if d.files.Before != nil {
 			fmt.Fprintf(out, "\ncompared with %s (A):\n", d.files.Against)
 			drill.Compare(d.files.Before, results).Print(out)
 		}

@@ -51,7 +51,8 @@ func (d *drillFlags) attach(c *cobra.Command) (err error) {
 	case c.Flags().Changed("durability"):
 		return errors.New("--durability: a running cluster keeps its own; leave it out")
 	}
-	if d.o.Running, err = d.running.find(d.o.Clients); err != nil {
+	d.o.Running, err = d.running.find(d.o.Clients)
+	if err != nil {
 		return fmt.Errorf("--cluster: %w", err)
 	}
 	return nil

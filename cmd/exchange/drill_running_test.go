@@ -69,7 +69,8 @@ func TestDrillsInARunningCluster(t *testing.T) {
 		}
 	}
 	c.Process.Signal(syscall.SIGINT)
-	if c.Wait(); c.ProcessState.ExitCode() != exitCannotRun {
+	c.Wait()
+	if c.ProcessState.ExitCode() != exitCannotRun {
 		t.Errorf("the drill ended with %v", c.ProcessState)
 	}
 	waitFor(t, dir, func(s cluster.Survey) bool { return s.Voters() == 3 && s.Status(1).Resting == 1 })

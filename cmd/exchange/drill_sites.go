@@ -90,7 +90,8 @@ func runSiteLoss(out io.Writer, o drill.SiteLossOptions, asJSON bool) error {
 	} else if report != nil {
 		report.Print(out)
 	}
-	switch err = unlessStopped(ctx, err); {
+	err = unlessStopped(ctx, err)
+	switch {
 	case report != nil && len(report.Faults) > 0:
 		return cli.WithStatus(exitUnsafe, errors.Join(errors.New("drill site-loss: see the faults in the report"), err))
 	case err != nil:

@@ -92,7 +92,8 @@ func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 		onStandardError(fmt.Sprintf("day %d of %d, %s: %s", done, week.Days, d.Weekday, d.What))
 	}
 	report, err := week.Run(ctx, o)
-	switch err = unlessStopped(ctx, err); {
+	err = unlessStopped(ctx, err)
+	switch {
 	case err != nil:
 		return failed(err)
 	case asJSON:

@@ -57,7 +57,10 @@ func TestDemoEndsWithItsReader(t *testing.T) {
 				out.Close() // its next trade finds nobody
 			}
 			ended := make(chan struct{})
-			go func() { c.Process.Wait(); close(ended) }()
+			go func() {
+				c.Process.Wait()
+				close(ended)
+			}()
 			select {
 			case <-ended:
 			case <-time.After(time.Minute):

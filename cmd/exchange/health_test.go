@@ -35,7 +35,8 @@ func TestHealthAndReadiness(t *testing.T) {
 		if id == leader {
 			role = "leader, applied index "
 		}
-		if want(id, "/readyz", 200, role); id != leader {
+		want(id, "/readyz", 200, role)
+		if id != leader {
 			want(id, "/readyz?role=leader", 503, "follower")
 		}
 	}
@@ -92,7 +93,10 @@ func TestStopWithABlockedLog(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- p.Wait() }()
 	defer func() { _ = p.Process.Kill() }()
-	s.until("it runs", func() bool { status, _ := s.ask(1, "/healthz"); return status == 200 })
+	s.until("it runs", func() bool {
+		status, _ := s.ask(1, "/healthz")
+		return status == 200
+	})
 	if err := p.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}

@@ -109,7 +109,8 @@ func journalListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if s.SetAside = append([]journal.Aside{}, aside...); asJSON {
+			s.SetAside = append([]journal.Aside{}, aside...)
+			if asJSON {
 				err = printJSON(c.OutOrStdout(), s)
 			} else {
 				err = s.print(c.OutOrStdout())

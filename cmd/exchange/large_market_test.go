@@ -24,7 +24,8 @@ func largeMarket(t *testing.T, instruments, clients int) (file string) {
 		fmt.Fprintf(&listed, "{symbol='I%d', tick='0.01', lot=1},\n", n)
 	}
 	for n := 1; n <= clients; n++ {
-		if fmt.Fprintf(&firms, "'C%d',\n", n); n%2 == 1 {
+		fmt.Fprintf(&firms, "'C%d',\n", n)
+		if n%2 == 1 {
 			fmt.Fprintf(&sessions, "{sender='C%d', target='EX', participant='C%[1]d', password_hash='%s'},\n", n, hash)
 		} else {
 			fmt.Fprintf(&accounts, "{username='C%d', participant='C%[1]d', password_hash='%s'},\n", n, hash)
@@ -62,7 +63,8 @@ func TestLargeMarketIsAppliedInOneCommand(t *testing.T) {
 
 	apply := func(file string) []string { return []string{"admin", "apply", file, "--yes", "-c", s.file[1]} }
 	expectOutput(t, 0, apply(largeMarket(t, 10_000, 2_000)))
-	if s.trades(bystander); bystander.logons != 1 {
+	s.trades(bystander)
+	if bystander.logons != 1 {
 		t.Errorf("another client had to log on %d times", bystander.logons)
 	}
 	for limit, file := range map[string]string{"16384": largeMarket(t, 16_384, 0), "4095": largeMarket(t, 0, 4_095)} {

@@ -41,7 +41,8 @@ func newCourse(t *testing.T, flags ...string) *course {
 	c := &course{T: t, dir: filepath.Join(home, "class"), path: filepath.Join(home, "class.toml"), stop: func() {},
 		flags: append([]string{"--replicas", "1", "--quiet", "--heartbeat", steadyHeartbeat.String()}, flags...)}
 	t.Cleanup(func() {
-		if c.stop(); t.Failed() {
+		c.stop()
+		if t.Failed() {
 			text, _ := os.ReadFile(c.path)
 			t.Logf("the file:\n%s\nthe demo's output:\n%s", text, c.said)
 		}
@@ -94,7 +95,8 @@ func (c *course) refuses(text, says string) {
 func (c *course) reset() {
 	c.Helper()
 	var err error
-	if c.file, err = demo.Reset(c.Context(), c.dir); err != nil {
+	c.file, err = demo.Reset(c.Context(), c.dir)
+	if err != nil {
 		c.Fatal(err)
 	}
 }

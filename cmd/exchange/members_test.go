@@ -117,7 +117,8 @@ func TestChangesOfMembers(t *testing.T) {
 	s.join(2, two, s.addresses[1])
 	s.voting(3)
 	s.says(0, "admin actions", "member add", "member move")
-	if s.trades(trader); trader.logons != 1 {
+	s.trades(trader)
+	if trader.logons != 1 {
 		t.Errorf("the client of replica 1 has logged on %d times", trader.logons)
 	}
 
@@ -158,7 +159,10 @@ func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 		s.write(id, c)
 	}
 	s.startAll()
-	s.until("a leader", func() bool { _, _, status := run(t, "", "status", "-c", s.file[1]); return status == 0 })
+	s.until("a leader", func() bool {
+		_, _, status := run(t, "", "status", "-c", s.file[1])
+		return status == 0
+	})
 	next := s.cfg[1]
 	next.Members = []config.Member{member(1), member(2), member(4)}
 	next.Participants = []string{"FIRM1", "FIRM2", "FIRM3"}

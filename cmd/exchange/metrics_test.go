@@ -54,7 +54,10 @@ func figure(all map[string]*dto.MetricFamily, name string, labels ...string) (va
 func TestMetrics(t *testing.T) {
 	s := newServed(t, nil)
 	s.start(1)
-	s.until("a replica that waits has figures", func() bool { status, _ := s.ask(1, "/metrics"); return status == 200 })
+	s.until("a replica that waits has figures", func() bool {
+		status, _ := s.ask(1, "/metrics")
+		return status == 200
+	})
 	if ready, is := figure(s.scrape(1), "exchange_ready"); ready != 0 || !is {
 		t.Errorf("it waits, and exchange_ready is %v, %v", ready, is)
 	}

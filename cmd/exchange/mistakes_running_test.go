@@ -160,7 +160,10 @@ func TestRunningReplicaKeepsItsDirectory(t *testing.T) {
 	if err := replica.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { replica.Process.Signal(syscall.SIGTERM); replica.Wait() }()
+	defer func() {
+		replica.Process.Signal(syscall.SIGTERM)
+		replica.Wait()
+	}()
 	serving := func() bool { return cluster.Look(map[int]string{1: c.Members[0].HTTP}, false).Leader == 1 }
 	testnet.Until(t, serving, "nobody leads\n%s", &said)
 	refused(t, exitCannotRun, []string{"serve", "-c", file}, "already running")
@@ -226,7 +229,10 @@ func TestStatusNamesItsDemo(t *testing.T) {
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
 		}
-		defer func() { c.Process.Signal(os.Interrupt); c.Wait() }()
+		defer func() {
+			c.Process.Signal(os.Interrupt)
+			c.Wait()
+		}()
 		said.wait(t, "in another terminal", 1)
 		_, after, _ := strings.Cut(said.String(), "directory ")
 		dirs[i], _, _ = strings.Cut(after, "\n")

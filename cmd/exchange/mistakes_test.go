@@ -109,7 +109,8 @@ func TestFullDiskBehindStandardOutput(t *testing.T) {
 		var said lockedBuffer
 		c := programCommand(args...)
 		c.Stdout, c.Stderr = full, &said
-		if _ = c.Run(); c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "no space left on device") {
+		_ = c.Run()
+		if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "no space left on device") {
 			t.Errorf("%v: status %d: %s", args, c.ProcessState.ExitCode(), said.String())
 		}
 	}

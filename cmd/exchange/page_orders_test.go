@@ -26,7 +26,8 @@ func orderRoutes(t *testing.T, page string, own map[string]string) {
 		t.Helper()
 		for end := time.Now().Add(time.Minute); ; {
 			_, text := request(t, "GET", page+"demo/orders?after="+version, own)
-			if version = regexp.MustCompile(`\d+`).FindString(text); regexp.MustCompile(pattern).MatchString(text) {
+			version = regexp.MustCompile(`\d+`).FindString(text)
+			if regexp.MustCompile(pattern).MatchString(text) {
 				return
 			}
 			if time.Now().After(end) {

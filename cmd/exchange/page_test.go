@@ -38,7 +38,10 @@ func TestPage(t *testing.T) {
 	}
 	second, _ := said.ReadString('\n')
 	rest := make(chan string)
-	go func() { all, _ := io.ReadAll(said); rest <- string(all) }()
+	go func() {
+		all, _ := io.ReadAll(said)
+		rest <- string(all)
+	}()
 	defer func() {
 		c.Process.Signal(syscall.SIGINT)
 		text := <-rest
@@ -241,7 +244,8 @@ func auctionInBrowser(t *testing.T, b *browser, dir string) {
 	b.choose("AUC-USD")
 	for end := time.Now().Add(3 * time.Minute); b.eval("/^Indicative price/.test(document.querySelector('#auction-result').innerText)") != "true" ||
 		b.eval("document.querySelector('#auction').hidden") == "true"; time.Sleep(200 * time.Millisecond) {
-		if admin("phase", "AUC", "call"); time.Now().After(end) {
+		admin("phase", "AUC", "call")
+		if time.Now().After(end) {
 			t.Fatalf("the sample traders make no auction:\n%s", b.eval("document.body.innerText"))
 		}
 	}
@@ -277,7 +281,8 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 		b.press()
 		b.until("/leads|stays/.test(" + result + ")")
 		said := b.eval(result)
-		if killed = regexp.MustCompile(`^Replica (\d) was killed; replica \d leads`).FindStringSubmatch(said); killed == nil && time.Now().After(end) {
+		killed = regexp.MustCompile(`^Replica (\d) was killed; replica \d leads`).FindStringSubmatch(said)
+		if killed == nil && time.Now().After(end) {
 			t.Fatalf("the leader was not killed: %s", said)
 		}
 	}

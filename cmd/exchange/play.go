@@ -89,11 +89,13 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 	if len(o.symbols) == 0 {
 		return errors.New("--symbol is missing: the instrument that gets the flow")
 	}
-	if o.Speed, err = play.ParseSpeed(o.speed); err != nil {
+	o.Speed, err = play.ParseSpeed(o.speed)
+	if err != nil {
 		return fmt.Errorf("--%w", err)
 	}
 	if o.from != "" {
-		if file.From, err = play.ParseTime(o.from); err != nil {
+		file.From, err = play.ParseTime(o.from)
+		if err != nil {
 			return fmt.Errorf("--from: %w", err)
 		}
 	}
@@ -104,7 +106,8 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 	if err != nil {
 		return err
 	}
-	if file.Instruments, err = o.instruments(market); err != nil {
+	file.Instruments, err = o.instruments(market)
+	if err != nil {
 		return err
 	}
 	flow, err := play.Open(file)
@@ -136,12 +139,14 @@ func (o *playOptions) run(c *cobra.Command, paths []string) (err error) {
 
 // market finds the cluster's addresses. Its description is read unless the flags have them all.
 func (o *playOptions) market() (f *cluster.File, err error) {
-	if o.Session.TLS, err = o.secure.Config(); err != nil {
+	o.Session.TLS, err = o.secure.Config()
+	if err != nil {
 		return nil, err
 	}
 	overRings := o.ouch == ringAddresses
 	if !overRings {
-		if o.Session.Addresses, err = addressesOf("--ouch", o.ouch); err != nil {
+		o.Session.Addresses, err = addressesOf("--ouch", o.ouch)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -159,7 +164,8 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 		f = new(cluster.File)
 	}
 	if overRings {
-		if o.Session.Addresses, err = ringsOf(f, cluster.Replica.OUCHRingAddress); err != nil {
+		o.Session.Addresses, err = ringsOf(f, cluster.Replica.OUCHRingAddress)
+		if err != nil {
 			return nil, err
 		}
 	} else if o.ouch == "" {
@@ -217,7 +223,8 @@ func (o *playOptions) chooseAccount(market *cluster.File, symbol string) (err er
 	} else if s.Username == "" {
 		return errors.New("--username is missing: the OUCH account for the flow; `exchange admin account add` makes one")
 	}
-	if s.Password, err = login.Password("", o.passwordFile); err != nil {
+	s.Password, err = login.Password("", o.passwordFile)
+	if err != nil {
 		return err
 	}
 	for _, a := range market.OUCH {

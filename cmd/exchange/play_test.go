@@ -63,7 +63,8 @@ func TestPlay(t *testing.T) {
 		in.Write(content[:half])
 		killWhenWhole(t, dir, fmt.Sprint(s.Leader))
 		in.Write(content[half:])
-		if in.Close(); c.Wait() != nil {
+		in.Close()
+		if c.Wait() != nil {
 			t.Fatal(errs.String())
 		}
 		r := decoded[play.Result](t, out.String())

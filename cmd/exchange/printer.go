@@ -61,7 +61,8 @@ func (p *printer) goOn(s string) {
 		_, rest, _ := strings.Cut(s, " ")
 		s = s[:at] + " " + rest
 	}
-	if p.kept = append(p.kept, s); len(p.kept) > p.most {
+	p.kept = append(p.kept, s)
+	if len(p.kept) > p.most {
 		p.kept = append(p.kept[:0], p.kept[1:]...)
 	}
 	fmt.Fprint(p.out, erased+p.draw())

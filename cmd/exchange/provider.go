@@ -21,7 +21,8 @@ func chooseProvider(provider *string, say func(string)) error {
 		return replica.CanRun(*provider)
 	}
 	var why error
-	if *provider, why = replica.BestProvider(); why != nil {
+	*provider, why = replica.BestProvider()
+	if why != nil {
 		say(fmt.Sprintf("* %v", why))
 		say("* using the transport tcp between the replicas; --provider shm allows only shared memory")
 	}

@@ -162,7 +162,8 @@ func printRecords(out io.Writer, s cluster.Survey) {
 			fmt.Fprintf(out, "records: %s\n", r.Status.Records)
 		}
 		for _, warning := range r.Status.Records.Warnings {
-			if replicas[warning] = append(replicas[warning], fmt.Sprint(r.ID)); len(replicas[warning]) == 1 {
+			replicas[warning] = append(replicas[warning], fmt.Sprint(r.ID))
+			if len(replicas[warning]) == 1 {
 				warnings = append(warnings, warning)
 			}
 		}

@@ -38,8 +38,10 @@ snapshot after its end (journal.snapshot_every).`,
 			if err != nil {
 				return err
 			}
-			if days = days[:max(len(days)-leave, 0)]; c.Flags().Changed("day") {
-				if days = slices.DeleteFunc(days, func(d records.Folder) bool { return d.Session != session }); len(days) == 0 {
+			days = days[:max(len(days)-leave, 0)]
+			if c.Flags().Changed("day") {
+				days = slices.DeleteFunc(days, func(d records.Folder) bool { return d.Session != session })
+				if len(days) == 0 {
 					return fmt.Errorf("--day %q: %s has no closed day with this feed session; exchange records lists the days, "+
 						"and a day is closed with the first snapshot after its end", session, dir)
 				}
@@ -72,7 +74,8 @@ func moveDays(c *cobra.Command, days []records.Folder, into string, asJSON bool)
 		if err = unlessStopped(ctx, err); err != nil {
 			break
 		}
-		if moved = append(moved, day); !asJSON {
+		moved = append(moved, day)
+		if !asJSON {
 			fmt.Fprintf(out, "day %s (%s) is now in %s\n", day.Session, records.Size(day.Bytes), day.Dir)
 		}
 	}

@@ -74,7 +74,10 @@ func TestAnotherClusterAtAVotersAddressBlocksNoTakeOver(t *testing.T) {
 	other := d.cfg[1]
 	other.Cluster, other.Dir, other.Members = "other", t.TempDir(), other.Members[:1]
 	d.launch(1, program, "serve", "-c", fileWith(t, other))
-	d.until("the other cluster runs", func() bool { status, _ := d.ask(1, "/readyz"); return status == 200 })
+	d.until("the other cluster runs", func() bool {
+		status, _ := d.ask(1, "/readyz")
+		return status == 200
+	})
 	d.until("the standby takes over", func() bool {
 		_, _, status := run(t, "", "recover", "-c", d.file[2], "--take-over", "2,3", "--yes")
 		return status == 0
@@ -89,7 +92,10 @@ func TestASmallNonVoterStaysOut(t *testing.T) {
 	d.write(3, small)
 	d.startAll()
 	d.log[3].wait(t, "limits.orders", 1)
-	d.until("replica 2 serves", func() bool { status, _ := d.ask(2, "/readyz"); return status == 200 })
+	d.until("replica 2 serves", func() bool {
+		status, _ := d.ask(2, "/readyz")
+		return status == 200
+	})
 	if v := cluster.Look(d.addresses, false); v.Status(1).OrdersLimit != 1000 {
 		t.Errorf("the market has room for %d orders", v.Status(1).OrdersLimit)
 	}

@@ -29,7 +29,10 @@ func withOrders(t *testing.T) *stopped {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithTimeout(context.Background(), 2*time.Minute)
-	t.Cleanup(func() { end(); c.Stop() })
+	t.Cleanup(func() {
+		end()
+		c.Stop()
+	})
 	s := &stopped{Cluster: c, t: t, ctx: ctx, resting: 3}
 	s.serving()
 	expectClient(t, c.Dir(), "buy XYZ1 100@10.00\nbuy XYZ1 100@9.99\nsell XYZ1 50@11.00\nquit\n")

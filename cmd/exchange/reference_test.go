@@ -51,7 +51,10 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s := newServed(t, nil)
 	s.startAll()
 	leader := s.whole()
-	s.until("the rules keep reference data", func() bool { status, _ := s.ask(leader, "/v1/export"); return status == 200 })
+	s.until("the rules keep reference data", func() bool {
+		status, _ := s.ask(leader, "/v1/export")
+		return status == 200
+	})
 	follower, old := leader%3+1, s.cfg[leader%3+1]
 
 	var added admin.Changes
@@ -130,7 +133,10 @@ func TestAnAccountStaysShutOutWhenTheRulesRise(t *testing.T) {
 		edited := s.cfg[id]
 		edited.OUCHAccounts = edited.OUCHAccounts[1:]
 		s.write(id, edited)
-		s.until("the replica is ready", func() bool { status, _ := s.ask(id, "/readyz"); return status == 200 })
+		s.until("the replica is ready", func() bool {
+			status, _ := s.ask(id, "/readyz")
+			return status == 200
+		})
 		s.signal(id, syscall.SIGHUP)
 		s.log[id].wait(t, "configuration reloaded", 1)
 	}
@@ -155,7 +161,10 @@ func TestApplyAcrossAChangeOfLeader(t *testing.T) {
 	s := newServed(t, nil)
 	s.startAll()
 	leader := s.whole()
-	s.until("the rules keep reference data", func() bool { status, _ := s.ask(leader, "/v1/export"); return status == 200 })
+	s.until("the rules keep reference data", func() bool {
+		status, _ := s.ask(leader, "/v1/export")
+		return status == 200
+	})
 	c := s.cfg[1]
 	for i := range 4500 {
 		c.Instruments = append(c.Instruments, config.NewInstrument(fmt.Sprint("S", i), "0.01", 1))

@@ -170,7 +170,8 @@ func dayWithAuctions(d *inspect.DayWriter) {
 		case 3:
 			c.TIF = book.OnClose
 		}
-		if apply(c, book.Command{Kind: book.Tick}); n%50 == 0 {
+		apply(c, book.Command{Kind: book.Tick})
+		if n%50 == 0 {
 			apply(m.AppendPhaseCommands(nil, now, time.UTC, 0)...)
 			record(book.TradeCancel{Match: 1 + random.Uint64N(m.Trades()+1), Qty: random.Int64N(2)})
 		}

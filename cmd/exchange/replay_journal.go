@@ -103,7 +103,8 @@ func moment(text string) (m records.Moment, err error) {
 	if text == "" {
 		return m, nil
 	}
-	if m.Index, err = strconv.ParseUint(text, 10, 64); err == nil && m.Index > 0 {
+	m.Index, err = strconv.ParseUint(text, 10, 64)
+	if err == nil && m.Index > 0 {
 		return m, nil
 	}
 	t, err := time.Parse(time.RFC3339, text)

@@ -76,7 +76,8 @@ func TestRESTOrdersSurviveTheLeader(t *testing.T) {
 			}
 		})
 	}
-	if clients.Wait(); ids[0] != ids[1] || ids[0] != ids[2] {
+	clients.Wait()
+	if ids[0] != ids[1] || ids[0] != ids[2] {
 		t.Fatal("one client_oid has several orders")
 	}
 	if _, errs, status := run(t, "", "admin", "new-day", "--dir", dir); status != 0 {

@@ -100,25 +100,37 @@ func TestManySessionsReturn(t *testing.T) {
 			}
 		}
 	}
-	await("logged on", func(r *returning) bool { ups, _, _, _ := r.seen(); return ups == 1 })
+	await("logged on", func(r *returning) bool {
+		ups, _, _, _ := r.seen()
+		return ups == 1
+	})
 	for _, r := range all {
 		r.client.Do(func(i *fix.Initiator, now int64) {
 			i.NewOrderSingle(now, &fix.Order{ClOrdID: []byte("rests"), Symbol: []byte("XYZ1"), Side: book.Buy, Qty: 10, Price: 10_0000, TIF: book.Day})
 		})
 	}
-	await("an order entered", func(r *returning) bool { _, orders, _, status := r.seen(); return orders == 1 && status == '0' })
+	await("an order entered", func(r *returning) bool {
+		_, orders, _, status := r.seen()
+		return orders == 1 && status == '0'
+	})
 	killed := time.Now()
 	if _, err := c.Kill(survey.Leader, true); err != nil {
 		t.Fatal(err)
 	}
-	await("back", func(r *returning) bool { ups, _, _, _ := r.seen(); return ups > 1 })
+	await("back", func(r *returning) bool {
+		ups, _, _, _ := r.seen()
+		return ups > 1
+	})
 	var slowest time.Duration
 	for _, r := range all {
 		_, _, last, _ := r.seen()
 		slowest = max(slowest, last.Sub(killed))
 		r.client.Do(func(i *fix.Initiator, now int64) { i.Send(now, "H", []byte("11=rests\x0154=1\x0155=XYZ1\x01")) })
 	}
-	await("an answer", func(r *returning) bool { _, orders, _, _ := r.seen(); return orders == 2 })
+	await("an answer", func(r *returning) bool {
+		_, orders, _, _ := r.seen()
+		return orders == 2
+	})
 	for k, r := range all {
 		if _, _, _, status := r.seen(); status != '0' {
 			t.Errorf("R%d has lost its order: its status is %c", k, status)

@@ -78,7 +78,10 @@ func TestARingAtAFollowerOutlivesTheLeaderAndNamesTheNext(t *testing.T) {
 	if err := syscall.Kill(old.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	testnet.Until(t, func() bool { _, err := atLeader.TryRead(atLeader.in); return err != nil }, "the dead replica's ring stays")
+	testnet.Until(t, func() bool {
+		_, err := atLeader.TryRead(atLeader.in)
+		return err != nil
+	}, "the dead replica's ring stays")
 	atFollower.trade(100)
 	testnet.Until(t, func() bool { return atFollower.Leader() != old.ID && atFollower.Leader() != 0 }, "no new leader is named")
 }
@@ -112,7 +115,8 @@ func TestOrdersOverARingMakeNoAllocationAndNoSystemCall(t *testing.T) {
 		c.OUCHAccounts = []config.OUCHAccount{{Username: account.Username, Password: account.Password, Participant: "FIRM1"}}
 	})
 	for id, own := range s.cfg {
-		if own.Dir = dir; id == 1 {
+		own.Dir = dir
+		if id == 1 {
 			own.Spin = "busy"
 		}
 		s.write(id, own)
@@ -138,7 +142,11 @@ func TestOrdersOverARingMakeNoAllocationAndNoSystemCall(t *testing.T) {
 		return [4]int{s.mallocs(1) - mallocs, int(after.Mallocs - before.Mallocs), loopCalls(), ownCalls()}
 	}
 	var took time.Duration
-	trading := count(func() { began := time.Now(); c.trade(orders); took = time.Since(began) })
+	trading := count(func() {
+		began := time.Now()
+		c.trade(orders)
+		took = time.Since(began)
+	})
 	pausing := count(func() { c.pause(took) })
 	for i, what := range []string{"the replica's allocations", "the client's allocations", "the loop's system calls",
 		"the client's system calls"} {
@@ -161,7 +169,10 @@ type ringTrader struct {
 func logInOverRing(t *testing.T, path string, a cluster.Account) *ringTrader {
 	t.Helper()
 	c := &ringTrader{t: t, in: make([]byte, 1<<16), next: 1}
-	testnet.Until(t, func() bool { c.Conn, _ = ring.Dial(t.Context(), path); return c.Conn != nil }, "no ring at %s", path)
+	testnet.Until(t, func() bool {
+		c.Conn, _ = ring.Dial(t.Context(), path)
+		return c.Conn != nil
+	}, "no ring at %s", path)
 	t.Cleanup(func() { c.Close() })
 	q := client.OUCHOrder(ouch.EnterOrder, "ring", 100, 10_0000)
 	q.Side, q.Symbol = ouch.SideBuy, ouch.MakeSymbol("XYZ1")

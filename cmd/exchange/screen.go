@@ -50,7 +50,8 @@ func (w *screen) draw(ctx context.Context) {
 		c, r := terminalSize(w.out)
 		w.Lock()
 		resized := c != columns || r != rows
-		if columns, rows = c, r; resized || first || w.Number != shown || w.above != nil {
+		columns, rows = c, r
+		if resized || first || w.Number != shown || w.above != nil {
 			shown = w.Number
 			frame := w.frame(columns, rows)
 			if resized {

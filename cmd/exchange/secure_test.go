@@ -89,7 +89,10 @@ func TestCommandsOverTLS(t *testing.T) {
 	if err := replica.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { replica.Process.Signal(syscall.SIGTERM); replica.Wait() }()
+	defer func() {
+		replica.Process.Signal(syscall.SIGTERM)
+		replica.Wait()
+	}()
 	testnet.Until(t, func() bool { return cluster.Look(map[int]string{1: m.HTTP}, false).Leader != 0 }, "nobody leads\n%s", &said)
 	trusting := []string{"--tls-authority", pem("authority.pem")}
 	own := append([]string{"--tls-certificate", pem("own.pem"), "--tls-key", pem("own.key")}, trusting...)

@@ -51,7 +51,8 @@ func TestOperatorReadsWhatWasSetAside(t *testing.T) {
 			t.Errorf("replica %d has to log a folder with 4 orders: %+v", id, a)
 		}
 		var own journalSummary
-		if decodeOutput(t, &own, "journal", "ls", "-c", s.file[id], "--json"); !slices.Equal(own.SetAside, all.SetAside[id]) {
+		decodeOutput(t, &own, "journal", "ls", "-c", s.file[id], "--json")
+		if !slices.Equal(own.SetAside, all.SetAside[id]) {
 			t.Errorf("journal ls lists %+v, recover lists %+v", own.SetAside, a)
 		}
 		expectOutput(t, 0, []string{"journal", "ls", "-c", s.file[id]}, "SET ASIDE", a.Folder, "with 4 orders")

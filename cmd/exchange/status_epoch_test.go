@@ -16,7 +16,8 @@ func TestTermIsAsStatusExplainsIt(t *testing.T) {
 		s.whole()
 		s.until("the leader answers", func() bool {
 			v := cluster.Look(s.addresses, false)
-			if leader = v.Leader; leader != 0 {
+			leader = v.Leader
+			if leader != 0 {
 				number = v.Status(leader).Epoch
 			}
 			return leader != 0

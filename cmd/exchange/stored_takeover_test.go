@@ -43,7 +43,10 @@ func keepAfterTakeOver(t *testing.T, file string) {
 		return all
 	}
 	d.startAll()
-	d.until("all follow", func() bool { v := cluster.Look(d.addresses, false); return v.Following() == 3 && v.AllServe() })
+	d.until("all follow", func() bool {
+		v := cluster.Look(d.addresses, false)
+		return v.Following() == 3 && v.AllServe()
+	})
 	d.enter(ids(1)...)
 	sell(1, 1)
 	d.until("the other site has everything", func() bool {
@@ -53,8 +56,14 @@ func keepAfterTakeOver(t *testing.T, file string) {
 	})
 	d.end(1)
 	takeOver := []string{"recover", "-c", d.file[2], "--take-over", "2,3"}
-	d.until("a takeover", func() bool { _, _, status := run(t, "", append(takeOver, "--yes")...); return status == 0 })
-	d.until("the market resumes", func() bool { _, _, status := run(t, "", "admin", "resume", "-c", d.file[2]); return status == 0 })
+	d.until("a takeover", func() bool {
+		_, _, status := run(t, "", append(takeOver, "--yes")...)
+		return status == 0
+	})
+	d.until("the market resumes", func() bool {
+		_, _, status := run(t, "", "admin", "resume", "-c", d.file[2])
+		return status == 0
+	})
 	sell(2, 2)
 	d.end(2, 3)
 	dir := t.TempDir()

@@ -42,7 +42,8 @@ func newDurable(t *testing.T) *durable {
 }
 
 func (d *durable) must(err error) {
-	if d.t.Helper(); err != nil {
+	d.t.Helper()
+	if err != nil {
 		d.t.Fatal(err)
 	}
 }

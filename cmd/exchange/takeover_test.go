@@ -52,7 +52,10 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	s.end(1)
 	s.start(2)
 	s.start(3)
-	s.until("the survivors show what they have", func() bool { _, _, status := run(t, "", takeOver...); return status == 0 })
+	s.until("the survivors show what they have", func() bool {
+		_, _, status := run(t, "", takeOver...)
+		return status == 0
+	})
 	expectOutput(t, 0, []string{"recover", "-c", s.file[2]}, "2*", "--take-over")
 	expectOutput(t, 0, takeOver, "the longest journal is that of replica", "nothing was changed")
 	expectOutput(t, 0, append(takeOver, "--yes"), "the replicas 2, 3 have taken over")
@@ -99,7 +102,10 @@ func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
 	takeOver := func(voters string) {
 		t.Helper()
 		command := []string{"recover", "-c", s.file[2], "--take-over", voters}
-		s.until("the survivors can take over", func() bool { _, _, status := run(t, "", command...); return status == 0 })
+		s.until("the survivors can take over", func() bool {
+			_, _, status := run(t, "", command...)
+			return status == 0
+		})
 		expectOutput(t, 0, append(command, "--yes"), "have taken over")
 	}
 	// newestRow returns the id and the transfer of FIRM2's newest ledger row.

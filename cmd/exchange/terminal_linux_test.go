@@ -49,7 +49,10 @@ func terminal(t *testing.T, columns, rows uint16, environment []string, args ...
 	}
 	shown = new(lockedBuffer)
 	go io.Copy(shown, master)
-	t.Cleanup(func() { c.Process.Kill(); master.Close() })
+	t.Cleanup(func() {
+		c.Process.Kill()
+		master.Close()
+	})
 	return c, shown, master
 }
 
@@ -148,7 +151,10 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { c.Process.Signal(os.Interrupt); c.Wait() }()
+	defer func() {
+		c.Process.Signal(os.Interrupt)
+		c.Wait()
+	}()
 	all := func(s cluster.Survey) bool { return s.Leader != 0 && s.Voters() == 3 }
 	_, f := waitFor(t, dir, all)
 	two := []int{f.Replicas[1].PID, f.Replicas[2].PID}

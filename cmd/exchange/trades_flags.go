@@ -74,7 +74,8 @@ func (e *exportFlags) check(c *cobra.Command) error {
 		e.output = ""
 	}
 	byName, named := table.FormatOf(e.output)
-	switch e.format = table.Format(e.formatName); {
+	e.format = table.Format(e.formatName)
+	switch {
 	case e.format != "" && !slices.Contains(table.Formats, e.format):
 		return fmt.Errorf("--format %s: there is no such format; choose csv, jsonl or parquet", e.format)
 	case e.format != "" && named && e.format != byName:
@@ -172,7 +173,8 @@ func (e *exportFlags) source() (s export.Source, err error) {
 		if err != nil {
 			return s, err
 		}
-		if s.Places = append(s.Places, journals...); cfg == nil {
+		s.Places = append(s.Places, journals...)
+		if cfg == nil {
 			cfg = ofDemo
 		}
 	}

@@ -85,7 +85,8 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	c := programCommand("trades", "--full-speed", "--dir", dir)
 	var said lockedBuffer
 	c.Stdout, c.Stderr = closed, &said
-	if _ = c.Run(); c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "broken pipe") {
+	_ = c.Run()
+	if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "broken pipe") {
 		t.Errorf("into a closed pipe: status %d: %s", c.ProcessState.ExitCode(), said.String())
 	}
 
@@ -95,7 +96,8 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	}
 	must("sell ABC 1@20.05\nquit\n", "client", "--dir", dir, "--sender", "CLIENT2")
 	out, errs, status := run(t, "", "trades", "--full-speed", "-c", config)
-	if has(out+errs, ",ABC,20.05,50,", "NOT COMPLETE", "this replica is stopped or behind"); status != exitFailed {
+	has(out+errs, ",ABC,20.05,50,", "NOT COMPLETE", "this replica is stopped or behind")
+	if status != exitFailed {
 		t.Errorf("from a stopped replica: status %d", status)
 	}
 	has(must("", "trades", "--full-speed", "--dir", dir), "2 trades")

@@ -69,7 +69,10 @@ func keepTrading(t *testing.T, streams []*orderStream) (stop func()) {
 			}
 		}
 	}()
-	return func() { close(unload); <-loaded }
+	return func() {
+		close(unload)
+		<-loaded
+	}
 }
 
 func (u *upgrading) trade() {
@@ -117,8 +120,12 @@ func (u *upgrading) finish() {
 	u.stop()
 	orders := u.others
 	for i, o := range u.streams {
-		u.until("the last order is answered", func() (all bool) { o.locked(func() { all = o.accepted >= o.sent }); return all })
-		if o.end(); len(o.faults) > 0 {
+		u.until("the last order is answered", func() (all bool) {
+			o.locked(func() { all = o.accepted >= o.sent })
+			return all
+		})
+		o.end()
+		if len(o.faults) > 0 {
 			u.t.Errorf("client %d: %q", i, o.faults)
 		}
 		orders += o.accepted
@@ -179,7 +186,8 @@ func TestUpgradeAfterAChangeOfMembers(t *testing.T) {
 	u.join(4, four, u.addresses[1])
 	u.votes(4)
 	u.upgrade(1, 4)
-	if u.finish(); id == "" || u.clusterID() != id {
+	u.finish()
+	if id == "" || u.clusterID() != id {
 		t.Errorf("the id was %q, and is %q", id, u.clusterID())
 	}
 }

@@ -47,7 +47,8 @@ func (o *orderStream) locked(f func()) {
 // answer takes the answer to an order, which must be the next one.
 func (o *orderStream) answer(id string, accepted bool) {
 	o.locked(func() {
-		if o.accepted++; !accepted || id != fmt.Sprint("o", o.accepted) {
+		o.accepted++
+		if !accepted || id != fmt.Sprint("o", o.accepted) {
 			o.faults = append(o.faults, fmt.Sprintf("answer %d is for %s, accepted: %v", o.accepted, id, accepted))
 		}
 	})
@@ -56,7 +57,8 @@ func (o *orderStream) answer(id string, accepted bool) {
 // due gives the id of the next order, if the one before is answered.
 func (o *orderStream) due() (id string, is bool) {
 	o.locked(func() {
-		if is = o.sent == o.accepted; is {
+		is = o.sent == o.accepted
+		if is {
 			o.sent++
 			id = fmt.Sprint("o", o.sent)
 		}
@@ -91,7 +93,8 @@ func (s *served) streamOrders(who client.Credentials, symbol string) *orderStrea
 		},
 	}
 	day := longDay{T: s.t, ctx: s.t.Context()}
-	if options.Addresses = s.orderPorts(who); who.Sender != "" {
+	options.Addresses = s.orderPorts(who)
+	if who.Sender != "" {
 		c := client.New(options)
 		o.up, o.end, o.next = c.Up, day.run(c.Run), func() {
 			if id, due := o.due(); due {
@@ -263,8 +266,12 @@ func TestRollingUpgrade(t *testing.T) {
 	stopTrading()
 	orders := 0
 	for i, o := range streams {
-		s.until("the last order is answered", func() (all bool) { o.locked(func() { all = o.accepted >= o.sent }); return all })
-		if o.end(); len(o.faults) > 0 {
+		s.until("the last order is answered", func() (all bool) {
+			o.locked(func() { all = o.accepted >= o.sent })
+			return all
+		})
+		o.end()
+		if len(o.faults) > 0 {
 			t.Errorf("client %d: %q", i, o.faults)
 		}
 		orders += o.accepted

@@ -109,7 +109,8 @@ func (o *watchOptions) show(s *screen) error {
 // complete reads the flags into the Source, and the cluster's description if they need it. It
 // gives the instrument's feed symbol.
 func (o *watchOptions) complete(symbol string) (_ string, err error) {
-	if o.TLS, err = o.secure.Config(); err != nil {
+	o.TLS, err = o.secure.Config()
+	if err != nil {
 		return "", err
 	}
 	var bad error
@@ -129,7 +130,8 @@ func (o *watchOptions) complete(symbol string) (_ string, err error) {
 		return "", errors.New("TLS needs the addresses --feed and --glimpse (itch_tls and glimpse_tls in the configuration); " +
 			"--lines are datagrams without TLS")
 	}
-	if _, o.Cluster, err = describedBy(o.config, o.dir); err != nil {
+	_, o.Cluster, err = describedBy(o.config, o.dir)
+	if err != nil {
 		return "", err
 	}
 	l, listed, _ := o.Cluster.Products().Find(symbol)

@@ -20,7 +20,8 @@ func adminCommand(a application) *cobra.Command {
 	member := &cobra.Command{Use: "member WHAT", Short: "Add, remove and move replicas", Example: example}
 	c.AddCommand(member)
 	for _, v := range membership.Verbs {
-		if member.AddCommand(memberCommand(a, &v, prefix+" member")); v.Name == "apply" {
+		member.AddCommand(memberCommand(a, &v, prefix+" member"))
+		if v.Name == "apply" {
 			c.AddCommand(memberCommand(a, &v, prefix))
 		}
 	}

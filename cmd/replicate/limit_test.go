@@ -49,7 +49,8 @@ func TestTooManyClients(t *testing.T) {
 			var last net.Conn
 			for n := range most {
 				var line string
-				if last, line = askOnce(t, leader, a.request); !strings.HasPrefix(line, a.answer) {
+				last, line = askOnce(t, leader, a.request)
+				if !strings.HasPrefix(line, a.answer) {
 					t.Fatalf("client %d got %q", n+1, line)
 				}
 			}
@@ -61,7 +62,8 @@ func TestTooManyClients(t *testing.T) {
 			last.Close()
 			for until := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 				conn, line := askOnce(t, leader, a.request)
-				if conn.Close(); strings.HasPrefix(line, a.answer) {
+				conn.Close()
+				if strings.HasPrefix(line, a.answer) {
 					break
 				}
 				if time.Now().After(until) {

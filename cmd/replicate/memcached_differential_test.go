@@ -128,14 +128,16 @@ func (p *cachePair) compareRandom(n int) error {
 func (p *cachePair) compare(commands []string) error {
 	var pipeline strings.Builder
 	for n, command := range commands {
-		if pipeline.WriteString(command); n%5 == 4 {
+		pipeline.WriteString(command)
+		if n%5 == 4 {
 			fmt.Fprintf(&pipeline, "mg marker O%d\r\n", n+1)
 		}
 	}
 	var answers [2][]string
 	for i, side := range p.sides {
 		var err error
-		if answers[i], err = side.exchange(pipeline.String(), p.commands.keys); err != nil {
+		answers[i], err = side.exchange(pipeline.String(), p.commands.keys)
+		if err != nil {
 			return fmt.Errorf("server %d of plain and replicated: %w", i+1, err)
 		}
 	}
@@ -217,7 +219,8 @@ func (c *cacheConn) comparable(line string) (_ string, size int) {
 	case !complete:
 		return line, size
 	case words[0] == "VALUE" && len(words) >= 4:
-		if size, _ = strconv.Atoi(words[3]); len(words) == 5 {
+		size, _ = strconv.Atoi(words[3])
+		if len(words) == 5 {
 			c.ids[words[1]], words[4] = words[4], "#"
 		}
 	case words[0] == "VA" && len(words) >= 2:

@@ -53,7 +53,8 @@ func startCacheProxy(t *testing.T, c *cluster.Cluster) (address string) {
 	}
 	t.Cleanup(func() {
 		_ = proxy.Process.Kill()
-		if _ = proxy.Wait(); t.Failed() {
+		_ = proxy.Wait()
+		if t.Failed() {
 			t.Log(log.String())
 		}
 	})

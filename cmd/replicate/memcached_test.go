@@ -166,7 +166,8 @@ func TestMemcachedEvicts(t *testing.T) {
 			item, err = m.Get(strconv.Itoa(n))
 		}
 		if err == nil {
-			if there++; string(item.Value[:3]) != fmt.Sprint(2*keys+n) {
+			there++
+			if string(item.Value[:3]) != fmt.Sprint(2*keys+n) {
 				t.Fatalf("key %d has the value %s", n, item.Value[:3])
 			}
 		}

@@ -105,7 +105,8 @@ func TestRedisScriptsAnswerAfterTheDecision(t *testing.T) {
 	var clients []*respConn
 	for i := range 2 * len(answers) {
 		client := respDial(t, c, s.Leader)
-		if client.want("OK", "AUTH", "app", "pw"); i >= len(answers) {
+		client.want("OK", "AUTH", "app", "pw")
+		if i >= len(answers) {
 			client.want("OK", "CLIENT", "TRACKING", "ON")
 		}
 		client.want("fine", "EVAL", script, "0", "first", "ok", "fine")

@@ -72,7 +72,11 @@ func startPlainRedis(t *testing.T) string {
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait(); os.RemoveAll(dir) })
+	t.Cleanup(func() {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+		os.RemoveAll(dir)
+	})
 	testnet.Until(t, func() bool {
 		conn, err := net.Dial("unix", socket)
 		return err == nil && conn.Close() == nil

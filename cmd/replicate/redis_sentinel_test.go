@@ -45,7 +45,8 @@ func TestRedisSentinel(t *testing.T) {
 	next := redisLeader(t, c, s.Leader)
 	for _, subscriber := range subscribers {
 		for message := ""; !strings.HasSuffix(message, address(next)+"]"); {
-			if message = subscriber.read(); !strings.HasPrefix(message, "[message +switch-master redis ") {
+			message = subscriber.read()
+			if !strings.HasPrefix(message, "[message +switch-master redis ") {
 				t.Fatalf("a subscriber gets %q", message)
 			}
 		}

@@ -90,7 +90,8 @@ func TestRedisFollowerCannotApply(t *testing.T) {
 	for range 3 {
 		odd := s.Leader%3 + 1
 		redisRestart(t, c, odd, func(r *cluster.Redis) { r.Settings = []string{`rename-command LPUSH ""`} })
-		if s = ready(t, c); s.Leader == odd {
+		s = ready(t, c)
+		if s.Leader == odd {
 			redisRestart(t, c, odd, func(r *cluster.Redis) { r.Settings = nil })
 			s = ready(t, c)
 			continue

@@ -67,20 +67,29 @@ func TestRedisClients(t *testing.T) {
 		_, err = pipe.Exec(ctx)
 		check("pipeline", db.Get(ctx, key("count")).Val(), err, 2000)
 		err = db.Watch(ctx, func(tx *redis.Tx) error {
-			_, err := tx.TxPipelined(ctx, func(p redis.Pipeliner) error { p.Set(ctx, key("watched"), 1, time.Hour); return nil })
+			_, err := tx.TxPipelined(ctx, func(p redis.Pipeliner) error {
+				p.Set(ctx, key("watched"), 1, time.Hour)
+				return nil
+			})
 			return err
 		}, key("count"))
 		check("WATCH", db.Get(ctx, key("watched")).Val(), err, 1)
 		err = db.Watch(ctx, func(tx *redis.Tx) error {
 			db.Incr(ctx, key("count"))
-			_, err := tx.TxPipelined(ctx, func(p redis.Pipeliner) error { p.Set(ctx, key("watched"), 2, 0); return nil })
+			_, err := tx.TxPipelined(ctx, func(p redis.Pipeliner) error {
+				p.Set(ctx, key("watched"), 2, 0)
+				return nil
+			})
 			return err
 		}, key("count"))
 		check("WATCH of a key that changes", errors.Is(err, redis.TxFailedErr), nil, true)
 		script := redis.NewScript(`redis.call('RPUSH', KEYS[1], redis.call('TIME')[1], ARGV[1]); return redis.call('LLEN', KEYS[1])`)
 		n, err := script.Run(ctx, db, []string{key("list")}, "a").Int()
 		check("EVALSHA", n, err, 2)
-		go func() { time.Sleep(50 * time.Millisecond); db.RPush(ctx, key("queue"), "job") }()
+		go func() {
+			time.Sleep(50 * time.Millisecond)
+			db.RPush(ctx, key("queue"), "job")
+		}()
 		popped, err := db.BLPop(ctx, patience, key("queue")).Result()
 		check("BLPOP", len(popped), err, 2)
 		id, err := db.XAdd(ctx, &redis.XAddArgs{Stream: key("stream"), Values: []string{"a", "1"}}).Result()
@@ -143,7 +152,10 @@ func TestRedisDefinitions(t *testing.T) {
 	// This one takes several log entries.
 	long, err := first.ScriptLoad(ctx, "return 'long' --"+strings.Repeat("x", 300<<10)).Result()
 	must(err)
-	_, err = first.TxPipelined(ctx, func(p redis.Pipeliner) error { p.ScriptLoad(ctx, "return 'queued'"); return nil })
+	_, err = first.TxPipelined(ctx, func(p redis.Pipeliner) error {
+		p.ScriptLoad(ctx, "return 'queued'")
+		return nil
+	})
 	must(err)
 	queued := redis.NewScript("return 'queued'").Hash()
 	must(first.FunctionLoad(ctx, "#!lua name=library\nredis.register_function('f', function() return 'function' end)").Err())
@@ -223,7 +235,8 @@ func TestRedisSlowScript(t *testing.T) {
 		// A command just before the script may get its answer after it only.
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		err := connect(int(s.Leader%3)).Set(ctx, "key", 1, 0).Err()
-		if cancel(); err != nil && strings.HasPrefix(err.Error(), "BUSY") {
+		cancel()
+		if err != nil && strings.HasPrefix(err.Error(), "BUSY") {
 			break
 		}
 		if time.Now().After(until) {
@@ -345,13 +358,15 @@ func TestRedisSessionsChangeHands(t *testing.T) {
 			for round, count := 0, int64(0); round < 3; round++ {
 				pipe, counts := db.Pipeline(), []*redis.IntCmd{}
 				for n := range 200 {
-					if counts = append(counts, pipe.Incr(ctx, key)); round == 1 && n == i {
+					counts = append(counts, pipe.Incr(ctx, key))
+					if round == 1 && n == i {
 						pipe.Do(ctx, unusual[i%len(unusual)]...)
 					}
 				}
 				_, _ = pipe.Exec(ctx) // each command has its own outcome
 				for _, answer := range counts {
-					if count++; answer.Val() != count {
+					count++
+					if answer.Val() != count {
 						t.Errorf("client %d: %v, want %d", i, answer, count)
 						return
 					}

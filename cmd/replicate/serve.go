@@ -42,7 +42,8 @@ settings from that member, and keeps them in --dir. The same command starts it a
 			ctx, stop := untilInterrupted()
 			err = cluster.Join(ctx, a.name, file, func(why string) { fmt.Fprintln(c.ErrOrStderr(), why) })
 			interrupted := ctx.Err() != nil
-			if stop(); interrupted {
+			stop()
+			if interrupted {
 				return nil
 			} else if err != nil {
 				return err

@@ -20,7 +20,10 @@ func TestStoreKeepsTheOrderOfRequests(t *testing.T) {
 	}
 	for range 10 {
 		killed := make(chan struct{})
-		time.AfterFunc(10*time.Millisecond, func() { c.Kill(s.Leader); close(killed) })
+		time.AfterFunc(10*time.Millisecond, func() {
+			c.Kill(s.Leader)
+			close(killed)
+		})
 		for over := false; !over; {
 			select {
 			case <-killed:

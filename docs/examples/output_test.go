@@ -17,7 +17,8 @@ func missingLine(shown, printed string) string {
 	wildcards := strings.NewReplacer("…", ".*", sampleClientID, `\w+`)
 	left := strings.Split(printed, "\n")
 	for line := range strings.Lines(shown) {
-		if line = squeeze(line); line == "" || line == "…" {
+		line = squeeze(line)
+		if line == "" || line == "…" {
 			continue
 		}
 		pattern := regexp.MustCompile("^" + wildcards.Replace(regexp.QuoteMeta(line)) + "$")

@@ -59,7 +59,8 @@ func runPage(term *terminal, name string, p page) {
 			break
 		}
 		for line := range strings.Lines(strings.ReplaceAll(b.text, "\\\n", " ")) {
-			if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			line = strings.TrimSpace(line)
+			if line == "" || line[0] == '#' {
 				continue
 			}
 			out, err := term.enter(line, input, shown)

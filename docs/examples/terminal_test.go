@@ -53,7 +53,10 @@ func newTerminal(t *testing.T, bin string) *terminal {
 	if err := errors.Join(err1, err2, shell.Start()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { input.Close(); shell.Wait() })
+	t.Cleanup(func() {
+		input.Close()
+		shell.Wait()
+	})
 	term.shell, term.answers = input, bufio.NewScanner(output)
 	return term
 }
@@ -242,7 +245,10 @@ func (term *terminal) start(line string) *process {
 	if err := p.cmd.Start(); err != nil {
 		term.t.Fatal(err)
 	}
-	go func() { p.err = p.cmd.Wait(); close(p.ended) }()
+	go func() {
+		p.err = p.cmd.Wait()
+		close(p.ended)
+	}()
 	term.t.Cleanup(func() { <-p.ended }) // command interrupts it when the test ends
 	return p
 }

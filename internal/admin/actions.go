@@ -63,7 +63,8 @@ func Describe(m *book.Market, a *book.Action) Action {
 	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock:
 		s.Participant = a.About.Text()
 	}
-	if s.Text = s.text(); a.Code == book.OperateNote {
+	s.Text = s.text()
+	if a.Code == book.OperateNote {
 		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
 		s.Text = strings.TrimSpace(a.Verb+" "+a.Subject) + ": "
 		if a.Refused {
@@ -216,7 +217,8 @@ func checkNoneEmpty(request url.Values) error {
 
 func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error) {
 	participant, session, symbol := request.Get("participant"), request.Get("session"), request.Get("symbol")
-	switch err = checkNoneEmpty(request); {
+	err = checkNoneEmpty(request)
+	switch {
 	case err != nil:
 	case participant != "" && session != "":
 		err = errors.New("name a participant or a session, not both")

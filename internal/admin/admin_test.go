@@ -94,7 +94,8 @@ func (r *oneMarket) Decide(records []book.Record) (answers []book.Event, err err
 				}
 			}
 		}
-		if r.recordsLeft--; r.recordsLeft == 0 {
+		r.recordsLeft--
+		if r.recordsLeft == 0 {
 			return nil, ErrUndecided
 		}
 	}

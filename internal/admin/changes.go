@@ -184,7 +184,8 @@ func changing(o Operation, planned func(url.Values) (plan, error)) *Operation {
 		if err != nil {
 			return nil, BadRequest{err}
 		}
-		if e.line, err = newLine(r, request, o.Name, p.subject); err != nil {
+		e.line, err = newLine(r, request, o.Name, p.subject)
+		if err != nil {
 			return nil, err
 		}
 		return e.run(p)
@@ -215,7 +216,8 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 		case key == "yes":
 			e.yes, err = trueOrFalse(value)
 		case key == LimitKey:
-			if e.limit, err = strconv.Atoi(value); err != nil {
+			e.limit, err = strconv.Atoi(value)
+			if err != nil {
 				err = fmt.Errorf("%q is not a whole number", value)
 			}
 		case key == againKey && o.Takes(sameCustomerKey):
@@ -247,7 +249,8 @@ func readState(r Replica, look reference.Look, other *reference.Data) (*referenc
 }
 
 func (e *edit) run(p plan) (_ *Changes, err error) {
-	if e.editor, err = e.Edit(); err != nil {
+	e.editor, err = e.Edit()
+	if err != nil {
 		return nil, err
 	}
 	defer e.editor.Close()
@@ -269,7 +272,8 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	if e.loss != "" {
 		a.Warnings = append(a.Warnings, e.loss)
 	}
-	if a.NeedsYes = ""; e.limit > 0 && len(planned) > e.limit {
+	a.NeedsYes = ""
+	if e.limit > 0 && len(planned) > e.limit {
 		a.Left, a.Changes, planned = len(planned)-e.limit, a.Changes[:e.limit], planned[:e.limit]
 	}
 	if e.note.Subject == "" {
@@ -362,7 +366,8 @@ func (e *edit) decide(planned []reference.Change) error {
 		var ofChanges []int // indexes in records
 		for _, c := range batch {
 			for _, record := range c.Records() {
-				if records = append(records, record); record == c.Record() {
+				records = append(records, record)
+				if record == c.Record() {
 					ofChanges = append(ofChanges, len(records)-1)
 				}
 			}
@@ -378,7 +383,8 @@ func (e *edit) decide(planned []reference.Change) error {
 				c.Refused = own[at].Reason.String()
 				continue
 			}
-			if a.Done++; !c.NextDay {
+			a.Done++
+			if !c.NextDay {
 				a.Orders, c.Orders = a.Orders-c.Orders+int(events[i].Qty), int(events[i].Qty)
 			}
 		}
@@ -401,7 +407,8 @@ func (a *Changes) Overview() string {
 	var parts []string
 	for i, length := 0, 0; i < len(a.Changes); i++ {
 		part := a.Changes[i].title()
-		if length += len(part) + 2; length > briefLen-20 {
+		length += len(part) + 2
+		if length > briefLen-20 {
 			parts = append(parts, fmt.Sprint(len(a.Changes)-i, " more"))
 			break
 		}

@@ -142,7 +142,8 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 		if s.Type.Kind() == reflect.Slice {
 			p.Usage += " Put commas between several, or repeat the flag."
 		}
-		if all = append(all, p); s.Key == reference.PasswordKey {
+		all = append(all, p)
+		if s.Key == reference.PasswordKey {
 			all = append(all, Parameter{Key: PasswordKey},
 				Parameter{Key: GenerateKey, Flag: "generate-password", Bool: true, Usage: "generate a password, and show it once"})
 		}
@@ -187,7 +188,8 @@ func hashPassword(k reference.Kind, adds bool, request url.Values) (generated st
 	case typed && password == "":
 		return "", errors.New("the password is empty")
 	case generate || adds && !typed && !hashed && k != reference.Session:
-		if password = rand.Text(); k == reference.Account {
+		password = rand.Text()
+		if k == reference.Account {
 			password = password[:logon.OUCHPasswordLen]
 		}
 		generated = password

@@ -63,7 +63,8 @@ func (x *Exposure) Print(out io.Writer) {
 func serveExposure(r Replica, request url.Values) (any, error) {
 	x, participant := &Exposure{Positions: []Position{}}, uint16(0)
 	if err := readVenue(r, func(m *book.Market) (err error) {
-		if x.Participant, err = knownParticipant(m, request.Get("participant")); err == nil {
+		x.Participant, err = knownParticipant(m, request.Get("participant"))
+		if err == nil {
 			participant, _ = m.ParticipantByName(x.Participant)
 			x.Limits = limitUses(m.Exposure(participant))
 		}

@@ -71,7 +71,8 @@ func planApply(request url.Values) (plan, error) {
 		for _, c := range changes {
 			removes = removes || c.Action() == "remove"
 		}
-		if a.NeedsYes = s.Sweeping(changes); a.NeedsYes == "" && removes && len(lacks) > 0 {
+		a.NeedsYes = s.Sweeping(changes)
+		if a.NeedsYes == "" && removes && len(lacks) > 0 {
 			a.NeedsYes = "the file removes entries and has no " + strings.Join(lacks, " and no ") + ", as if it were cut short"
 		}
 		if risk := s.AtRisk(changes); risk != "" {
@@ -143,7 +144,8 @@ var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request 
 	if _, known := r.Config().Member(f.Replica); !known {
 		return nil, BadRequest{fmt.Errorf("replica: %q is not a replica of this cluster", request.Get("replica"))}
 	}
-	if f.Data, err = reference.Parse("now", []byte(request.Get("now"))); err == nil && request.Has("before") {
+	f.Data, err = reference.Parse("now", []byte(request.Get("now")))
+	if err == nil && request.Has("before") {
 		f.Before, err = reference.Parse("before", []byte(request.Get("before")))
 	}
 	if err != nil {
@@ -173,7 +175,8 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	}
 	e := new(edit)
 	e.line, _ = newLine(r, url.Values{"operator": {fmt.Sprint("file of replica ", f.Replica)}}, verb, "")
-	if e.editor, err = r.Edit(); err != nil {
+	e.editor, err = r.Edit()
+	if err != nil {
 		return nil, err
 	}
 	defer e.editor.Close()
@@ -188,7 +191,8 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	for _, c := range a.Changes {
 		onRecord = onRecord || f.Before != nil || c.Action != "add"
 	}
-	if e.note.Subject = brief(a.Overview()); onRecord {
+	e.note.Subject = brief(a.Overview())
+	if onRecord {
 		err = e.begin()
 	}
 	if err = cmp.Or(err, e.decide(planned)); err == nil && onRecord {

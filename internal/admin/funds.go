@@ -127,7 +127,8 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		result: "done"}
 	e.record = func(m *book.Market) (book.Record, error) {
 		if m.Behaviour() < book.IsolationBehaviour {
-			if t.Insist = false; t.To != "" { // older rules refuse no withdrawal that has cover
+			t.Insist = false
+			if t.To != "" { // older rules refuse no withdrawal that has cover
 				return nil, tooOldFor(r, "a transfer", book.IsolationBehaviour)
 			}
 		}
@@ -135,7 +136,8 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 			return nil, tooOldFor(r, fmt.Sprintf("an id of more than %d characters", book.ClientIDLen),
 				book.TurnsBehaviour)
 		}
-		if a.Repeated = m.Booked(t.ID); a.Repeated {
+		a.Repeated = m.Booked(t.ID)
+		if a.Repeated {
 			e.result = "booked before"
 			return t, nil
 		}
@@ -152,7 +154,8 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 		return nil, err
 	}
 	return a, r.Read(func(m *book.Market, _ bool) {
-		if a.Balance = balanceOf(m, t.Participant, t.Currency); t.To != "" {
+		a.Balance = balanceOf(m, t.Participant, t.Currency)
+		if t.To != "" {
 			a.To = new(balanceOf(m, t.To, t.Currency))
 		} else if !t.Withdraw {
 			a.WithoutCover = withoutCover(m)
@@ -363,7 +366,8 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	err := r.Read(func(m *book.Market, _ bool) {
 		a.CoverRequired = book.AccountsOf(m).CoverRequired()
 		first, last := uint16(1), uint16(m.NumParticipants())
-		if marketCurrency = m.MarketCurrency(); request.Has("participant") {
+		marketCurrency = m.MarketCurrency()
+		if request.Has("participant") {
 			first, refusal = holder(m, request.Get("participant"))
 			last = first
 		} else {

@@ -21,7 +21,8 @@ const operatorKey = "operator"
 func (o *Operation) ReadJSON(body []byte) (url.Values, error) {
 	var object map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(body))
-	if decoder.UseNumber(); !json.Valid(body) || decoder.Decode(&object) != nil {
+	decoder.UseNumber()
+	if !json.Valid(body) || decoder.Decode(&object) != nil {
 		return nil, errors.New("it is not a JSON object")
 	}
 	if key, found := repeatedKey(body); found {
@@ -62,7 +63,8 @@ func textOfJSON(value any) (text string, plain bool) {
 	case []any:
 		texts := make([]string, len(value))
 		for i, element := range value {
-			if texts[i], plain = textOfJSON(element); !plain || element == nil {
+			texts[i], plain = textOfJSON(element)
+			if !plain || element == nil {
 				return "", false
 			}
 		}
@@ -79,7 +81,8 @@ func (o *Operation) CompleteJSON(request url.Values) error {
 		}
 	}
 	operator := request.Get(operatorKey)
-	if request.Del(operatorKey); o.Prepare != nil {
+	request.Del(operatorKey)
+	if o.Prepare != nil {
 		if err := o.Prepare(request); err != nil {
 			return BadRequest{err}
 		}

@@ -60,7 +60,8 @@ func (a *LedgerPage) Print(out io.Writer) {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", r.ID, r.Time.Format(time.RFC3339), r.Kind, r.Currency, r.Amount,
 			r.Balance, reference)
 	}
-	if w.Flush(); a.More {
+	w.Flush()
+	if a.More {
 		fmt.Fprintln(out, "there are older ones: add --after", a.Rows[len(a.Rows)-1].ID)
 	}
 	if a.Missing != "" {

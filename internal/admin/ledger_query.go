@@ -36,10 +36,12 @@ func pageQuery(request url.Values) (ledger.Query, error) {
 	} else if request.Get("after") != "" {
 		return q, BadRequest{errors.New("after: give the id of a row, like 4711-1")}
 	}
-	if q.From, err = rowTime(request, "from", 0); err != nil {
+	q.From, err = rowTime(request, "from", 0)
+	if err != nil {
 		return q, err
 	}
-	if q.To, err = rowTime(request, "to", 1); err != nil {
+	q.To, err = rowTime(request, "to", 1)
+	if err != nil {
 		return q, err
 	}
 	if q.To != 0 && q.To <= q.From {

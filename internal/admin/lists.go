@@ -58,7 +58,8 @@ func (l *List) Print(out io.Writer) {
 	for _, r := range l.Rows {
 		cells := make([]string, len(columns))
 		for i, key := range columns {
-			if cells[i] = "-"; r[key] != nil {
+			cells[i] = "-"
+			if r[key] != nil {
 				cells[i] = fmt.Sprint(r[key])
 			}
 			if key == "state" {
@@ -118,7 +119,8 @@ func (g group) row(s *reference.State, e *reference.Entry, sessions int) row {
 	case reference.Participant:
 		r["sessions"] = sessions
 	case reference.Session, reference.Account:
-		if r["has_password"] = e.Settings[reference.PasswordKey] != ""; s.Entry(e.Key) == nil {
+		r["has_password"] = e.Settings[reference.PasswordKey] != ""
+		if s.Entry(e.Key) == nil {
 			r["shut_out"] = true
 		}
 	}

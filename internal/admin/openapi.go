@@ -73,7 +73,8 @@ func (o *Operation) describe(types schemas) node {
 	properties := node{operatorKey: node{"type": "string", "description": "The name for the audit log, if there is no login."}}
 	var required []string
 	for _, p := range o.Parameters {
-		if properties[p.Key] = p.schema(); p.required() {
+		properties[p.Key] = p.schema()
+		if p.required() {
 			required = append(required, p.Key)
 		}
 	}
@@ -187,7 +188,8 @@ func (all schemas) fields(t reflect.Type) (properties node, required []string) {
 		case key == "":
 			key = f.Name
 		}
-		if properties[key] = all.of(f.Type); strings.Contains(options, "string") {
+		properties[key] = all.of(f.Type)
+		if strings.Contains(options, "string") {
 			properties[key] = node{"type": "string"}
 		}
 		if !strings.Contains(options, "omit") {

@@ -88,7 +88,8 @@ func conceal(m *book.Market, request url.Values, text string) string {
 		}
 		// A list or a session's name may be repeated in parts.
 		for part := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(",>\n", r) }) {
-			if part = strings.TrimSpace(part); !isHarmless(m, part) {
+			part = strings.TrimSpace(part)
+			if !isHarmless(m, part) {
 				quoted := strconv.Quote(part)
 				text = strings.NewReplacer(part, concealed, quoted[1:len(quoted)-1], concealed,
 					strings.ToUpper(part), concealed).Replace(text)

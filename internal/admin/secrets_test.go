@@ -36,10 +36,12 @@ func TestNoSecretGoesOnRecord(t *testing.T) {
 						request[name] = value
 					}
 				}
-				if request.Set(p.Key, secret); CheckSecrets(request, &keys, own) != nil {
+				request.Set(p.Key, secret)
+				if CheckSecrets(request, &keys, own) != nil {
 					continue
 				}
-				if _, _ = o.Serve(r, request); strings.Contains(recordsIn(r.log), secret) {
+				_, _ = o.Serve(r, request)
+				if strings.Contains(recordsIn(r.log), secret) {
 					t.Errorf("%s, parameter %s: the log has %s", o.Name, p.Key, secret)
 				}
 			}

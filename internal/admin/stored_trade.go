@@ -43,7 +43,8 @@ func (s *tradeSum) add(place uint64, price, qty int64) {
 func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTrade {
 	t, stored, sum := &s.trade, s.stored, s.sums[s.trade.Instrument]
 	if in := m.Instrument(t.Instrument); m.Behaviour() >= book.IsolationBehaviour {
-		if stored.TradeTime = t.Time; r.Price|r.Qty != 0 && r.Price <= book.MaxFeedPrice {
+		stored.TradeTime = t.Time
+		if r.Price|r.Qty != 0 && r.Price <= book.MaxFeedPrice {
 			sum.add(cmp.Or(s.firstOf[t.Match], t.Match), cmp.Or(r.Price/in.Tick, t.Price), cmp.Or(r.Qty/in.Lot, t.Qty))
 		}
 	}
@@ -95,7 +96,8 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 			s.firstOf[e.Match] = cmp.Or(s.firstOf[e.Amends().Match], e.Amends().Match)
 		}
 		sum := &s.sums[e.Instrument]
-		if sum.Through = e.Match; !s.leftOut[e.Match] {
+		sum.Through = e.Match
+		if !s.leftOut[e.Match] {
 			sum.add(cmp.Or(s.firstOf[e.Match], e.Match), e.LastPrice, e.LastQty)
 		}
 	}

@@ -148,7 +148,8 @@ func (s *story) number(text string) int {
 
 func (s *story) order(name, symbol string, side book.Side, ticks, lots int) {
 	before := s.r.Resting()
-	if s.enter(name, symbol, side, ticks, lots); s.r.Resting() != before+1 {
+	s.enter(name, symbol, side, ticks, lots)
+	if s.r.Resting() != before+1 {
 		s.t.Fatalf("the order of %s in %s does not rest", name, symbol)
 	}
 }
@@ -172,7 +173,8 @@ func (s *story) ask(request string, file []string) string {
 	if err != nil || o == nil {
 		s.t.Fatalf("%s is no step", request)
 	}
-	if values.Set("operator", "ann"); len(file) > 0 {
+	values.Set("operator", "ann")
+	if len(file) > 0 {
 		values.Set(FileKey, s.text(file[0]))
 	}
 	answer, err := o.Serve(s.r, values)
@@ -185,7 +187,8 @@ func (s *story) ask(request string, file []string) string {
 		s.t.Fatal(err)
 	}
 	var out strings.Builder
-	if received.Print(&out); o == export {
+	received.Print(&out)
+	if o == export {
 		s.texts["export"] = out.String()
 	}
 	return strings.ReplaceAll(out.String(), "1970-01-01 00:00:00  ", "")
@@ -205,7 +208,8 @@ func (s *story) read(replica int, name string, signal bool) string {
 	s.files[replica] = file
 	var out strings.Builder
 	for round, revision := 0, uint64(0); revision != s.r.ReferenceRevision(); round++ {
-		if revision = s.r.ReferenceRevision(); round > 3 {
+		revision = s.r.ReferenceRevision()
+		if round > 3 {
 			s.t.Fatalf("the files go on changing the state:\n%s", &out)
 		}
 		for _, f := range append([]*reference.File{file}, s.files[:]...) {

@@ -194,10 +194,12 @@ func tradeOperation(o Operation) *Operation {
 		if err != nil {
 			return nil, BadRequest{err}
 		}
-		if e.line, err = newLine(r, request, o.Name, e.subject()); err != nil {
+		e.line, err = newLine(r, request, o.Name, e.subject())
+		if err != nil {
 			return nil, err
 		}
-		if e.editor, err = r.Edit(); err != nil {
+		e.editor, err = r.Edit()
+		if err != nil {
 			return nil, err
 		}
 		defer e.editor.Close()
@@ -212,10 +214,12 @@ func tradeOperation(o Operation) *Operation {
 
 func readTradeEdit(o *Operation, request url.Values) (_ *tradeEdit, err error) {
 	e := &tradeEdit{price: request.Get("price"), qty: request.Get("qty")}
-	if e.edit, err = readOptions(o, request); err != nil {
+	e.edit, err = readOptions(o, request)
+	if err != nil {
 		return nil, err
 	}
-	if e.record.Match, err = strconv.ParseUint(request.Get("match"), 10, 64); err != nil {
+	e.record.Match, err = strconv.ParseUint(request.Get("match"), 10, 64)
+	if err != nil {
 		return nil, fmt.Errorf("%q is not a match number; exchange admin trade list shows them", request.Get("match"))
 	}
 	if o.Takes("price") && e.price+e.qty == "" {

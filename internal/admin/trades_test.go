@@ -15,7 +15,8 @@ func (r *oneMarket) ReplayDay(session string, visit func(*book.Market, []book.Ev
 	m := book.NewMarket(r.cfg.BookLimits())
 	var events []book.Event
 	for i := range r.log {
-		if events = m.Apply(&r.log[i], events[:0]); m.FeedSession() == session {
+		events = m.Apply(&r.log[i], events[:0])
+		if m.FeedSession() == session {
 			visit(m, events)
 		}
 	}

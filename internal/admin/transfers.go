@@ -55,7 +55,8 @@ func (a *Transfers) Print(out io.Writer) {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", t.Time.Format(time.RFC3339), t.ID, t.Kind, t.Participant,
 			t.Currency, t.Amount, t.Balance)
 	}
-	if w.Flush(); a.More {
+	w.Flush()
+	if a.More {
 		fmt.Fprintln(out, "there are older ones: add --after", a.Transfers[len(a.Transfers)-1].Row)
 	}
 	if a.Missing != "" {

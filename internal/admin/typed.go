@@ -59,7 +59,8 @@ func (e *edit) setPrice(symbol string) error {
 	var records []book.Record
 	change := Change{Action: "change", Kind: reference.Instrument.String(), Name: symbol}
 	err := e.editor.Look(func(m *book.Market) {
-		if records = repeatedPrice(m, symbol); records != nil {
+		records = repeatedPrice(m, symbol)
+		if records != nil {
 			number, _ := m.InstrumentBySymbol(symbol)
 			t := termsOf(m, number)
 			change.Settings = []reference.SettingChange{{Key: "reference_price",

@@ -76,7 +76,8 @@ func TestQuestions(t *testing.T) {
 	ask("end-day", "", "1 order would be cancelled")
 	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 100, 4)
 	ask("trade/correct", "match=2&price=1.05", "was at 10.00, and 1.05 is more than 10 %")
-	if ask("end-day", "", ""); len(s.r.CancelledTrades()) != 0 {
+	ask("end-day", "", "")
+	if len(s.r.CancelledTrades()) != 0 {
 		t.Error("a question has changed a trade")
 	}
 }

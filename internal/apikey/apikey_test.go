@@ -72,7 +72,8 @@ func TestKeysEndWithTheirParticipant(t *testing.T) {
 	before := table.Find(bob.Key)
 	apply(t, m, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "ANN"}, Op: book.OpRemove},
 		book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "ANN"}})
-	if table.Follow(m); table.Find(ann.Key) != nil || before == nil || table.Find(bob.Key) != before {
+	table.Follow(m)
+	if table.Find(ann.Key) != nil || before == nil || table.Find(bob.Key) != before {
 		t.Errorf("the keys are %v", m.APIKeys())
 	}
 }

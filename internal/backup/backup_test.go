@@ -36,7 +36,8 @@ const (
 )
 
 func must(t *testing.T, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -74,7 +75,10 @@ func rewrite(t *testing.T, name string, change func([]byte) []byte) {
 
 func flip(at func(size int) int) func(*testing.T, string) {
 	return func(t *testing.T, name string) {
-		rewrite(t, name, func(b []byte) []byte { b[at(len(b))] ^= 1; return b })
+		rewrite(t, name, func(b []byte) []byte {
+			b[at(len(b))] ^= 1
+			return b
+		})
 	}
 }
 
@@ -124,7 +128,8 @@ func names(t *testing.T, said [2]string, what string) {
 func whole(t *testing.T, dir string) *Report {
 	t.Helper()
 	r, err := Verify(t.Context(), dir, options())
-	if must(t, err); len(r.Faults) > 0 {
+	must(t, err)
+	if len(r.Faults) > 0 {
 		t.Fatal(r.Faults)
 	}
 	return r
@@ -141,7 +146,10 @@ func eachHarm(t *testing.T, dir string, files []string, check func(t *testing.T,
 		sound, err := os.ReadFile(name)
 		must(t, err)
 		for harm, do := range harms {
-			t.Run(file+" "+harm, func(t *testing.T) { do(t, name); check(t, file, harm) })
+			t.Run(file+" "+harm, func(t *testing.T) {
+				do(t, name)
+				check(t, file, harm)
+			})
 			must(t, os.WriteFile(name, sound, 0o600))
 		}
 	}
@@ -172,7 +180,8 @@ func TestEachHarmToTheSourceIsNamed(t *testing.T) {
 	eachHarm(t, dir, append(files, snapshotFile), func(t *testing.T, file, harm string) {
 		if file == snapshotFile && (harm == "removed" || harm == "emptied" || harm == "first byte") {
 			c, err := Write(t.Context(), dir, filepath.Join(t.TempDir(), "backup"), options())
-			if must(t, err); c.Snapshot != 0 || c.Index != 177 {
+			must(t, err)
+			if c.Snapshot != 0 || c.Index != 177 {
 				t.Errorf("from the older snapshot: %+v", c)
 			}
 			return
@@ -229,7 +238,8 @@ func TestGapsThatWereChosenAreWarnings(t *testing.T) {
 		_, err := Write(t.Context(), dir, to, o)
 		must(t, err)
 		c, err := Restore(t.Context(), to, filepath.Join(t.TempDir(), "journal"), options())
-		if must(t, err); len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], says) {
+		must(t, err)
+		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], says) {
 			t.Errorf("%s: Restore says %q", says, c.Warnings)
 		}
 	}
@@ -245,9 +255,13 @@ func TestGapsThatWereChosenAreWarnings(t *testing.T) {
 func TestAnOldBackupWithATrimmedArchiveIsRestored(t *testing.T) {
 	t.Parallel()
 	dir := unpack(t, oldBackup)
-	rewrite(t, filepath.Join(dir, indexFile), func(b []byte) []byte { clear(b[:len(b)/5*3]); return b })
+	rewrite(t, filepath.Join(dir, indexFile), func(b []byte) []byte {
+		clear(b[:len(b)/5*3])
+		return b
+	})
 	c, err := Restore(t.Context(), dir, filepath.Join(t.TempDir(), "journal"), options())
-	if must(t, err); !strings.Contains(strings.Join(c.Warnings, "\n"), "messages 1 to 768") {
+	must(t, err)
+	if !strings.Contains(strings.Join(c.Warnings, "\n"), "messages 1 to 768") {
 		t.Errorf("%q", c.Warnings)
 	}
 }
@@ -292,14 +306,16 @@ func TestAnInterruptedCopy(t *testing.T) {
 			}
 		}
 		_, err := copy(t.Context(), from, to, o)
-		if must(t, err); len(killed) < 5 {
+		must(t, err)
+		if len(killed) < 5 {
 			t.Fatalf("only the steps %v", killed)
 		}
 		for step, dir := range killed {
 			names(t, refused(t, dir, Restore), journal.ErrUnfinished.Error())
 			must(t, os.WriteFile(filepath.Join(dir, manifestName), []byte("{"), 0o600))
 			_, err := copy(t.Context(), from, dir, options())
-			if must(t, err); !slices.Equal(filesIn(t, dir), filesIn(t, to)) {
+			must(t, err)
+			if !slices.Equal(filesIn(t, dir), filesIn(t, to)) {
 				t.Errorf("repeated after %s: %v, want %v", step, filesIn(t, dir), filesIn(t, to))
 			}
 			whole(t, dir)
@@ -350,7 +366,8 @@ func TestWithoutAConfigurationTheTablesGrow(t *testing.T) {
 		t.Errorf("with the smallest tables: %v", err)
 	}
 	r, err := Verify(t.Context(), dir, Options{})
-	if must(t, err); len(r.Faults) != 1 || !r.Faults[0].InArchive { // so many reports need an archive
+	must(t, err)
+	if len(r.Faults) != 1 || !r.Faults[0].InArchive { // so many reports need an archive
 		t.Errorf("%+v", r)
 	}
 }

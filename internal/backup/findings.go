@@ -63,7 +63,8 @@ func (e *NotWhole) Error() string {
 	fmt.Fprintf(&b, "%s is incomplete or damaged:\n", e.Dir)
 	onlyArchive := true
 	for i, f := range e.Faults {
-		if onlyArchive = onlyArchive && f.InArchive; i < faultsShown {
+		onlyArchive = onlyArchive && f.InArchive
+		if i < faultsShown {
 			fmt.Fprintf(&b, "  %s\n", f)
 		}
 	}

@@ -73,7 +73,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 
 // write lists the files of a directory in the manifest, and stores it there.
 func (m *manifest) write(ctx context.Context, dir string, progress func(done, total int64)) (err error) {
-	if m.Files, err = readFiles(ctx, dir, folders, progress); err != nil {
+	m.Files, err = readFiles(ctx, dir, folders, progress)
+	if err != nil {
 		return err
 	}
 	text, err := m.encode()
@@ -98,7 +99,8 @@ func (s *source) checkManifest(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	if s.manifest, err = decodeManifest(text); errors.Is(err, errManifest) {
+	s.manifest, err = decodeManifest(text)
+	if errors.Is(err, errManifest) {
 		s.fault(name, "%v", err)
 		return nil
 	} else if err != nil {
@@ -171,7 +173,10 @@ func (f folder) list(dir string) (all []file, err error) {
 var (
 	besideJournal = []folder{
 		{config.ArchiveDir, archive.IsFile},
-		{config.IDsDir, func(name string) bool { _, is := oldids.MarkOf(name); return is }},
+		{config.IDsDir, func(name string) bool {
+			_, is := oldids.MarkOf(name)
+			return is
+		}},
 	}
 	folders = append([]folder{{".", isJournalFile}, {records.Dir, nil}}, besideJournal...)
 )

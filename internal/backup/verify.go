@@ -35,7 +35,8 @@ func Verify(ctx context.Context, dir string, o Options) (*Report, error) {
 		if s.kind != Replica {
 			s.checkEmpty()
 		}
-		if r.Findings, r.Kind = s.Findings, s.kind; s.view != nil {
+		r.Findings, r.Kind = s.Findings, s.kind
+		if s.view != nil {
 			r.First, r.Last, r.Snapshots = s.view.First().Index+1, s.view.Last().Index, len(s.view.Snapshots())
 		}
 		return s.notWhole()

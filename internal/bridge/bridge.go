@@ -129,7 +129,8 @@ type bridge struct {
 // servers that are away. It returns an error only if trying again cannot help.
 func Run(ctx context.Context, o Options) (err error) {
 	b := &bridge{Options: &o, notices: &notices{say: o.Notice}}
-	if b.kinds, err = o.complete(); err != nil {
+	b.kinds, err = o.complete()
+	if err != nil {
 		return err
 	}
 	if others := (^b.kinds).names(); len(others) > 0 {
@@ -137,7 +138,8 @@ func Run(ctx context.Context, o Options) (err error) {
 			strings.Join(others, ", "))
 	}
 	b.source = newSource(&o, b.notices)
-	if b.stream, err = connect(ctx, &o, b.kinds, b.notices); err == nil {
+	b.stream, err = connect(ctx, &o, b.kinds, b.notices)
+	if err == nil {
 		defer b.stream.close()
 		b.stream.cluster = b.source.cluster
 		for err = b.follow(ctx); errors.Is(err, records.ErrStale); err = b.follow(ctx) {

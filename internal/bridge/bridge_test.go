@@ -118,12 +118,20 @@ func TestAGapIsFilledByAnyReplicaOrStopsTheBridge(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	whole := newVenue(t, firstMorning)
-	both := func(do func(*venue)) { do(s.venue); do(whole) }
+	both := func(do func(*venue)) {
+		do(s.venue)
+		do(whole)
+	}
 	both(func(v *venue) { v.trade(5) })
 	b := s.start()
 	before := s.equal("all")
 	b.stop()
-	both(func(v *venue) { v.trade(5); v.fillSegment(); v.snapshot(); v.trade(5) })
+	both(func(v *venue) {
+		v.trade(5)
+		v.fillSegment()
+		v.snapshot()
+		v.trade(5)
+	})
 	must(t, s.journal.Prune(1, s.at.Index))
 
 	s.start().fails("no replica can give it")

@@ -31,8 +31,12 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 	// A server with handshake_first says nothing before TLS, so both orders are tried in turn.
 	secure := strings.Contains(o.URL, "tls://") || o.Authority != "" || o.Certificate != ""
 	for first := false; ; first = secure && !first {
-		handshake := func(o *nats.Options) error { o.TLSHandshakeFirst = first; return nil }
-		if s.conn, err = nats.Connect(o.URL, append(options, handshake)...); err == nil {
+		handshake := func(o *nats.Options) error {
+			o.TLSHandshakeFirst = first
+			return nil
+		}
+		s.conn, err = nats.Connect(o.URL, append(options, handshake)...)
+		if err == nil {
 			break
 		} else if first && errors.As(err, new(tls.RecordHeaderError)) {
 			continue
@@ -44,7 +48,8 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 			return nil, err
 		}
 	}
-	if s.api, err = jetstream.New(s.conn); err == nil {
+	s.api, err = jetstream.New(s.conn)
+	if err == nil {
 		s.answers, err = s.conn.SubscribeSync(s.inbox + ">")
 	}
 	if err != nil {
@@ -58,7 +63,8 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 func hostsOf(urls string) (string, error) {
 	var hosts []string
 	for one := range strings.SplitSeq(urls, ",") {
-		if one = strings.TrimSpace(one); !strings.Contains(one, "://") {
+		one = strings.TrimSpace(one)
+		if !strings.Contains(one, "://") {
 			one = "nats://" + one
 		}
 		u, err := url.Parse(one)

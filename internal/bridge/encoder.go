@@ -85,7 +85,8 @@ func (e *encoder) addStep(s *records.Step) error {
 	defer func() { e.before += len(s.Events) }()
 	if !e.begun {
 		day := e.from.day
-		if e.begun = s.Entry >= e.from.entry && (day == nil || day.First == 1 || day.Session == s.Session); !e.begun {
+		e.begun = s.Entry >= e.from.entry && (day == nil || day.First == 1 || day.Session == s.Session)
+		if !e.begun {
 			return nil
 		}
 	}
@@ -132,7 +133,8 @@ func (e *encoder) add(t *topic, name string, event, part int, fields []byte) {
 		return
 	}
 	m := message{position: position{command: e.command, event: e.before + event, part: part}}
-	if m.subject = e.subjects[named{topic: t, name: name}]; m.subject == "" {
+	m.subject = e.subjects[named{topic: t, name: name}]
+	if m.subject == "" {
 		m.subject = e.prefix + "." + t.subject + "." + token(name)
 		e.subjects[named{topic: t, name: name}] = m.subject
 	}

@@ -56,7 +56,8 @@ func TestFollowsARestoreWithoutOneHost(t *testing.T) {
 	for i := range 3 {
 		r := s.venue.replica()
 		r.clusterID, r.history, r.histories = "bb", restored.Began, []records.History{restored}
-		if s.options.Replicas = append(s.options.Replicas, r.URL); i == 0 {
+		s.options.Replicas = append(s.options.Replicas, r.URL)
+		if i == 0 {
 			r.stop()
 		}
 	}

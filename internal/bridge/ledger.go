@@ -12,7 +12,8 @@ const firstLedgerPart = 1_000_000
 func (e *encoder) addLedger() error {
 	event, part := -1, 0
 	return e.rows.Ledger(func(r export.Row) {
-		if part++; r.Event != event {
+		part++
+		if r.Event != event {
 			event, part = r.Event, firstLedgerPart
 		}
 		e.add(ledgerTopic, r.Symbol, event, part, r.Fields)

@@ -58,14 +58,17 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		var failure error
 		if p.standby {
 			wait.Sleep(ctx, standbyPause)
-		} else if failure = p.send(ctx, pending); failure == nil {
-			if p.remembered {
-				p.notices.trouble("NATS remembers the keys of messages that stream %s has lost, for its duplicate window; "+
-					"the bridge publishes them again without the header %s", p.Stream, jetstream.MsgIDHeader)
+		} else {
+			failure = p.send(ctx, pending)
+			if failure == nil {
+				if p.remembered {
+					p.notices.trouble("NATS remembers the keys of messages that stream %s has lost, for its duplicate window; "+
+						"the bridge publishes them again without the header %s", p.Stream, jetstream.MsgIDHeader)
+				}
+				p.checked, p.remembered = time.Now(), false
+				p.reportProgress()
+				continue
 			}
-			p.checked, p.remembered = time.Now(), false
-			p.reportProgress()
-			continue
 		}
 		sequence, last := p.sequence, p.last
 		if err := p.lookAgain(ctx, pending[0].position); err != nil {
@@ -74,7 +77,8 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		switch {
 		case p.last != last:
 			p.remembered = false
-			if p.standby = true; p.last.compare(p.sent) > 0 {
+			p.standby = true
+			if p.last.compare(p.sent) > 0 {
 				p.notices.trouble("another bridge publishes to stream %s; this one stands by", p.Stream)
 			}
 		case p.standby:
@@ -84,7 +88,8 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 				return err
 			}
 			if !p.remembered && (errors.Is(failure, errPartly) || slices.Contains(codesOfOrder, codeOf(failure))) {
-				if p.remembered = p.window > duplicateWindow; p.remembered { // a short window is waited out
+				p.remembered = p.window > duplicateWindow
+				if p.remembered { // a short window is waited out
 					continue
 				}
 				failure = fmt.Errorf("%w; NATS may remember the keys for its duplicate window of %v", failure, p.window)
@@ -102,7 +107,8 @@ func (p *publisher) lookAgain(ctx context.Context, next position) error {
 	if err := p.look(ctx); err != nil {
 		return err
 	}
-	if p.checked = time.Now(); p.last != before && p.last.compare(next) < 0 {
+	p.checked = time.Now()
+	if p.last != before && p.last.compare(next) < 0 {
 		return fmt.Errorf("stream %s now ends with entry %d, which the bridge has passed: %w", p.Stream, p.last.entry, records.ErrStale)
 	}
 	return nil
@@ -166,7 +172,8 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 		} else if i == 0 {
 			operation = batchStart
 		}
-		if out.Subject, out.Data, out.Reply = m.subject, m.body, id; len(batch) > 1 {
+		out.Subject, out.Data, out.Reply = m.subject, m.body, id
+		if len(batch) > 1 {
 			out.Reply = flow + strconv.Itoa(i+1) + "." + operation + ".$FI"
 		}
 		text = m.appendHeader(text[:0], p.kinds)

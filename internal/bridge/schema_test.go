@@ -97,7 +97,8 @@ func checkManual(t *testing.T, all []natstest.Message) {
 	schema := ""
 	for line := range strings.Lines(string(page)) {
 		if strings.HasPrefix(line, "#") {
-			if _, schema, _ = strings.Cut(strings.TrimSuffix(line, "`\n"), "`"); strings.Contains(line, "Every message") {
+			_, schema, _ = strings.Cut(strings.TrimSuffix(line, "`\n"), "`")
+			if strings.Contains(line, "Every message") {
 				schema = "all"
 			}
 		}

@@ -167,7 +167,8 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 		if (s.resumes || what == records.AskEntries) && s.followRestore(&r) {
 			continue
 		}
-		if request.OfLeader = r.leader != "" && len(r.gaps) > 0; request.OfLeader {
+		request.OfLeader = r.leader != "" && len(r.gaps) > 0
+		if request.OfLeader {
 			err := s.get(ctx, r.leader, request, read)
 			if err == nil || final(err) || ctx.Err() != nil {
 				return err

@@ -218,7 +218,8 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 	for ; at >= max(state.FirstSeq, 1) && state.Msgs > 0; at-- {
 		call, cancel := context.WithTimeout(ctx, natsTimeout)
 		m, err := js.GetMsg(call, at)
-		if cancel(); errors.Is(err, jetstream.ErrMsgNotFound) {
+		cancel()
+		if errors.Is(err, jetstream.ErrMsgNotFound) {
 			break
 		} else if err != nil {
 			return err
@@ -250,7 +251,8 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 		if err := s.checkRefillIsAsked(js.CachedInfo()); !unused && err != nil {
 			return unsettledError{err}
 		}
-		if s.emptied, s.storedAt = !unused, state.LastTime; s.storedAt.Unix() <= 0 {
+		s.emptied, s.storedAt = !unused, state.LastTime
+		if s.storedAt.Unix() <= 0 {
 			s.storedAt = time.Time{}
 		}
 		return found(position{}, at)
@@ -274,7 +276,8 @@ func (s *stream) serverHasBatches() bool {
 // enableBatches changes a stream that somebody else has created. Without batches the bridge works,
 // but slowly.
 func (s *stream) enableBatches(ctx context.Context, c jetstream.StreamConfig) {
-	if s.batched = c.AllowBatchPublish; s.batched || time.Since(s.enabled) < time.Hour {
+	s.batched = c.AllowBatchPublish
+	if s.batched || time.Since(s.enabled) < time.Hour {
 		return
 	}
 	s.enabled = time.Now()
@@ -285,7 +288,8 @@ func (s *stream) enableBatches(ctx context.Context, c jetstream.StreamConfig) {
 		c.AllowBatchPublish = true
 		_, err = s.api.UpdateStream(call, c)
 	}
-	if s.batched = err == nil; s.batched {
+	s.batched = err == nil
+	if s.batched {
 		s.notices.note("enabled batches (allow_batched) in stream %s", s.Stream)
 	} else {
 		s.notices.note("stream %s takes no batches (allow_batched): %v; each message waits for its acknowledgement, which is slow", s.Stream, err)

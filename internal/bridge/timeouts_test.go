@@ -75,7 +75,8 @@ func TestCredentialsAndPermissions(t *testing.T) {
 
 	s.options.URL = "nats://bridge:wrong@" + server.Address
 	b := s.start()
-	if b.fails("Authorization Violation"); strings.Contains(b.err.Error(), "wrong") {
+	b.fails("Authorization Violation")
+	if strings.Contains(b.err.Error(), "wrong") {
 		t.Errorf("the error has the password: %v", b.err)
 	}
 	s.options.URL = "nats://bridge:hidden@" + server.Address

@@ -37,7 +37,8 @@ func TestMain(m *testing.M) {
 }
 
 func must(t testing.TB, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -94,7 +95,8 @@ func (v *venue) decide(commands ...book.Command) {
 	payload := []byte{2}
 	var events []book.Event
 	for _, c := range commands {
-		if c.Time = v.now.UnixNano(); c.Kind == book.Enter {
+		c.Time = v.now.UnixNano()
+		if c.Kind == book.Enter {
 			s := v.market.Session(c.Session)
 			c.Epoch, c.Protocol, c.InSeq = s.Epoch, s.Protocol, s.NextIn
 		}
@@ -296,7 +298,8 @@ func (s *scene) start() *running {
 	}()
 	s.t.Cleanup(func() {
 		cancel()
-		if <-r.ended; s.t.Failed() {
+		<-r.ended
+		if s.t.Failed() {
 			s.t.Logf("a bridge ended with %v, and said:\n%s", r.err, r.said.String())
 		}
 	})
@@ -378,7 +381,8 @@ func (s *scene) stream() jetstream.Stream {
 // create makes the stream as an operator would.
 func (s *scene) create(c jetstream.StreamConfig) {
 	s.t.Helper()
-	if c.Name = DefaultStream; c.Subjects == nil {
+	c.Name = DefaultStream
+	if c.Subjects == nil {
 		c.Subjects = []string{"exchange.>"}
 	}
 	_, err := s.js.CreateStream(s.t.Context(), c)

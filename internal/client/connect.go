@@ -36,7 +36,8 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		}
 		if letIn {
 			order = slices.DeleteFunc(slices.Clone(addresses), func(other string) bool { return other == address })
-			if since, at, wasIn = time.Now(), 0, true; broke {
+			since, at, wasIn = time.Now(), 0, true
+			if broke {
 				order = append(order, address)
 			} else {
 				order = slices.Insert(order, 0, address)
@@ -46,7 +47,8 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		if err == nil && !wasIn {
 			turnedAway++
 		}
-		if at = (at + 1) % len(order); at != 0 {
+		at = (at + 1) % len(order)
+		if at != 0 {
 			continue
 		}
 		pause := min(max(time.Since(since)/pauseShare, firstPause), lastPause)

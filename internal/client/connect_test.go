@@ -20,7 +20,8 @@ func tries(t *testing.T, patience time.Duration, enough int, letIn func(try int)
 	defer cancel()
 	keepConnected(ctx, []string{l.Addr().String()}, nil, nil, func(_ context.Context, c net.Conn, _ string) (bool, bool) {
 		c.Close()
-		if n++; n == enough {
+		n++
+		if n == enough {
 			cancel()
 		}
 		return letIn(n), true
@@ -52,7 +53,8 @@ func TestAClientLeavesItsReplicaOnlyAfterABrokenConnection(t *testing.T) {
 	defer cancel()
 	keepConnected(ctx, addresses, nil, nil, func(_ context.Context, c net.Conn, address string) (letIn, broke bool) {
 		c.Close()
-		if visited = append(visited, address); len(visited) == 4 {
+		visited = append(visited, address)
+		if len(visited) == 4 {
 			cancel()
 		}
 		return true, len(visited) == 2

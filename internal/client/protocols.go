@@ -46,10 +46,16 @@ type fixProtocol struct {
 	onReceived func(*fix.Initiator, *fix.Received, int64)
 }
 
-func (p fixProtocol) connect(now int64)     { p.Connect(now) }
-func (p fixProtocol) loggedOn() bool        { return p.Active() }
-func (p fixProtocol) tick(now int64) bool   { p.Tick(now); return p.open() }
-func (p fixProtocol) logout(now int64) bool { p.Logout(now); return p.open() }
+func (p fixProtocol) connect(now int64) { p.Connect(now) }
+func (p fixProtocol) loggedOn() bool    { return p.Active() }
+func (p fixProtocol) tick(now int64) bool {
+	p.Tick(now)
+	return p.open()
+}
+func (p fixProtocol) logout(now int64) bool {
+	p.Logout(now)
+	return p.open()
+}
 
 func (p fixProtocol) open() bool {
 	closed, _ := p.Closed()
@@ -91,10 +97,13 @@ type ouchProtocol struct {
 	now int64 // of the read whose messages are being passed on
 }
 
-func (p *ouchProtocol) connect(now int64)     { p.Connected(now) }
-func (p *ouchProtocol) loggedOn() bool        { return p.Ready() }
-func (p *ouchProtocol) tick(now int64) bool   { return p.Tick(now) == nil }
-func (p *ouchProtocol) logout(now int64) bool { p.Logout(now); return false }
+func (p *ouchProtocol) connect(now int64)   { p.Connected(now) }
+func (p *ouchProtocol) loggedOn() bool      { return p.Ready() }
+func (p *ouchProtocol) tick(now int64) bool { return p.Tick(now) == nil }
+func (p *ouchProtocol) logout(now int64) bool {
+	p.Logout(now)
+	return false
+}
 
 func (p *ouchProtocol) receive(now int64, b []byte, readErr error) (string, error) {
 	p.now = now

@@ -63,7 +63,8 @@ func (s *sample) actInAuctions(i *fix.Initiator, now int64) {
 		s.change(i, now, true)
 	case a.call:
 		o := s.order(a.SampleInstrument, a.opinion)
-		if o.TIF, o.Price = book.Day, a.scatter(s, a.opinion, callScatter); s.rng.IntN(20) == 0 {
+		o.TIF, o.Price = book.Day, a.scatter(s, a.opinion, callScatter)
+		if s.rng.IntN(20) == 0 {
 			o.Type = book.MarketOrder
 		}
 		i.NewOrderSingle(now, o)

@@ -139,7 +139,8 @@ func (s *Session[I]) receive(now int64, b []byte, readErr error, address string)
 	reason, err := s.protocol.receive(now, b, readErr)
 	if err == nil {
 		if !s.up && s.protocol.loggedOn() {
-			if s.up = true; s.o.OnUp != nil {
+			s.up = true
+			if s.o.OnUp != nil {
 				s.o.OnUp(address)
 			}
 		}

@@ -184,7 +184,8 @@ func (c *Cluster) follow() {
 		if lost {
 			news = 2
 		}
-		if lacking += followEvery; why == "" || c.leader.Load() == 0 {
+		lacking += followEvery
+		if why == "" || c.leader.Load() == 0 {
 			lacking, told = 0, 0
 		} else if lacking > quorumPatience && news > told {
 			told = news

@@ -77,7 +77,8 @@ func (c *Cluster) StartTwice(ctx context.Context, id int) error {
 	case <-p.Exited():
 	case <-ctx.Done():
 	}
-	if p.Stop(stopPatience); p.State().ExitCode() != 2 {
+	p.Stop(stopPatience)
+	if p.State().ExitCode() != 2 {
 		return fmt.Errorf("a second process of replica %d did not refuse to run: %v", id, p.State())
 	}
 	return nil

@@ -55,7 +55,8 @@ func MeanDemo(dir string, f *File) {
 			ids = append(ids, id)
 		}
 	}
-	if Mean("", ""); len(slices.Compact(ids)) == 1 {
+	Mean("", "")
+	if len(slices.Compact(ids)) == 1 {
 		Mean("", ids[0])
 	}
 }

@@ -62,7 +62,8 @@ func samePorts(addresses map[int]string, members []membership.Member) map[int]st
 	}
 	all := map[int]string{}
 	for _, m := range members {
-		if all[m.ID] = m.Addresses["http"]; m.Addresses[key] != "" {
+		all[m.ID] = m.Addresses["http"]
+		if m.Addresses[key] != "" {
 			all[m.ID] = scheme + m.Addresses[key]
 		}
 	}
@@ -104,7 +105,8 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
 		if leader == 0 {
 			s := Look(addresses, false)
-			if leader = s.Leader; leader == 0 {
+			leader = s.Leader
+			if leader == 0 {
 				if p, err := ListMembers(addresses); err == nil {
 					follow(p.List().Members)
 				}

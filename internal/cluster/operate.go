@@ -98,7 +98,8 @@ func requestOnce(address string, o *admin.Operation, request url.Values) (answer
 	}
 	answer = o.NewAnswer()
 	err = send(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
-		if answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable; resp.StatusCode() == fasthttp.StatusNotFound {
+		answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable
+		if resp.StatusCode() == fasthttp.StatusNotFound {
 			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
 		}
 		return decode(o.Name, answer)(resp)
@@ -124,7 +125,8 @@ func ApplyFile(addresses map[int]string, o *admin.Operation, request url.Values,
 	if err != nil {
 		return nil, err
 	}
-	if show(all); request.Get("dry_run") == "true" {
+	show(all)
+	if request.Get("dry_run") == "true" {
 		return all, nil
 	}
 	all.DryRun, all.NeedsYes, all.Orders = false, "", 0

@@ -175,19 +175,22 @@ func (c *Cluster) takeDir() (err error) {
 		if _, err := Clean(""); err != nil { // what a crash of everything left
 			return err
 		}
-		if c.dir, err = os.MkdirTemp("", pattern()); err != nil {
+		c.dir, err = os.MkdirTemp("", pattern())
+		if err != nil {
 			return fmt.Errorf("temporary directory: %w; choose one with --dir", err)
 		}
 		made = []string{c.dir}
 	} else {
-		if c.dir, err = filepath.Abs(c.options.Dir); err != nil {
+		c.dir, err = filepath.Abs(c.options.Dir)
+		if err != nil {
 			return err
 		}
 		if made, err = makeDirectory(c.dir); err != nil {
 			return err
 		}
 	}
-	if c.lock, err = lock(c.dir); err != nil {
+	c.lock, err = lock(c.dir)
+	if err != nil {
 		(&claim{Directories: made}).removeDirectories()
 		return err
 	}
@@ -212,7 +215,8 @@ func (c *Cluster) takeDir() (err error) {
 	}
 	c.options.Durability = cmp.Or(c.options.Durability, c.options.defaultDurability())
 	c.options.Replicas = cmp.Or(c.options.Replicas, 3)
-	if c.claim, err = newClaim(c.dir, c.options.members()+c.options.Spare, made); err != nil {
+	c.claim, err = newClaim(c.dir, c.options.members()+c.options.Spare, made)
+	if err != nil {
 		c.claim = &claim{Directories: made}
 		return err
 	}

@@ -64,7 +64,8 @@ func (p *Products) Find(symbol string) (l Listed, found bool, err error) {
 	if time.Since(p.asked) > productsLast {
 		p.ask()
 	}
-	if l, found = p.listed(symbol); !found && p.err == nil && time.Since(p.asked) > unknownLasts {
+	l, found = p.listed(symbol)
+	if !found && p.err == nil && time.Since(p.asked) > unknownLasts {
 		p.ask()
 		l, found = p.listed(symbol)
 	}
@@ -98,7 +99,8 @@ func (p *Products) ask() {
 	p.err = errors.New("no replica has a port http")
 	for _, at := range p.file.Addresses(Replica.HTTPAddress) {
 		var all []product
-		if p.err = get(at, "/products", productsTimeout, &all); p.err == nil {
+		p.err = get(at, "/products", productsTimeout, &all)
+		if p.err == nil {
 			p.all = all
 			break
 		}

@@ -62,7 +62,8 @@ func Ask(address string, full bool) (*replicaapi.Status, error) {
 	}
 	s := new(replicaapi.Status)
 	err := get(address, path, timeout, s)
-	if s.Heard = Monotonic(); err != nil {
+	s.Heard = Monotonic()
+	if err != nil {
 		return s, err
 	}
 	if err := checkMeant(address, s); err != nil {

@@ -238,7 +238,8 @@ func awaitRecovery(ctx context.Context, on *replica.Config, cfg *config.Config, 
 	for ended := 0; ; {
 		r, _ = surveyMembers(ctx, on, cfg) // the first look has reported an error
 		now := r.Member(from.ID)
-		if ended++; now.Ordered || !now.Running || now.Waits == "" {
+		ended++
+		if now.Ordered || !now.Running || now.Waits == "" {
 			ended = 0
 		}
 		switch {

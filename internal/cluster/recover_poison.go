@@ -37,7 +37,8 @@ func (r *Recovery) SetCommandAside(ctx context.Context, entry uint64, operator s
 			return r, nil
 		}
 		why := r.waitsAfter(decision)
-		if waited++; why == "" {
+		waited++
+		if why == "" {
 			waited = 0
 		} else if waited >= endedLooks {
 			return r, fmt.Errorf("the command of entry %d is set aside, but the cluster does not run yet: %s. "+

@@ -39,11 +39,13 @@ func faultIn(key string, value any, format string, args ...any) error {
 
 // Book returns the calendar as the book keeps it, or what is wrong with it.
 func (c Calendar) Book() (k book.Calendar, err error) {
-	if k.Name = c.Name; c.Name == "" || !isWord(c.Name) {
+	k.Name = c.Name
+	if c.Name == "" || !isWord(c.Name) {
 		return k, faultIn("name", c.Name, "use 1 to %d ASCII characters, without blanks", book.MaxName)
 	}
 	if c.Every != "" {
-		if k.Every, err = wholeSeconds("every", c.Every); err != nil || k.Every < 2 {
+		k.Every, err = wholeSeconds("every", c.Every)
+		if err != nil || k.Every < 2 {
 			return k, faultIn("every", c.Every, "write whole seconds from 2s to 24h, like 5m")
 		} else if len(c.Weekdays)+len(c.Holidays) > 0 {
 			return k, faultIn("every", c.Every, "a short day has no weekdays and no holidays; leave them out")
@@ -80,7 +82,8 @@ func (c Calendar) readTimes(k *book.Calendar) (err error) {
 		{"opening_call", cmp.Or(c.OpeningCall, c.Continuous), &k.OpeningCall},
 		{"closing_call", cmp.Or(c.ClosingCall, c.Close), &k.ClosingCall},
 	} {
-		if *t.at, err = read(t.key, t.text); err != nil {
+		*t.at, err = read(t.key, t.text)
+		if err != nil {
 			return err
 		}
 	}

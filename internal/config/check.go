@@ -300,7 +300,8 @@ func (k *checker) accounts() {
 		case !slices.Contains(k.Participants, a.Participant):
 			err = fmt.Errorf("participant %q is not in participants", a.Participant)
 		}
-		if names[name] = true; err != nil {
+		names[name] = true
+		if err != nil {
 			k.wrong(k.keyIn(fmt.Sprintf("ouch_accounts[%d]", n), a, err), "ouch_accounts: %s: %v", a.Username, err)
 		}
 	}

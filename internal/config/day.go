@@ -55,7 +55,8 @@ func (d Day) Schedule() book.Schedule { return (&Config{Day: d}).Schedule().Sche
 // Check says what is wrong with the settings.
 func (d Day) Check() error {
 	k := &checker{Config: &Config{Day: d}}
-	if k.day(); len(k.found) > 0 {
+	k.day()
+	if len(k.found) > 0 {
 		return errors.New(k.found[0].Text)
 	}
 	return nil

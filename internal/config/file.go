@@ -141,7 +141,8 @@ func (f *configFile) parse() bool {
 	for range 2 * maxProblems {
 		var line int
 		var what string
-		if f.places, line, what = findPlaces(f.text()); line == 0 {
+		f.places, line, what = findPlaces(f.text())
+		if line == 0 {
 			return true
 		}
 		if begin := f.beginOf(line); begin < line {
@@ -237,12 +238,14 @@ func (f *configFile) decode() {
 			}
 			f.add(begin, key, explainValue(key, f.lines[line], wrong.Error()))
 			f.unread[key] = true
-			if f.lines[line] = nil; begin != line { // a list over several lines
+			f.lines[line] = nil
+			if begin != line { // a list over several lines
 				f.lines[begin] = nil
 				f.parse()
 			}
 		default:
-			if f.read = err == nil; err != nil {
+			f.read = err == nil
+			if err != nil {
 				f.add(0, "", err.Error())
 			}
 			return
@@ -339,7 +342,8 @@ func explainSyntax(whole string, line []byte, what string) string {
 // explainValue says what kind of value the key takes.
 func explainValue(key string, line []byte, what string) string {
 	name, value, _ := strings.Cut(string(line), "=")
-	if value = strings.TrimSpace(value); value == "" { // a table's header
+	value = strings.TrimSpace(value)
+	if value == "" { // a table's header
 		return fmt.Sprintf("%s: write %s", strings.TrimSpace(name), headerOf(key))
 	}
 	wanted := strings.TrimPrefix(what, "toml: ")

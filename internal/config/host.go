@@ -25,7 +25,8 @@ func (c *Config) Host() (replica.Config, error) {
 	if c.JournalDir() != "" {
 		on.Journal, on.Durability = c.JournalDir(), c.Durability
 		on.MaxBehindEntries, on.MaxBehind = uint64(c.Journal.MaxBehindEntries), c.Journal.MaxBehind.D()
-		if on.SnapshotEntries = uint64(c.Journal.SnapshotEntries); on.SnapshotEntries == 0 {
+		on.SnapshotEntries = uint64(c.Journal.SnapshotEntries)
+		if on.SnapshotEntries == 0 {
 			on.SnapshotEntries = math.MaxUint64
 		}
 		on.SnapshotBytes, on.AwayBytes = uint64(c.Journal.SnapshotBytes), uint64(c.Journal.AwayBytes)
@@ -36,13 +37,15 @@ func (c *Config) Host() (replica.Config, error) {
 	}
 	on.Members, on.Join = c.Program().Replicas(Listed(c.Members)), c.Join
 	var err error
-	if on.SuspectAfter, err = c.Timing.suspectAfter(); err != nil {
+	on.SuspectAfter, err = c.Timing.suspectAfter()
+	if err != nil {
 		return on, err
 	}
 	if on.SuspectAfter == 0 && !c.Gateway.ServesAll() {
 		on.SuspectAfter = replica.SuspectNever
 	}
-	if on.StateTLS, err = c.InnerTLS(); err != nil {
+	on.StateTLS, err = c.InnerTLS()
+	if err != nil {
 		return on, err
 	}
 	if c.Provider == "tcp" {

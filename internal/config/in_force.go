@@ -183,7 +183,8 @@ func ReadMembers(text []byte) (list membership.List, err error) {
 	if err != nil {
 		return list, err
 	}
-	if list.Members = Listed(c.Members); f.places.line["cluster"] > 0 {
+	list.Members = Listed(c.Members)
+	if f.places.line["cluster"] > 0 {
 		list.Cluster = c.Cluster
 	}
 	return list, nil

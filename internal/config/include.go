@@ -45,7 +45,8 @@ func WithIncludes(path string, text []byte) ([]byte, error) {
 func expand(path string, text []byte) (s source, err error) {
 	own, whole := 0, 0 // the lines so far, of the file and of the source
 	for line := range bytes.Lines(text) {
-		if own, whole = own+1, whole+1; !includeLine.Match(line) {
+		own, whole = own+1, whole+1
+		if !includeLine.Match(line) {
 			s.text = append(s.text, line...)
 			continue
 		}
@@ -69,7 +70,8 @@ func readIncluded(path string, line []byte) (name string, text []byte, err error
 	if toml.Unmarshal(line, &keys) != nil || keys[includeKey] == "" {
 		return "", nil, errors.New("the name of one file is needed; write it like include = 'settings.toml'")
 	}
-	if name = keys[includeKey]; !filepath.IsAbs(name) {
+	name = keys[includeKey]
+	if !filepath.IsAbs(name) {
 		name = filepath.Join(filepath.Dir(path), name)
 	}
 	if text, err = textfile.Read(name); err == nil && includeLine.Match(text) {

@@ -40,7 +40,8 @@ func (c *Config) withoutHost() ([]byte, error) {
 	shared.Replication.TLSCertificate, shared.Replication.TLSKey, shared.RolledOut = "", "", false
 	shared.Gateway.Rings = ""
 	var err error
-	if shared.Dir, err = filepath.Abs(c.Dir); err != nil {
+	shared.Dir, err = filepath.Abs(c.Dir)
+	if err != nil {
 		return nil, err
 	}
 	return shared.Encode()

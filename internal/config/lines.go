@@ -43,7 +43,8 @@ func findPlaces(text []byte) (p places, bad int, what string) {
 		switch e.Kind {
 		case unstable.Table, unstable.ArrayTable:
 			name, line := p.keyAt(e)
-			if table = name; e.Kind == unstable.ArrayTable {
+			table = name
+			if e.Kind == unstable.ArrayTable {
 				table = fmt.Sprintf("%s[%d]", name, count[name])
 				count[name]++
 			}

@@ -13,7 +13,8 @@ func LoadCertificate(certificate, key string) (tls.Certificate, error) {
 	texts := [2][]byte{}
 	for i, path := range []string{certificate, key} {
 		var err error
-		if texts[i], err = textfile.Read(path); err != nil {
+		texts[i], err = textfile.Read(path)
+		if err != nil {
 			return tls.Certificate{}, err
 		}
 	}

@@ -94,7 +94,8 @@ func (k *checker) instruments() {
 				break
 			}
 			k.wrong(key+wrong.Key, "instruments: %v", wrong)
-			if said = wrong.Key; said == "tick" && spec.Tick != "1" {
+			said = wrong.Key
+			if said == "tick" && spec.Tick != "1" {
 				spec.Tick, spec.ReferencePrice = "1", ""
 			} else if said == "symbol" {
 				spec.Symbol = fmt.Sprint("#", n)

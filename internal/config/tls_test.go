@@ -22,7 +22,8 @@ func TestPortsWithoutTLSStayHere(t *testing.T) {
 			if (err == nil) != good || err != nil && (!strings.Contains(err.Error(), name+" = ") || !strings.Contains(err.Error(), "allow_plain")) {
 				t.Errorf("%s at %s: %v", name, address, err)
 			}
-			if port.allow(&c); c.Check() != nil {
+			port.allow(&c)
+			if c.Check() != nil {
 				t.Errorf("%s at %s, and allowed by name: %v", name, address, c.Check())
 			}
 		}

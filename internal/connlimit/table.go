@@ -71,7 +71,8 @@ func (t *Table) Enter(from netip.Addr, close func()) *Slot { return t.EnterAs(""
 // EnterAs is Enter for a connection whose holder is known.
 func (t *Table) EnterAs(holder string, from netip.Addr, close func()) *Slot {
 	s := &Slot{table: t, from: from, close: close, owner: owner{holder: holder}}
-	if s.Touch(); holder == "" {
+	s.Touch()
+	if holder == "" {
 		s.owner.address = from
 	}
 	t.mu.Lock()
@@ -141,8 +142,10 @@ func (t *Table) add(s *Slot) {
 		t.slots, t.owned, t.leaving = map[*Slot]struct{}{}, map[owner]int{}, map[netip.Addr]int{}
 	}
 	t.slots[s] = struct{}{}
-	if t.owned[s.owner]++; s.owner.holder == "" {
-		if t.anonymous++; t.anonymous == 1 {
+	t.owned[s.owner]++
+	if s.owner.holder == "" {
+		t.anonymous++
+		if t.anonymous == 1 {
 			withAnonymous.Store(t, nil)
 		}
 	}
@@ -150,15 +153,18 @@ func (t *Table) add(s *Slot) {
 
 func (t *Table) remove(s *Slot) {
 	delete(t.slots, s)
-	if decrement(t.owned, s.owner); s.owner.holder == "" {
-		if t.anonymous--; t.anonymous == 0 {
+	decrement(t.owned, s.owner)
+	if s.owner.holder == "" {
+		t.anonymous--
+		if t.anonymous == 0 {
 			withAnonymous.Delete(t)
 		}
 	}
 }
 
 func decrement[K comparable](counts map[K]int, key K) {
-	if counts[key]--; counts[key] == 0 {
+	counts[key]--
+	if counts[key] == 0 {
 		delete(counts, key)
 	}
 }
@@ -196,7 +202,8 @@ func (s *Slot) Touch() {
 
 // SetBusy notes that a request begins or ends.
 func (s *Slot) SetBusy(busy bool) {
-	if s.Touch(); s != nil {
+	s.Touch()
+	if s != nil {
 		s.busy.Store(busy)
 	}
 }

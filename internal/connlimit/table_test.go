@@ -79,7 +79,8 @@ func TestRequestsOfClosedConnectionsAreBounded(t *testing.T) {
 	c := newClients(t, 2, 0)
 	var running []*Slot
 	for flood := netip.MustParseAddr("192.0.2.1"); !c.Overloaded(flood); {
-		if running = append(running, c.enter("flood", 1)); len(running) > 100 {
+		running = append(running, c.enter("flood", 1))
+		if len(running) > 100 {
 			t.Fatal("there is no bound")
 		}
 	}

@@ -82,7 +82,8 @@ func Run(o Options) (err error) {
 			"notice it later")
 	}
 	defer ending.Release()
-	if cfg.Found = o.Found; o.Drill != nil {
+	cfg.Found = o.Found
+	if o.Drill != nil {
 		o.Drill(cfg)
 	}
 	for _, w := range cfg.Warnings(o.File) {

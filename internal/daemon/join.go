@@ -25,7 +25,8 @@ func (j *Join) file() (path string, err error) {
 		"replication.tls_authority": j.Authority}
 	for key, file := range keys {
 		if file != "" {
-			if keys[key], err = filepath.Abs(file); err != nil {
+			keys[key], err = filepath.Abs(file)
+			if err != nil {
 				return "", err
 			}
 		}
@@ -37,7 +38,8 @@ func (j *Join) file() (path string, err error) {
 // a signal has ended the wait.
 func join(o *Options) (stopped bool, err error) {
 	if o.Join.Address != "" {
-		if o.File, err = o.Join.file(); err != nil {
+		o.File, err = o.Join.file()
+		if err != nil {
 			return false, err
 		}
 	}
@@ -45,7 +47,10 @@ func join(o *Options) (stopped bool, err error) {
 	defer stop()
 	err = config.Join(ctx, o.File, func(why string) {
 		if o.Leashed {
-			go func() { _, _ = io.Copy(io.Discard, os.Stdin); stop() }()
+			go func() {
+				_, _ = io.Copy(io.Discard, os.Stdin)
+				stop()
+			}()
 		}
 		_ = notifyReady() // Run reports a failure
 		if log, end, err := openLog(o, "info"); err == nil {

@@ -80,7 +80,10 @@ const logPatience = 2 * time.Second
 // endsWithin calls something that may wait for somebody else; false: it still does.
 func endsWithin(patience time.Duration, f func()) bool {
 	done := make(chan struct{})
-	go func() { f(); close(done) }()
+	go func() {
+		f()
+		close(done)
+	}()
 	select {
 	case <-done:
 		return true

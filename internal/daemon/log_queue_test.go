@@ -31,7 +31,10 @@ func TestASlowReaderOfTheLogGetsTheNewestLines(t *testing.T) {
 			fmt.Fprint(q, line)
 			synctest.Wait() // the first line is being written
 		}
-		go func() { q.close(); out.Close() }()
+		go func() {
+			q.close()
+			out.Close()
+		}()
 		if got, _ := io.ReadAll(in); string(got) != "0789" {
 			t.Errorf("the reader gets %q", got)
 		}

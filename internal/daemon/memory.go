@@ -67,7 +67,8 @@ func (w *memoryWatch) look() time.Duration {
 	w.kept = min(w.kept, now)
 	if now > max(w.share, w.kept+leastGarbage) {
 		w.collect()
-		if now = w.resident(); now > w.share && w.kept <= w.share {
+		now = w.resident()
+		if now > w.share && w.kept <= w.share {
 			w.log.Warn().Int64("bytes", now).Msg("the container's memory is nearly full; add memory, or lower the limits")
 		}
 		w.kept = now

@@ -156,7 +156,8 @@ func (d *Demo) reset() error {
 		_, err = d.open()
 	}
 	if err != nil {
-		if d.closeRound(); d.ctx.Err() == nil {
+		d.closeRound()
+		if d.ctx.Err() == nil {
 			d.failed <- fmt.Errorf("reset: %w", err)
 		}
 		return err

@@ -43,7 +43,8 @@ func (r *round) startNATS() (err error) {
 		port = server.RANDOM_PORT
 	}
 	n := &nats{ended: make(chan struct{})}
-	if n.dir, err = os.MkdirTemp("", "exchange-nats-"); err != nil {
+	n.dir, err = os.MkdirTemp("", "exchange-nats-")
+	if err != nil {
 		return fmt.Errorf("--nats: %w", err)
 	}
 	n.server, err = server.NewServer(&server.Options{Host: "127.0.0.1", Port: port, JetStream: true, StoreDir: n.dir,
@@ -52,7 +53,8 @@ func (r *round) startNATS() (err error) {
 		return errors.Join(fmt.Errorf("--nats: %w", err), os.Remove(n.dir))
 	}
 	ctx, n.cancel = context.WithCancel(ctx)
-	if n.server.Start(); !n.server.ReadyForConnections(time.Minute) {
+	n.server.Start()
+	if !n.server.ReadyForConnections(time.Minute) {
 		err = errors.New("--nats: the NATS server does not start; try another --base-port")
 	} else {
 		err = d.SetNATS(n.server.ClientURL())

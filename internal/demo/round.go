@@ -164,7 +164,8 @@ func (r *round) play(index int, opened chan<- error) {
 			case <-r.ctx.Done():
 			}
 		}})
-	switch warn(result); {
+	warn(result)
+	switch {
 	case !isOpen:
 		opened <- err
 	case err == nil:

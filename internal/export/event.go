@@ -367,10 +367,12 @@ func (row *event) setState(e *book.Event, in instrument) {
 		row.lastQuantity = e.LastQty * in.Lot
 	case book.Filled, book.TradeCancelled:
 		row.lastPrice, row.lastQuantity, row.tradeID = e.LastPrice*in.Tick, e.LastQty*in.Lot, e.Match
-		if row.fee = fee(e.Fee, in.Decimals); e.Kind == book.TradeCancelled {
+		row.fee = fee(e.Fee, in.Decimals)
+		if e.Kind == book.TradeCancelled {
 			row.fee = fee(-e.Fee, in.Decimals)
 		}
-		if row.liquidity = liquidity(e); !e.KnowsOrder() {
+		row.liquidity = liquidity(e)
+		if !e.KnowsOrder() {
 			row.orderType, row.timeInForce, row.quantity, row.filled, row.filledValue = "", "", 0, unknownValue, unknownValue
 		}
 	}

@@ -39,7 +39,8 @@ func writeTrades(t *testing.T, dir string, trades int) *venue {
 		}
 		v.now = v.now.Add(1237 * time.Nanosecond)
 		c := v.from(olga, order(ouchID(uint32(n+1), 'B', strconv.Itoa(n), "ACME"), book.Buy, abc, int64(10+n%4*10), price, book.ImmediateOrCancel))
-		if entry = append(entry, c); len(entry) == tradesPerEntry || n == trades-1 {
+		entry = append(entry, c)
+		if len(entry) == tradesPerEntry || n == trades-1 {
 			v.decide(entry...)
 			entry, v.events = entry[:0], v.events[:0]
 		}
@@ -70,7 +71,8 @@ func TestMemoryDoesNotGrowWithTheTrades(t *testing.T) {
 		must(t, err)
 		live = nil
 		trades, err := q.WriteTrades(t.Context(), format, io.Discard)
-		if must(t, err); trades.Trades != int64(count) || len(live) < 6 {
+		must(t, err)
+		if trades.Trades != int64(count) || len(live) < 6 {
 			t.Fatalf("%s: %d trades, %d reports of progress", format, trades.Trades, len(live))
 		}
 		// After three reports the market's tables are full, and a group of rows is written.

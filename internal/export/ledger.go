@@ -67,14 +67,16 @@ func (s *step) postings(opens bool, f func(*posting) error) error {
 	begins := slices.IndexFunc(s.Events, func(e book.Event) bool {
 		return e.Kind == book.SystemEventOccurred && e.Code == book.StartOfMessages && e.FeedSeq != 0
 	})
-	if s.at = max(begins, 0); (opens || begins >= 0) && s.selection.Symbol == "" {
+	s.at = max(begins, 0)
+	if (opens || begins >= 0) && s.selection.Symbol == "" {
 		if err := s.openingBalances(f); err != nil {
 			return err
 		}
 	}
 	for at, row := range ledger.RowsOf(s.Market, s.Events) {
 		p := posting{Row: ledger.Named(s.Market, row), feedSession: s.feedSession}
-		if s.at = at; row.Instrument != 0 {
+		s.at = at
+		if row.Instrument != 0 {
 			p.symbol = s.instrument(row.Instrument).Symbol
 		}
 		if !s.selectsOwner(p.Owner, row.Participant) || s.selection.Symbol != "" && s.selection.Symbol != p.symbol {
@@ -103,7 +105,8 @@ func (s *step) openingBalances(f func(*posting) error) error {
 	for number, of := range balances {
 		p := posting{Row: ledger.Row{Owner: m.Participant(uint16(number))}, feedSession: s.feedSession}
 		for _, currency := range slices.Sorted(maps.Keys(of)) {
-			if p.Time, p.Currency, p.Balance = m.Time(), currency, of[currency]; p.Balance == (book.Amount{}) ||
+			p.Time, p.Currency, p.Balance = m.Time(), currency, of[currency]
+			if p.Balance == (book.Amount{}) ||
 				!s.selectsOwner(p.Owner, uint16(number)) {
 				continue
 			}

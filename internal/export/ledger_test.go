@@ -80,12 +80,16 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 	restored, err := book.RestoreMarket(testLimits, v.market.AppendSnapshot(nil))
 	must(t, err)
 	for _, m := range []*book.Market{v.market, restored} {
-		reader, look := v.ledgerReader(), func(f func(*book.Market)) error { f(m); return nil }
+		reader, look := v.ledgerReader(), func(f func(*book.Market)) error {
+			f(m)
+			return nil
+		}
 		all := func(q ledger.Query) string {
 			var balances []string
 			for q.Participant, q.Currency, q.Limit = "FIRM1", "USD", 2; ; {
 				page, err := reader.List(look, q)
-				if must(t, err); len(page.Rows) == 0 {
+				must(t, err)
+				if len(page.Rows) == 0 {
 					return strings.Join(balances, " ") + page.Missing
 				}
 				for _, r := range page.Rows {
@@ -97,7 +101,10 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 		expect(t, all(ledger.Query{Transfers: true}), "790 1000")
 		expect(t, all(ledger.Query{Transfers: true, Kind: book.LedgerTransfer, Sign: -1}), "790")
 	}
-	without, look := ledger.NewReader(nil), func(f func(*book.Market)) error { f(restored); return nil }
+	without, look := ledger.NewReader(nil), func(f func(*book.Market)) error {
+		f(restored)
+		return nil
+	}
 	page, err := without.List(look, ledger.Query{Limit: 1})
 	must(t, err)
 	_, named, _ := strings.Cut(page.Missing, "the rows are complete from ")
@@ -134,7 +141,10 @@ func TestLedgerIDsJumpAtATakeOver(t *testing.T) {
 		reader := v.ledgerReader()
 		reader.Jumps = func() []ledger.Jump { return jumps }
 		between := func(low, high ledger.ID) (amounts string, ids []ledger.ID) {
-			page, err := reader.List(func(f func(*book.Market)) error { f(m); return nil },
+			page, err := reader.List(func(f func(*book.Market)) error {
+				f(m)
+				return nil
+			},
 				ledger.Query{Participant: "FIRM1", Low: low, High: high, Limit: 9})
 			must(t, err)
 			for _, r := range slices.Backward(page.Rows) {

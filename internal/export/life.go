@@ -75,7 +75,8 @@ func (q *Query) Lives(ctx context.Context, id string) (*Lives, error) {
 		if err != nil {
 			return nil, err
 		}
-		if covered.Open = whole.Open; whole.To.After(covered.To) {
+		covered.Open = whole.Open
+		if whole.To.After(covered.To) {
 			covered.To = whole.To
 		}
 		for _, part := range whole.Missing {
@@ -169,14 +170,16 @@ func (s *search) take(e *event) error {
 			return nil
 		}
 		l = &life{orderID: e.orderID}
-		if s.lives = append(s.lives, l); e.orderID != 0 {
+		s.lives = append(s.lives, l)
+		if e.orderID != 0 {
 			s.orders[e.orderID] = l
 		}
 	}
 	if e.filled == unknownValue && len(l.events) > 0 && l.last().filled != unknownValue {
 		e.continueFrom(l.last())
 	}
-	if s.events++; s.events > mostLifeEvents && len(l.events) > 1 {
+	s.events++
+	if s.events > mostLifeEvents && len(l.events) > 1 {
 		s.moreEvents, l.events = true, l.events[:len(l.events)-1] // the newest state stays
 	}
 	l.events = append(l.events, *e)

@@ -86,7 +86,8 @@ func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) 
 	defer os.RemoveAll(unfinished)
 	var files [len(lostFiles)]*os.File
 	for i, name := range lostFiles {
-		if files[i], err = os.Create(filepath.Join(unfinished, name)); err != nil {
+		files[i], err = os.Create(filepath.Join(unfinished, name))
+		if err != nil {
 			return err
 		}
 		defer files[i].Close() // the writers sync
@@ -101,8 +102,11 @@ func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) 
 	}
 	result, err := reader.Replay(ctx, records.Span{First: l.First, Last: l.Last}, records.Visitor{
 		Loaded: func(m *book.Market) { t.step.parties, t.step.sessionsOfOrders = newParties(m), nil },
-		Before: func(s *records.Step) error { t.transferOf(s); return nil }, // a record may have begun
-		Step:   t.take,
+		Before: func(s *records.Step) error {
+			t.transferOf(s)
+			return nil
+		}, // a record may have begun
+		Step: t.take,
 	})
 	if err == nil && len(result.Missing) > 0 {
 		err = &MissingError{Sentences(result.Missing)}

@@ -30,7 +30,8 @@ func newSyncingWriter(out io.Writer) *syncingWriter {
 
 func (w *syncingWriter) Write(b []byte) (int, error) {
 	n, err := w.out.Write(b)
-	if w.unsynced += n; err == nil && w.unsynced >= syncEvery {
+	w.unsynced += n
+	if err == nil && w.unsynced >= syncEvery {
 		err = w.sync()
 	}
 	return n, err
@@ -38,7 +39,8 @@ func (w *syncingWriter) Write(b []byte) (int, error) {
 
 // sync also finds a full disk that a file system reports late.
 func (w *syncingWriter) sync() error {
-	if w.unsynced = 0; w.file == nil {
+	w.unsynced = 0
+	if w.file == nil {
 		return nil
 	}
 	defer disk.DropCache(w.file)

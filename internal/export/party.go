@@ -86,7 +86,8 @@ func (p *parties) of(e *book.Event, session uint16, suffix string) party {
 		key.firm, key.group = r.Tags.Text(ouch.TagFirm), uint16(r.Tags.Number(ouch.TagGroupID))
 	}
 	var known bool
-	if who.carried, known = p.carried[key]; !known {
+	who.carried, known = p.carried[key]
+	if !known {
 		if len(p.carried) == mostCarried {
 			clear(p.carried)
 		}

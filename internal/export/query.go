@@ -67,7 +67,8 @@ func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Wri
 	totals, row := tradeTotals{}, new(trade)
 	var cancels int64
 	write := func(t *trade) error {
-		if totals.add(t); t.kind == tradeCancel {
+		totals.add(t)
+		if t.kind == tradeCancel {
 			cancels++
 		}
 		return w.write(t)
@@ -122,7 +123,8 @@ type step struct {
 // enter makes a command the present one, and tells whether feedSession has changed.
 func (s *step) enter(next *records.Step) (renamed bool) {
 	s.Step = next
-	if renamed = next.Session != s.session || !next.History.Equal(s.history); renamed {
+	renamed = next.Session != s.session || !next.History.Equal(s.history)
+	if renamed {
 		s.session, s.history = next.Session, next.History
 		s.feedSession, s.execSuffix = records.ServedAs(s.session, s.history), records.ExecIDSuffix(s.history)
 		s.parties = newParties(next.Market) // a new day frees numbers of sessions and of details
@@ -229,7 +231,8 @@ func headsOf[T any](columns []column[T]) []table.Column {
 func (w *rowWriter[T]) write(row *T) error {
 	d := w.units(row)
 	for i := range w.columns {
-		switch w.values[i] = w.columns[i].value(row); w.columns[i].kind {
+		w.values[i] = w.columns[i].value(row)
+		switch w.columns[i].kind {
 		case table.Price:
 			w.values[i] = w.values[i].WithPlaces(d.Price())
 		case table.Amount:

@@ -256,7 +256,8 @@ func checkName(what, name string, known []string) error {
 	}
 	hint := spelling.Hint(name, known)
 	if hint == "" && len(known) > 0 {
-		if hint = "; they have " + strings.Join(known[:min(len(known), namesShown)], ", "); len(known) > namesShown {
+		hint = "; they have " + strings.Join(known[:min(len(known), namesShown)], ", ")
+		if len(known) > namesShown {
 			hint += fmt.Sprintf(" and %d more", len(known)-namesShown)
 		}
 	}

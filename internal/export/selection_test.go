@@ -30,7 +30,8 @@ func TestSelections(t *testing.T) {
 		{Day: "DAY2", From: "03:00", To: "04:00"}: "",
 	} {
 		got, trades := v.trades(s, "trade_id")
-		if got = strings.Join(strings.Fields(got), " "); got != want || len(trades.Missing) > 0 {
+		got = strings.Join(strings.Fields(got), " ")
+		if got != want || len(trades.Missing) > 0 {
 			t.Errorf("%+v: trades %q, want %q; missing: %q", s, got, want, trades.Missing)
 		}
 	}
@@ -75,10 +76,12 @@ func TestAnAnswerNamesWhatItLacks(t *testing.T) {
 	v := threeDays(t)
 	v.damage("mine")
 	got, trades := v.trades(Selection{Day: AllDays}, "trade_id")
-	if expect(t, got, "1\n3\n4"); len(trades.Missing) != 1 || !strings.Contains(trades.Missing[0], "is damaged") {
+	expect(t, got, "1\n3\n4")
+	if len(trades.Missing) != 1 || !strings.Contains(trades.Missing[0], "is damaged") {
 		t.Errorf("missing: %q", trades.Missing)
 	}
-	if _, trades = v.trades(Selection{Day: "DAY3"}, ""); len(trades.Missing) > 0 {
+	_, trades = v.trades(Selection{Day: "DAY3"}, "")
+	if len(trades.Missing) > 0 {
 		t.Errorf("a whole day lacks %q", trades.Missing)
 	}
 }
@@ -93,7 +96,8 @@ func TestAReplicaThatIsBehindLacksThePresentOnly(t *testing.T) {
 		q, err := all.Query(t.Context(), Selection{Day: day})
 		must(t, err)
 		trades, err := q.WriteTrades(t.Context(), table.CSV, new(bytes.Buffer))
-		if must(t, err); len(trades.Missing) != lacks {
+		must(t, err)
+		if len(trades.Missing) != lacks {
 			t.Errorf("%s lacks %q", day, trades.Missing)
 		}
 	}

@@ -117,7 +117,8 @@ func (r *Records) directory(ctx context.Context) (*directory, error) {
 		if err != nil {
 			return nil, err
 		}
-		if missing = append(missing, result.Missing...); result.Market != nil {
+		missing = append(missing, result.Missing...)
+		if result.Market != nil {
 			r.newest = directoryOf(result.Market)
 		}
 	}

@@ -27,7 +27,8 @@ func TestTheFolderOfOneDayAnswersAndNamesWhatItLacks(t *testing.T) {
 		Warn: func(warning string) { t.Error(warning) },
 	}).Keep(j)
 	folders, err := filepath.Glob(filepath.Join(v.dir, records.Dir, "*-DAY2"))
-	if must(t, err); len(folders) != 1 {
+	must(t, err)
+	if len(folders) != 1 {
 		t.Fatalf("the folders of the day: %q", folders)
 	}
 	all, err := Open(Source{Places: folders})

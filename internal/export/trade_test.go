@@ -82,7 +82,8 @@ func randomDays(t *testing.T) *venue {
 		case kind < 9 && session != olga:
 			c = book.Command{Kind: book.Replace, ClientID: id, OrigID: name(fmt.Sprint("n", n-random.IntN(20))), Qty: c.Qty, Price: c.Price}
 		}
-		if v.send(session, c); n%2000 == 0 && n < 6000 {
+		v.send(session, c)
+		if n%2000 == 0 && n < 6000 {
 			v.newDay(fmt.Sprint("DAY", 1+n/2000))
 		} else if n%700 == 0 {
 			v.snapshot()

@@ -46,7 +46,8 @@ type venue struct {
 }
 
 func must(t testing.TB, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -249,7 +250,8 @@ func pick(t testing.TB, text *bytes.Buffer, columns string) string {
 }
 
 func expect(t *testing.T, got, want string) {
-	if t.Helper(); strings.TrimSpace(got) != strings.TrimSpace(want) {
+	t.Helper()
+	if strings.TrimSpace(got) != strings.TrimSpace(want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -136,7 +136,8 @@ func AppendUnsigned(dst []byte, units uint64, places, least int) []byte {
 // appendUnusual is AppendUnsigned for negative places, and for more than 8.
 func appendUnusual(dst []byte, units uint64, places, least int) []byte {
 	if places < 0 {
-		if dst = AppendWhole(dst, units); units == 0 {
+		dst = AppendWhole(dst, units)
+		if units == 0 {
 			return dst
 		}
 		return append(dst, "000000000000000000"[:-places]...)

@@ -42,7 +42,8 @@ func TestAppendAgreesWithALibrary(t *testing.T) {
 	for range 20_000 {
 		places := r.IntN(MaxPlaces + 1)
 		least, units := r.IntN(places+1), r.Int64()>>r.IntN(64)
-		if units -= units % One(r.IntN(places+1)); r.IntN(4) == 0 {
+		units -= units % One(r.IntN(places+1))
+		if r.IntN(4) == 0 {
 			units = -units
 		}
 		want := decimal.New(units, int32(-places)).StringFixed(int32(max(least, Needed(units, places))))

@@ -40,7 +40,8 @@ func (c *ouchClient) CaughtUp() bool {
 		at := max(e.on.Monotonic(), e.barriers.reached.Load()+1)
 		barrier := book.Command{Kind: book.Tick, Code: barrierCode, InSeq: uint64(at)}
 		barrier.SetGateway(e.cfg.ID)
-		if c.barrier.Store(at); !e.Submit(&barrier) {
+		c.barrier.Store(at)
+		if !e.Submit(&barrier) {
 			c.barrier.Store(0) // the next Tick tries again
 			return false
 		}

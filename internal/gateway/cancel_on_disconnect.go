@@ -151,7 +151,8 @@ func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, ch
 		return q
 	}
 	c := book.GatewayCommand(book.GatewayChecked, gateway, book.GatewayStream{})
-	if c.Session = session; !checking {
+	c.Session = session
+	if !checking {
 		delete(l.sent, session)
 		return append(q, c)
 	}
@@ -179,7 +180,8 @@ func (l *logonChecks) follow(c *book.Command, own int) {
 		for session := range l.by {
 			l.by[session] &^= bit
 		}
-		if l.again = l.again || c.Code != book.GatewayCloses; c.Gateway() == own {
+		l.again = l.again || c.Code != book.GatewayCloses
+		if c.Gateway() == own {
 			clear(l.by) // it may have taken a state since it saw them
 		}
 	}

@@ -125,7 +125,8 @@ func (e *Entry) Listen() error {
 	if err := cmp.Or(e.fix.listenForRings(ringlink.FIX), e.ouch.listenForRings(ringlink.OUCH)); err != nil {
 		return err
 	}
-	if e.feed, err = eventloop.NewRelay(e.on.WakeFeed); err != nil {
+	e.feed, err = eventloop.NewRelay(e.on.WakeFeed)
+	if err != nil {
 		return err
 	}
 	return e.loops.Open()

@@ -99,7 +99,10 @@ func TestAnAddressHasOnePlaceInTheQueueForHashes(t *testing.T) {
 	var guessed atomic.Int32
 	var all sync.WaitGroup
 	for range 20 {
-		all.Go(func() { check("wrong", bad); guessed.Add(1) })
+		all.Go(func() {
+			check("wrong", bad)
+			guessed.Add(1)
+		})
 	}
 	time.Sleep(20 * time.Millisecond)
 	if !check("right", good) || !check("right", bad) || guessed.Load() != 0 {

@@ -54,7 +54,8 @@ func (v marketView) Trades(instrument uint16, cursor uint64, n int) (trades []fi
 func (v marketView) State(instrument uint16) (state, phase byte) {
 	v.e.on.Read(func() {
 		m := v.e.on.Market()
-		if phase = m.Phase(); instrument != 0 {
+		phase = m.Phase()
+		if instrument != 0 {
 			state = m.Instrument(m.Current(instrument)).State
 		}
 	})

@@ -140,7 +140,10 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	back.seq = callers["CLIENT1"].seq
 	back.send("A", logon)
 	v.awaitLogon(1)
-	await(t, "CLIENT2's orders are cancelled", func() bool { v.pass(time.Hour); return v.orders(2) == 0 })
+	await(t, "CLIENT2's orders are cancelled", func() bool {
+		v.pass(time.Hour)
+		return v.orders(2) == 0
+	})
 	if v.orders(1) != 1 {
 		t.Error("CLIENT1 has lost its order while its password was being checked")
 	}
@@ -177,7 +180,10 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	back.send("A", logon)
 	v.awaitLogon(1)
 	v.e.fix.disconnectAll("another replica leads")
-	await(t, "the session is absent, and its orders are cancelled", func() bool { v.pass(time.Hour); return v.orders(1) == 0 })
+	await(t, "the session is absent, and its orders are cancelled", func() bool {
+		v.pass(time.Hour)
+		return v.orders(1) == 0
+	})
 	resume()
 }
 

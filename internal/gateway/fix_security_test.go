@@ -178,7 +178,8 @@ func TestSlowFIXClientLosesNothing(t *testing.T) {
 			if r.Seq > next { // what came too early comes again
 				continue
 			}
-			if next = r.Seq + 1; r.Is("4") {
+			next = r.Seq + 1
+			if r.Is("4") {
 				next = r.NewSeqNo
 			}
 			if r.Is("5") || r.Is("3") || r.Is("j") {
@@ -202,7 +203,8 @@ func TestSlowFIXClientLosesNothing(t *testing.T) {
 			}
 			if b := client.Bytes(); len(b) > 0 {
 				n, err := conn.Write(b[:min(len(b), 32<<10)])
-				if client.Sent(n); err != nil {
+				client.Sent(n)
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

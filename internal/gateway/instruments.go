@@ -88,7 +88,8 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 	if entry.Decimals.WithFee(0) != 0 {
 		t.hasDecimals.Store(true)
 	}
-	if t.byNumber[number].Store(in); newest {
+	t.byNumber[number].Store(in)
+	if newest {
 		t.index(&t.byName, in, nameOf, m)
 		t.index(&t.byFeedSymbol, in, feedSymbolOf, m)
 	}

@@ -186,7 +186,8 @@ func TestDropCopiesFollowTheState(t *testing.T) {
 		second.send("D", "11=FIRM2-"+firm+"|"+restingBuy)
 		second.expect("35=8", "150=0")
 		copies.expect("35=8", "11="+firm+"-"+firm)
-		if v.putSession(logon.FIXSession{Sender: "COPY", Participant: "FIRM2", DropCopy: true}); firm == "FIRM1" {
+		v.putSession(logon.FIXSession{Sender: "COPY", Participant: "FIRM2", DropCopy: true})
+		if firm == "FIRM1" {
 			copies.expect("35=5", "58="+book.SessionMoved.String())
 		}
 	}
@@ -215,7 +216,10 @@ func (r *reader) rest(number uint32) (answer ouch.Report) {
 		Price: 10_0000, TimeInForce: ouch.TIFDay, Display: 'Y', Capacity: 'P', Sweep: 'N', Cross: 'N', ClOrdID: ouch.MakeClOrdID("x")}
 	q.Tags.SetText(ouch.TagFirm, ouch.MakeFirm("ONE"))
 	_, _ = r.conn.Write(soupbin.AppendPacket(nil, soupbin.Unsequenced, q.AppendTo(nil)))
-	r.read(func(_ uint64, report *ouch.Report) bool { answer = *report; return report.UserRefNum == number })
+	r.read(func(_ uint64, report *ouch.Report) bool {
+		answer = *report
+		return report.UserRefNum == number
+	})
 	return answer
 }
 
@@ -227,7 +231,8 @@ func (r *reader) last() string {
 	var all []string
 	for rest = append(r.in, rest...); len(rest) > 0 && err == nil; {
 		var n int
-		switch _, n, err = soupbin.Next(rest, soupbin.MaxPayload); rest[2] {
+		_, n, err = soupbin.Next(rest, soupbin.MaxPayload)
+		switch rest[2] {
 		case byte(soupbin.Debug):
 			all = append(all, string(rest[2:n]))
 		case byte(soupbin.ServerHeartbeat):
@@ -256,7 +261,8 @@ func TestOUCHAccountsFollowTheState(t *testing.T) {
 	if r == nil || v.tryLogin("NEW", "first") != nil || r.rest(1).Type != ouch.Accepted {
 		t.Fatal("a connection must keep the settings of its login, and the next login must have the new ones")
 	}
-	if r = v.tryLogin("NEW", "second"); r.rest(2).Type != ouch.Rejected {
+	r = v.tryLogin("NEW", "second")
+	if r.rest(2).Type != ouch.Rejected {
 		t.Error("the account may still name its former firm")
 	}
 	v.remove("New")
@@ -280,7 +286,8 @@ func TestUnreadableSettingsRefuseTheLogon(t *testing.T) {
 	v := openVenue(t, &log, func(*Config) {})
 	v.record(book.SessionChange{SessionSpec: book.SessionSpec{Name: "CLIENT1>EXCHANGE", Protocol: book.FIX,
 		Participant: "FIRM1", Settings: `{"later":true}`}})
-	if v.refuses("CLIENT1", fixLogon); !strings.Contains(log.String(), "does not know the stored setting later") {
+	v.refuses("CLIENT1", fixLogon)
+	if !strings.Contains(log.String(), "does not know the stored setting later") {
 		t.Errorf("the log has %s", log.String())
 	}
 }

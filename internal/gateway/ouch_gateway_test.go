@@ -154,7 +154,8 @@ func TestOUCHClientIsToldBusy(t *testing.T) {
 			if err != nil || n == 0 {
 				t.Fatalf("%q: %v", b, err)
 			}
-			if b = b[n:]; p.Type == soupbin.Debug {
+			b = b[n:]
+			if p.Type == soupbin.Debug {
 				r.text = append(r.text, string(p.Payload))
 			}
 		}
@@ -186,7 +187,8 @@ func TestOUCHAccountIsTakenOver(t *testing.T) {
 		r.login(v.dial())
 		packets := orderPackets(1, orders)
 		go func() { _, _ = r.conn.Write(packets) }()
-		if last = r; round < 3 {
+		last = r
+		if round < 3 {
 			r.letIn()
 			time.Sleep(time.Duration(round) * time.Millisecond)
 		}
@@ -264,7 +266,10 @@ func TestOUCHOrdersOfTheAbsentAreCancelled(t *testing.T) {
 		for v.e.connected(session) {
 			time.Sleep(time.Millisecond)
 		}
-		kept := func() (next uint64) { _, next = v.e.on.Reports.Kept(session); return next }
+		kept := func() (next uint64) {
+			_, next = v.e.on.Reports.Kept(session)
+			return next
+		}
 		for end := time.Now().Add(time.Minute); grace < time.Hour && kept() == 3 && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}

@@ -75,7 +75,10 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	back := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}
 	back.login(v.dial())
 	v.awaitLogon(account)
-	await(t, "the order of the account that stays away is cancelled", func() bool { v.pass(time.Hour); return v.orders(other) == 0 })
+	await(t, "the order of the account that stays away is cancelled", func() bool {
+		v.pass(time.Hour)
+		return v.orders(other) == 0
+	})
 	if v.orders(account) != 1 {
 		t.Error("an account has lost its order while its password was being checked")
 	}

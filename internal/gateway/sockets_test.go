@@ -96,7 +96,10 @@ func TestOrdersComeInPieces(t *testing.T) {
 func TestOrdersBeforeTheEndCount(t *testing.T) {
 	onAllPaths(t, func(t *testing.T, v *venue, connect func(func(net.Conn) net.Conn) *fixCaller) {
 		var socket *net.TCPConn
-		c := connect(func(c net.Conn) net.Conn { socket = c.(*net.TCPConn); return c })
+		c := connect(func(c net.Conn) net.Conn {
+			socket = c.(*net.TCPConn)
+			return c
+		})
 		v.e.loops.Holder(1).Visit(func(eventloop.Adapter) {
 			for n := range 10 {
 				c.send("D", numberedOrder(n))

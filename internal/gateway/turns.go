@@ -32,7 +32,8 @@ func (t *turns[K]) take(key K, atOnce int) (end func()) {
 		<-one.acting
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if one.users--; one.users == 0 {
+		one.users--
+		if one.users == 0 {
 			delete(t.of, key)
 		}
 	}

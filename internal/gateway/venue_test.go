@@ -229,7 +229,10 @@ func (v *venue) apply(c *book.Command) {
 func (v *venue) do(f func()) bool {
 	done := make(chan struct{})
 	select {
-	case v.requests <- func() { f(); close(done) }:
+	case v.requests <- func() {
+		f()
+		close(done)
+	}:
 	case <-v.stopped:
 		return false
 	}

@@ -87,7 +87,8 @@ func (d *DayWriter) Observe(m *book.Market, events []book.Event) {
 			d.write(d.feed, d.packet)
 		}
 	}
-	if d.count++; d.books != nil && d.every > 0 && d.count%d.every == 0 {
+	d.count++
+	if d.books != nil && d.every > 0 && d.count%d.every == 0 {
 		d.text = replicaapi.AppendBooks(d.text[:0], m)
 		d.write(d.books, fmt.Appendf(nil, "# after %d %d %08x\n", d.last, bytes.Count(d.text, []byte("\n")), crc32.ChecksumIEEE(d.text)))
 	}

@@ -59,7 +59,8 @@ func (row Row) of(c *book.Command) Row {
 	case book.SetPhase:
 		row.Code = book.TradingPhase(c.Code).String()
 	case book.CallTimer:
-		if row.Code = "end"; c.Expire == 0 {
+		row.Code = "end"
+		if c.Expire == 0 {
 			row.Code = "indication"
 		}
 	case book.CaptureTrades: // its other fields are no lots and ticks

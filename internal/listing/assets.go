@@ -32,7 +32,8 @@ func (a *Assets) Add(t Terms) {
 // AddRemoved adds an instrument that has no product id any more, but whose currencies are held.
 func (a *Assets) AddRemoved(t Terms) {
 	base, quote := t.moves(a.currency)
-	if a.currencies[quote] = cmp.Or(a.currencies[quote], t.Name); t.isShare(a.currency) {
+	a.currencies[quote] = cmp.Or(a.currencies[quote], t.Name)
+	if t.isShare(a.currency) {
 		a.shares[base] = t.Name
 	} else {
 		a.currencies[base] = cmp.Or(a.currencies[base], t.Name)

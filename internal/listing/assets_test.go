@@ -59,7 +59,8 @@ func TestAnInstrumentOfAFileNamesWhatItsTradesMove(t *testing.T) {
 		terms, err := NewSet("USD", nil).Resolve(Spec{Symbol: symbol, Tick: "0.01"})
 		base, quote := terms.Currencies()
 		named := cmp.Or(base, symbol) + " " + cmp.Or(quote, "USD")
-		if base, quote = terms.moves("USD"); err != nil || named != want || base+" "+quote != want {
+		base, quote = terms.moves("USD")
+		if err != nil || named != want || base+" "+quote != want {
 			t.Errorf("%s names %s, and moves %s %s, %v; want %s", symbol, named, base, quote, err, want)
 		}
 	}

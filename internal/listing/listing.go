@@ -99,7 +99,8 @@ type parser struct {
 func (set *Set) Resolve(s Spec) (Terms, error) {
 	p := &parser{spec: s}
 	var err error
-	if p.Terms, p.listed = set.byName[s.Symbol]; p.listed {
+	p.Terms, p.listed = set.byName[s.Symbol]
+	if p.listed {
 		err = set.checkFixed(p)
 	} else {
 		err = set.parseFixed(p)
@@ -117,7 +118,8 @@ func (set *Set) Resolve(s Spec) (Terms, error) {
 // parse parses the chosen fields, up to the first error.
 func (p *parser) parse(chosen func(Field) bool) error {
 	for _, f := range Fields {
-		if p.key = f.Key; chosen(f) && f.parse != nil {
+		p.key = f.Key
+		if chosen(f) && f.parse != nil {
 			if err := f.parse(p, p.spec.text(f.Key)); err != nil {
 				return err
 			}
@@ -140,7 +142,8 @@ func (set *Set) parseFixed(p *parser) (err error) {
 	if other, taken := set.feedSymbols[p.Symbol]; taken {
 		return p.spec.invalid("feed_symbol", p.Symbol, "%s has that name on the feed; set another feed_symbol", other)
 	}
-	if p.Decimals, err = p.spec.decimals(); err != nil {
+	p.Decimals, err = p.spec.decimals()
+	if err != nil {
 		return err
 	}
 	if set.FineFees {

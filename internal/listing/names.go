@@ -56,7 +56,8 @@ func (t Terms) likeShare() bool {
 // Product returns the halves of the instrument's id on REST and WebSocket. Trading libraries
 // divide the id at a dash, so the base has none. An empty base leaves the id to the feed symbol.
 func (t Terms) Product() (base, quote string) {
-	if base, quote = t.idCurrencies(); base == "" && !t.likeShare() {
+	base, quote = t.idCurrencies()
+	if base == "" && !t.likeShare() {
 		base = strings.NewReplacer("-", "_", "/", "_").Replace(t.Name)
 	}
 	return base, quote
@@ -91,21 +92,24 @@ func validSymbol(symbol string, longest int) bool {
 const symbolHint = "use 1 to %d ASCII characters, without blanks and ="
 
 func (p *parser) name(text string) error {
-	if p.Name = text; !validSymbol(text, MaxName) {
+	p.Name = text
+	if !validSymbol(text, MaxName) {
 		return &Error{p.key, fmt.Sprintf("symbol %q: "+symbolHint, text, MaxName)}
 	}
 	return nil
 }
 
 func (p *parser) feedSymbol(text string) error {
-	if p.Symbol = text; text != "" && !validSymbol(text, book.MaxSymbol) {
+	p.Symbol = text
+	if text != "" && !validSymbol(text, book.MaxSymbol) {
 		return p.invalid(text, symbolHint, book.MaxSymbol)
 	}
 	return nil
 }
 
 func (p *parser) currency(code *string, text string) error {
-	if *code = text; text != "" && !currencyCode.MatchString(text) {
+	*code = text
+	if text != "" && !currencyCode.MatchString(text) {
 		return p.invalid(text, "use 1 to %d letters, digits, points and underscores", MaxName)
 	}
 	return nil

@@ -103,7 +103,8 @@ func (t Terms) HighestPrice() int64 { return book.MaxFeedPrice / t.Tick * t.Tick
 
 // minValue parses the least value of an order. An empty text removes it.
 func (p *parser) minValue(text string) error {
-	if p.MinValue = 0; text == "" {
+	p.MinValue = 0
+	if text == "" {
 		return nil
 	}
 	d, places, err := p.spec.number(p.key, text)

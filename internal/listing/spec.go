@@ -48,7 +48,8 @@ func (s *Spec) setText(key, text string) {
 	whole, err := strconv.ParseInt(text, 10, 64)
 	switch field := s.field(key).(type) {
 	case *any:
-		if *field = text; err == nil {
+		*field = text
+		if err == nil {
 			*field = whole
 		}
 	case **int:

@@ -38,7 +38,8 @@ type Process struct {
 // Start runs the command as the replica with the given id.
 func (c Command) Start(id int) (_ *Process, err error) {
 	if c.Program == "" {
-		if c.Program, err = os.Executable(); err != nil {
+		c.Program, err = os.Executable()
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -52,7 +53,8 @@ func (c Command) Start(id int) (_ *Process, err error) {
 	// A Ctrl-C at the terminal goes to the parent alone, which then stops the replicas in order.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !c.SameSession, Setpgid: c.SameSession}
 	continueAtParentsDeath(p.cmd.SysProcAttr)
-	if p.leash, err = p.cmd.StdinPipe(); err != nil {
+	p.leash, err = p.cmd.StdinPipe()
+	if err != nil {
 		return nil, err
 	}
 	started := make(chan error)

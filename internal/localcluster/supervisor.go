@@ -79,11 +79,13 @@ func (s *Supervisor) replace(id int, previous *Process) error {
 
 // watch starts the replica again some time after it died.
 func (s *Supervisor) watch(p *Process) {
-	if <-p.exited; closed(s.stopping) {
+	<-p.exited
+	if closed(s.stopping) {
 		return
 	}
 	again := s.options.RestartAfter > 0 && !s.Held(p.ID)
-	if s.options.Died(p, again); !again {
+	s.options.Died(p, again)
+	if !again {
 		return
 	}
 	select {

@@ -78,7 +78,8 @@ func (o Operator) Text() string {
 // ParseOperator is the inverse of Text.
 func ParseOperator(name, text string) (o Operator, err error) {
 	err = decodeSettings(text, &o)
-	if o.Name = name; err == nil {
+	o.Name = name
+	if err == nil {
 		err = o.Check()
 	}
 	return o, err

@@ -82,7 +82,8 @@ func memoryGroups(cgroup, mountinfo string) (dirs []string) {
 			}
 			below, _ := strings.CutPrefix(parts[2]+"/", strings.TrimSuffix(m.group, "/")+"/")
 			for at := path.Clean("/" + below); ; at = path.Dir(at) {
-				if dirs = append(dirs, path.Join(m.dir, at)); at == "/" {
+				dirs = append(dirs, path.Join(m.dir, at))
+				if at == "/" {
 					break
 				}
 			}

@@ -63,7 +63,8 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	if r.verb == "apply" && !r.yes && slices.ContainsFunc(changes, h.mayUndo) {
 		p.NeedsYes = "the file would " + strings.Join(p.Left, ", and ")
 	}
-	switch p.DryRun = r.dryRun; {
+	p.DryRun = r.dryRun
+	switch {
 	case r.dryRun && len(changes) > 0 && p.awaits(r, changes[0]) == 0:
 		_ = h.checkLeaving(p, changes[0])                     // the real change may wait for what is missing now
 		return p, classify(h.Replica.CheckChange(changes[0])) // the later ones depend on it
@@ -74,7 +75,8 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 			"If the cluster's members are right, correct the file by admin member list, or apply a copy without members", p.NeedsYes)
 	}
 	for _, c := range changes {
-		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
+		p.Awaited = p.awaits(r, c)
+		if p.Awaited != 0 {
 			return p, nil
 		}
 		err := h.checkLeaving(p, c)
@@ -267,7 +269,8 @@ func (h *Host) MoveEdited(before, file []Member) (done []string, err error) {
 			addresses[key] += "" // an empty one is removed
 		}
 		p, err := h.Round(&Request{verb: "move", id: m.ID, addresses: addresses})
-		if done = append(done, p.Done...); err != nil {
+		done = append(done, p.Done...)
+		if err != nil {
 			return done, err
 		}
 	}

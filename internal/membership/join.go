@@ -55,7 +55,8 @@ func WriteOwnFile(dir string, id int, join string, more map[string]string) (path
 	for key, value := range more {
 		table := keys
 		if name, rest, nested := strings.Cut(key, "."); nested && value != "" {
-			if table, _ = keys[name].(map[string]any); table == nil {
+			table, _ = keys[name].(map[string]any)
+			if table == nil {
 				table = map[string]any{}
 			}
 			keys[name], key = table, rest

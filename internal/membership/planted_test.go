@@ -12,7 +12,8 @@ import (
 func TestPlantedBugsAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{"a member hands out its own settings", "a host takes the settings of the member that it asks"} {
-		if planted.Plant(bug); len(wrongSettings(t)) == 0 {
+		planted.Plant(bug)
+		if len(wrongSettings(t)) == 0 {
 			t.Errorf("%s: not found", bug)
 		}
 	}

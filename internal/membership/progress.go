@@ -167,7 +167,8 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 				show("done: " + text)
 			}
 			row := p.row(p.Awaited)
-			if answered = time.Now(); row.advances(before) || len(p.Done) > 0 {
+			answered = time.Now()
+			if row.advances(before) || len(p.Done) > 0 {
 				heard = answered
 			}
 			before = row
@@ -176,7 +177,8 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 				note, shown = row.Note, time.Now()
 			}
 			done = append(done, p.Done...)
-			if p.Done = done; len(p.Left) == 0 && (p.Awaited == 0 || wait == 0 && row.Role == down && time.Since(heard) > defaultWait) {
+			p.Done = done
+			if len(p.Left) == 0 && (p.Awaited == 0 || wait == 0 && row.Role == down && time.Since(heard) > defaultWait) {
 				return p, nil
 			}
 			if limit := cmp.Or(wait, longWait); time.Since(heard) > limit && row.Role != down {

@@ -159,7 +159,8 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 		case !known[key]:
 			err = fmt.Errorf("there is no such parameter; see admin member %s --help", v.Name)
 		case flags[key] != nil:
-			if *flags[key], err = strconv.ParseBool(value); err != nil {
+			*flags[key], err = strconv.ParseBool(value)
+			if err != nil {
 				err = fmt.Errorf("%q; write true or false", value)
 			}
 		case key == SiteKey:
@@ -182,7 +183,8 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 	case VotersKey:
 		r.voters, err = ParseVoters(query.Get(VotersKey))
 	case IDKey:
-		if r.id, err = strconv.Atoi(query.Get(IDKey)); err != nil || r.id < 1 || r.id > MaxID {
+		r.id, err = strconv.Atoi(query.Get(IDKey))
+		if err != nil || r.id < 1 || r.id > MaxID {
 			return r, fmt.Errorf("%q is not a member id; ids are 1 to %d", query.Get(IDKey), MaxID)
 		}
 	}
@@ -220,7 +222,8 @@ func (p *Program) wanted(r *Request, now List) (all []Member, err error) {
 	switch {
 	case r.verb == "add" && !exists:
 		m = Member{ID: r.id, Voter: r.voter}
-		if m.Addresses, err = p.newAddresses(r, all); err != nil {
+		m.Addresses, err = p.newAddresses(r, all)
+		if err != nil {
 			return nil, err
 		}
 	case r.verb == "remove" && (exists || r.again):
@@ -228,7 +231,8 @@ func (p *Program) wanted(r *Request, now List) (all []Member, err error) {
 	case !exists:
 		return nil, fmt.Errorf("there is no member %d; see admin member list", r.id)
 	case r.verb == "add":
-		if m.Addresses = p.movedAddresses(r, m); len(changedKeys(m, old)) > 0 || m.Voter != r.voter || r.site != nil && *r.site != m.Site {
+		m.Addresses = p.movedAddresses(r, m)
+		if len(changedKeys(m, old)) > 0 || m.Voter != r.voter || r.site != nil && *r.site != m.Site {
 			return nil, fmt.Errorf("member %d exists already, at %s; choose another id, or use admin member move, promote or demote",
 				r.id, p.State(old))
 		}

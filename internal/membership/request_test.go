@@ -92,7 +92,8 @@ func TestDriveRepeats(t *testing.T) {
 	var shown, again []string
 	p, err := Drive(t.Context(), url.Values{}, func(query url.Values) (p *Progress, err error) {
 		again = append(again, query.Get(againKey))
-		if p, rounds = rounds[0], rounds[1:]; p == nil {
+		p, rounds = rounds[0], rounds[1:]
+		if p == nil {
 			return nil, ErrNoLeader
 		}
 		return p, nil

@@ -37,7 +37,8 @@ var durabilities = []any{replica.DurabilityNone, replica.DurabilityMemory, repli
 // Settings returns a member's answer at SettingsPath. own are the settings of its file. copyFile is
 // the SettingsFile of a member that has joined, and otherwise empty. h is nil while it starts.
 func Settings(own []byte, copyFile string, h *Host) (text []byte, err error) {
-	if text = own; copyFile != "" && !planted.Bug("a member hands out its own settings") {
+	text = own
+	if copyFile != "" && !planted.Bug("a member hands out its own settings") {
 		if text, err = os.ReadFile(copyFile); errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%w; ask another member, or start this one again", err)
 		} else if err != nil {
@@ -99,7 +100,8 @@ func (p *Program) askVoters(ctx context.Context, own *replica.Config, voters []M
 			if err == nil && keys["cluster"] != cluster {
 				err = fmt.Errorf("%s is a member of the cluster %q", p.State(m), keys["cluster"])
 			}
-			if failures[i] = err; err == nil {
+			failures[i] = err
+			if err == nil {
 				answers[i] = keys
 			}
 		})

@@ -125,7 +125,8 @@ func TestADamagedFileAndAFullTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	names := new(table)
-	if names.recall(path); len(names.names) != 0 {
+	names.recall(path)
+	if len(names.names) != 0 {
 		t.Errorf("a damaged file gives %v", names.names)
 	}
 	names.entry("used").used = time.Now()

@@ -11,7 +11,8 @@ import (
 func TestPlantedBugsAreFound(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{"a name is looked up for each connection", "names are forgotten at a restart"} {
-		if planted.Plant(bug); len(outagesOfNameServers(t)) == 0 {
+		planted.Plant(bug)
+		if len(outagesOfNameServers(t)) == 0 {
 			t.Errorf("%s: not found", bug)
 		}
 	}

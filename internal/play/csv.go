@@ -251,7 +251,8 @@ func rowTime(text string, before time.Duration) (at time.Duration, err error) {
 		return before, nil
 	}
 	units, status := fixedpoint.Parse([]byte(text), nanoseconds)
-	if at = time.Duration(units); status != fixedpoint.Exact && status != fixedpoint.Inexact {
+	at = time.Duration(units)
+	if status != fixedpoint.Exact && status != fixedpoint.Inexact {
 		at, err = ParseTime(text)
 	}
 	if err != nil {

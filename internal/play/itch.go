@@ -118,8 +118,10 @@ func (r *itchReader) take(message []byte) error {
 }
 
 func (r *itchReader) locate(code uint16, symbol string) {
-	if r.located[code] = int32(slices.Index(r.symbols, symbol) + 1); r.located[code] == 0 {
-		if r.located[code] = notWanted; len(r.others) < othersShown && !slices.Contains(r.others, symbol) {
+	r.located[code] = int32(slices.Index(r.symbols, symbol) + 1)
+	if r.located[code] == 0 {
+		r.located[code] = notWanted
+		if len(r.others) < othersShown && !slices.Contains(r.others, symbol) {
 			r.others = append(r.others, symbol)
 		}
 	}

@@ -41,7 +41,8 @@ func (f *File) orderFlow(in io.Reader) (reader, error) {
 	return func(emit func(step) error) error {
 		number := -stream.Header.Prefill
 		for r, err := range stream.Records {
-			if number++; err == nil && instruments[r.Symbol] >= 0 {
+			number++
+			if err == nil && instruments[r.Symbol] >= 0 {
 				in := &f.Instruments[instruments[r.Symbol]]
 				err = emit(step{op: r.Op, side: book.Side(r.Side), instrument: instruments[r.Symbol], id: r.ID,
 					newID: r.Aux, price: times(r.Price, in.Tick), qty: times(int64(r.Qty), in.Lot),

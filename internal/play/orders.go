@@ -141,7 +141,8 @@ func (b *orders) take(r *ouch.Report) {
 			b.executed(o, r)
 		}
 	case ouch.Canceled, ouch.AIQCanceled:
-		if o.open -= int64(r.Quantity); r.Reason == byte(ouch.CanceledByUser) {
+		o.open -= int64(r.Quantity)
+		if r.Reason == byte(ouch.CanceledByUser) {
 			o.asked = max(o.asked-1, 0)
 		}
 	case ouch.CancelReject:
@@ -163,7 +164,8 @@ func (b *orders) answered(o *order) {
 // end forgets an order. The exchange does not answer the requests about it that are under way.
 func (b *orders) end(o *order) {
 	b.result.Gone += o.asked
-	if delete(b.byNumber, o.number); b.byID[o.id] == o {
+	delete(b.byNumber, o.number)
+	if b.byID[o.id] == o {
 		delete(b.byID, o.id)
 	}
 }

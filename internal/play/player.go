@@ -298,7 +298,8 @@ func (p *player) settle(ctx context.Context) error {
 // await calls done under the session's lock, and again after each report, until it returns true.
 func (p *player) await(ctx context.Context, done func(*ouch.Initiator, int64) bool) error {
 	for finished := false; ; {
-		if p.session.Do(func(i *ouch.Initiator, now int64) { finished = done(i, now) }); finished {
+		p.session.Do(func(i *ouch.Initiator, now int64) { finished = done(i, now) })
+		if finished {
 			return context.Cause(ctx)
 		}
 		var timeout <-chan time.Time
@@ -328,7 +329,8 @@ func (p *player) showProgress(ctx context.Context) {
 	for sleepUntil(ctx, time.Now().Add(progressEvery)) == nil {
 		now := Progress{Done: -1}
 		p.session.Locked(func(int64) {
-			if now.Result, now.Time, now.Lag = p.snapshot(), formatTime(p.last), p.lag; !p.overdue.IsZero() {
+			now.Result, now.Time, now.Lag = p.snapshot(), formatTime(p.last), p.lag
+			if !p.overdue.IsZero() {
 				now.Lag = time.Since(p.overdue)
 			}
 		})

@@ -34,7 +34,8 @@ func (s step) String() string {
 // read returns a file's steps, and then its error.
 func read(f File, content string) string {
 	var lines []string
-	if f.Path, f.Input = "-", strings.NewReader(content); f.Instruments == nil {
+	f.Path, f.Input = "-", strings.NewReader(content)
+	if f.Instruments == nil {
 		f.Instruments = []Instrument{share}
 	}
 	flow, err := Open(f)

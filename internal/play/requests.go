@@ -56,7 +56,8 @@ func (p *player) send(i *ouch.Initiator, now int64, s *step) bool {
 		p.lower(i, now, o, max(o.total-s.qty, 0))
 	default:
 		o.asked++
-		if p.lower(i, now, o, 0); s.op == orderflow.Replace {
+		p.lower(i, now, o, 0)
+		if s.op == orderflow.Replace {
 			p.enter(i, now, s, s.newID)
 		}
 	}

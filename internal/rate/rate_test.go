@@ -27,7 +27,8 @@ func TestLimiter(t *testing.T) {
 	if !l.Take(0, 1000, 0, 0) {
 		t.Error("without a rate something is refused")
 	}
-	if l = (Limiter{}); !l.Take(0, 1, 10, 0) || l.Take(0, 1, 10, 0) {
+	l = (Limiter{})
+	if !l.Take(0, 1, 10, 0) || l.Take(0, 1, 10, 0) {
 		t.Error("a burst of 0 is not one of 1")
 	}
 }

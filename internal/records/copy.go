@@ -49,7 +49,8 @@ func (c Copy) Run(ctx context.Context) (result Copied, err error) {
 	var parts []*part
 	var unfiled error
 	for try := 1; try == 1 || hasVanished(unfiled) && try <= copyTries; try++ {
-		if parts, result.Faults, err = c.copyNotes(); err != nil {
+		parts, result.Faults, err = c.copyNotes()
+		if err != nil {
 			return result, err
 		}
 		unfiled = c.fileRest(ctx, newest(parts))

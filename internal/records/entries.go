@@ -161,7 +161,8 @@ func (r run) follow(ctx context.Context, c *cursor, last uint64, each func(*jour
 		if n%contextEvery == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if e, failure = entries.Next(); failure != nil {
+		e, failure = entries.Next()
+		if failure != nil {
 			return describe(failure), nil
 		}
 		if err := each(&e); err != nil {

@@ -71,7 +71,8 @@ type syncedFile struct {
 func (f *syncedFile) Write(b []byte) (int, error) {
 	n, err := f.file.Write(b)
 	f.written += int64(n)
-	if f.waiting += int64(n); err == nil && f.waiting >= bytesPerSync {
+	f.waiting += int64(n)
+	if err == nil && f.waiting >= bytesPerSync {
 		err = f.sync()
 	}
 	return n, err
@@ -109,7 +110,8 @@ type meter struct {
 }
 
 func (m *meter) add(n int) error {
-	if m.done += int64(n); m.progress != nil {
+	m.done += int64(n)
+	if m.progress != nil {
 		m.progress(min(m.done, m.total), m.total)
 	}
 	return m.ctx.Err()

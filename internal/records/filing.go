@@ -104,7 +104,8 @@ func (f *filing) newestPart() (p *part, continues bool, err error) {
 	}
 	parts, err := findParts(f.dir())
 	for ; err == nil; parts = slices.DeleteFunc(parts, func(other *part) bool { return other == p }) {
-		if p = newest(parts); p == nil || p.End.Index < f.journal.First().Index {
+		p = newest(parts)
+		if p == nil || p.End.Index < f.journal.First().Index {
 			return p, false, nil
 		}
 		at, unread := positionOf(f.journal.Read(p.End.Index))
@@ -135,7 +136,8 @@ func (f *filing) gapBefore(b *base, before *part) *Gap {
 		g.Why = whyNew
 	}
 	if before != nil {
-		if g.First, g.From = before.End.Index+1, before.Until; b.at == f.journal.First() {
+		g.First, g.From = before.End.Index+1, before.Until
+		if b.at == f.journal.First() {
 			g.Why = whyAway
 		}
 	}
@@ -154,7 +156,8 @@ func (f *filing) gapBefore(b *base, before *part) *Gap {
 func (f *filing) beginPart(d journalDay, before *part, lacks *Gap) (*part, error) {
 	p := &part{note: note{stretch: d.stretch, Base: d.base.at, BaseTime: d.base.time, End: d.base.at, Lacks: lacks}}
 	p.Ends = false
-	if p.Limits = f.Limits; before != nil {
+	p.Limits = f.Limits
+	if before != nil {
 		p.Cluster, p.Limits, p.Histories = before.Cluster, cmp.Or(f.Limits, before.Limits), before.Histories
 	}
 	f.noteVenue(p)

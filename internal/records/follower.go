@@ -50,7 +50,8 @@ func ReadHead(from *bufio.Reader) (*Head, error) {
 	var line []byte
 	for len(line) == 0 || line[len(line)-1] != '\n' {
 		piece, err := from.ReadSlice('\n')
-		if line = append(line, piece...); err != nil && (err != bufio.ErrBufferFull || len(line) > maxHead) {
+		line = append(line, piece...)
+		if err != nil && (err != bufio.ErrBufferFull || len(line) > maxHead) {
 			return nil, fmt.Errorf("the answer has no head: %w", err)
 		}
 	}

@@ -78,12 +78,14 @@ func daysOf(j Journal, bases []*base, last uint64) (days []journalDay, err error
 		until := last
 		if i+1 < len(bases) && bases[i+1].at.Index <= last {
 			next := bases[i+1]
-			if until = next.at.Index; next.session == b.session && next.began.Equal(b.began) && b.at.Index > 0 {
+			until = next.at.Index
+			if next.session == b.session && next.began.Equal(b.began) && b.at.Index > 0 {
 				continue
 			}
 		}
 		var unread error
-		if days, unread = scanDays(j, days, b, until); unread != nil {
+		days, unread = scanDays(j, days, b, until)
+		if unread != nil {
 			err = unread
 		}
 	}

@@ -108,7 +108,10 @@ func TestFilingIsRepeatedAfterACrash(t *testing.T) {
 	must(t, r.journal.SaveSnapshot(v.at, 1, 0, v.state()))
 	for _, crash := range []func(second string){
 		func(second string) { must(t, os.Rename(second, second+newSuffix)) },
-		func(second string) { must(t, os.RemoveAll(second)); must(t, os.WriteFile(notes[0], old, 0o600)) },
+		func(second string) {
+			must(t, os.RemoveAll(second))
+			must(t, os.WriteFile(notes[0], old, 0o600))
+		},
 	} {
 		r.keeper.Keep(r.journal)
 		second, _ := filepath.Glob(filepath.Join(r.folder(2), "*"))
@@ -139,7 +142,8 @@ func TestNothingIsPrunedWhileTheRecordsCannotBeWritten(t *testing.T) {
 	r.diskSize = 1 << 40
 	must(t, os.Remove(obstacle))
 	v.snapshot()
-	if r.expectDays(1, 3); r.keeper.Status().Failing {
+	r.expectDays(1, 3)
+	if r.keeper.Status().Failing {
 		t.Errorf("%+v", r.keeper.Status())
 	}
 }
@@ -242,11 +246,13 @@ func TestADayIsRemovedForItsAgeOnlyAfterAWarning(t *testing.T) {
 	r.keeper.Trim()
 	v.now = v.now.Add(23 * time.Hour)
 	r.restart()
-	if r.keeper.Trim(); r.keeper.Status().Days != 28 || len(r.logged("up to DAY33")) == 0 {
+	r.keeper.Trim()
+	if r.keeper.Status().Days != 28 || len(r.logged("up to DAY33")) == 0 {
 		t.Errorf("%+v", r.keeper.Status())
 	}
 	v.now = v.now.Add(time.Hour)
-	if r.keeper.Trim(); r.keeper.Status().Days != 1 {
+	r.keeper.Trim()
+	if r.keeper.Status().Days != 1 {
 		t.Errorf("%+v", r.keeper.Status())
 	}
 }
@@ -277,7 +283,8 @@ func TestTheOldestRecordsGoForSpaceAfterAWarning(t *testing.T) {
 				t.Fatalf("%s: the records take %d bytes", setting, size)
 			}
 			if warnedAt < 0 && r.keeper.Status().NearlyFull {
-				if warnedAt = len(r.log); warnedAt != 1 || !strings.Contains(r.log[0], setting) {
+				warnedAt = len(r.log)
+				if warnedAt != 1 || !strings.Contains(r.log[0], setting) {
 					t.Errorf("%s: %v", setting, r.log)
 				}
 			}
@@ -319,7 +326,8 @@ func TestTheWarningOfSpaceComesADayAhead(t *testing.T) {
 	r.restart()
 	for len(r.logged("removed:")) < 3 {
 		warned, removed := r.keeper.Status().NearlyFull, len(r.logged("removed:"))
-		if day(); len(r.logged("removed:")) > removed && !warned || v.day > 10 {
+		day()
+		if len(r.logged("removed:")) > removed && !warned || v.day > 10 {
 			t.Fatalf("day %d: %v", v.day, r.log)
 		}
 	}
@@ -331,7 +339,8 @@ func TestADiskWithoutRoomForRecordsIsNamedAtOnce(t *testing.T) {
 	r := v.replicas[0]
 	r.diskSize = r.policy.KeepFree / 2
 	v.days(1, 1)
-	if v.snapshot(); len(r.log) != 1 || !strings.Contains(r.log[0], "records.keep_free_bytes") {
+	v.snapshot()
+	if len(r.log) != 1 || !strings.Contains(r.log[0], "records.keep_free_bytes") {
 		t.Errorf("%v", r.log)
 	}
 }
@@ -343,11 +352,13 @@ func TestALoweredLimitWaitsForTheOperator(t *testing.T) {
 	v.days(3, 50)
 	r.policy.MaxBytes = 1000
 	r.restart()
-	if r.keeper.Trim(); len(r.log) != 1 || !r.keeper.Status().NearlyFull {
+	r.keeper.Trim()
+	if len(r.log) != 1 || !r.keeper.Status().NearlyFull {
 		t.Fatalf("%v", r.log)
 	}
 	v.now = v.now.Add(startGrace)
-	if r.keeper.Trim(); len(r.logged("removed:")) != 2 {
+	r.keeper.Trim()
+	if len(r.logged("removed:")) != 2 {
 		t.Errorf("%v", r.log)
 	}
 }

@@ -59,7 +59,8 @@ func Move(ctx context.Context, day Folder, into string, progress func(done, tota
 		return "", err
 	}
 	open := newest(parts)
-	if parts = slices.DeleteFunc(parts, func(p *part) bool { return p == open || p.day() != day.Dir }); len(parts) == 0 {
+	parts = slices.DeleteFunc(parts, func(p *part) bool { return p == open || p.day() != day.Dir })
+	if len(parts) == 0 {
 		return "", fmt.Errorf("day %s has left %s meanwhile", day.Session, records)
 	}
 	folder = filepath.Join(into, filepath.Base(day.Dir))

@@ -149,7 +149,10 @@ func TestACopyHasEverythingUpToItsLastEntry(t *testing.T) {
 	v := newVenue(t, 1, smallSegments)
 	r := v.replicas[0]
 	v.days(3, 70)
-	for _, meanwhile := range []func(){func() {}, func() { v.trade(300); v.snapshot() }, func() { v.days(2, 70) }} {
+	for _, meanwhile := range []func(){func() {}, func() {
+		v.trade(300)
+		v.snapshot()
+	}, func() { v.days(2, 70) }} {
 		v.trade(70)
 		v.snapshot()
 		v.trade(10)
@@ -161,7 +164,8 @@ func TestACopyHasEverythingUpToItsLastEntry(t *testing.T) {
 	}
 	v.snapshot()
 	dir, copied := r.copyOf(2, func() {})
-	if v.expectWhole(v.open(dir), Span{}, v.tradesOf(v.day-1, v.day)); copied.Days != 2 {
+	v.expectWhole(v.open(dir), Span{}, v.tradesOf(v.day-1, v.day))
+	if copied.Days != 2 {
 		t.Errorf("%+v", copied)
 	}
 	v.expectGap(v.open(dir), Span{To: v.now.AddDate(0, 0, 1)}, "the entries from")
@@ -177,7 +181,8 @@ func TestACopyHasEverythingUpToItsLastEntry(t *testing.T) {
 
 	files, _ := filepath.Glob(filepath.Join(r.folder(2), "*", "*.segment"))
 	flip(t, files[1])
-	if _, copied = r.copyOf(0, func() {}); len(copied.Faults) != 1 {
+	_, copied = r.copyOf(0, func() {})
+	if len(copied.Faults) != 1 {
 		t.Errorf("%+v", copied)
 	}
 }

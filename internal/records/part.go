@@ -167,7 +167,8 @@ func readPart(dir string) (*part, error) {
 		if err != nil {
 			continue // an unfinished file has got its name
 		}
-		if p.bytes += info.Size(); unreadable != nil && info.ModTime().After(p.Until) {
+		p.bytes += info.Size()
+		if unreadable != nil && info.ModTime().After(p.Until) {
 			p.Until = info.ModTime()
 		}
 		if f, is := parseSegmentName(e.Name()); is {
@@ -240,7 +241,8 @@ func positionOf(r *journal.Reader, err error) (consensus.Position, error) {
 // endAt changes the note in memory, so that the part has no entry behind an index.
 func (p *part) endAt(index uint64) (err error) {
 	if p.End.Index > index {
-		if p.End, err = p.positionAt(index); err != nil {
+		p.End, err = p.positionAt(index)
+		if err != nil {
 			return err
 		}
 		p.boundFiles()
@@ -273,7 +275,8 @@ func readChecked(name string, object any, format *int) error {
 	if !bytes.Equal(b[len(text):], checksumLine(text)) {
 		return fmt.Errorf("%s: the file is cut or changed", name)
 	}
-	if err = json.Unmarshal(text, object); *format != noteFormat {
+	err = json.Unmarshal(text, object)
+	if *format != noteFormat {
 		return fmt.Errorf("%s has format %d, and this program reads format %d; use the program that wrote it", name, *format, noteFormat)
 	}
 	return err

@@ -53,7 +53,8 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 	}
 	past, first := new(Past), true
 	visit := func(s *Step) error {
-		if past.At = s.Entry; first {
+		past.At = s.Entry
+		if first {
 			past.From, first = s.Entry-1, false
 		}
 		if each != nil {
@@ -62,7 +63,8 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 		return nil
 	}
 	result, err := r.Replay(ctx, r.spanUpTo(to, each != nil), Visitor{Step: visit, Before: visit})
-	switch past.Market, past.Missing = result.Market, result.Missing; {
+	past.Market, past.Missing = result.Market, result.Missing
+	switch {
 	case err != nil:
 		return nil, err
 	case len(past.Missing) > 0 && (past.Market == nil || each == nil):
@@ -141,7 +143,8 @@ func (s *shelf) journalBase(to Moment) (*base, error) {
 		if err := b.readHead(); err != nil {
 			return nil, snapshotError(b, err)
 		}
-		if b.limits = limits; to.Time == 0 || !b.time.After(time.Unix(0, to.Time)) {
+		b.limits = limits
+		if to.Time == 0 || !b.time.After(time.Unix(0, to.Time)) {
 			return b, nil
 		}
 	}

@@ -122,7 +122,8 @@ type pacedWriter struct {
 
 func (p *pacedWriter) Write(b []byte) (int, error) {
 	n, err := p.w.Write(b)
-	if p.written += int64(n); p.written/bytesPerPause > (p.written-int64(n))/bytesPerPause {
+	p.written += int64(n)
+	if p.written/bytesPerPause > (p.written-int64(n))/bytesPerPause {
 		time.Sleep(answerPause)
 	}
 	return n, err
@@ -141,7 +142,8 @@ func (k *Keeper) Fill(ctx context.Context, peers []Peer, filled func(session str
 		below = next.First
 		for _, peer := range peers {
 			p, err := k.fetch(ctx, peer, next)
-			if failed = errors.Join(failed, err); err == nil {
+			failed = errors.Join(failed, err)
+			if err == nil {
 				filled(p.name(), p.First, p.Last)
 				failed = nil
 				k.Trim()
@@ -203,7 +205,8 @@ func (k *Keeper) wants(o *offer, next *part, room int64) error {
 
 // receive writes the part's files. Its End is taken from the part behind it.
 func (p *part) receive(from io.Reader, marketBytes int64, next *part) (err error) {
-	if p.End, err = next.positionAt(p.Last); err != nil {
+	p.End, err = next.positionAt(p.Last)
+	if err != nil {
 		return err
 	}
 	if err = errors.Join(os.RemoveAll(p.dir), disk.MakeDir(p.dir)); err == nil && p.Base.Index > 0 {
@@ -249,7 +252,8 @@ func (f *filing) adopt(p *part, nextDir string) error {
 			rest = *own.Lacks
 		}
 	}
-	if p.Lacks = nil; rest.First < p.First {
+	p.Lacks = nil
+	if rest.First < p.First {
 		rest.Last, rest.To = p.First-1, p.BaseTime
 		p.Lacks = &rest
 	}

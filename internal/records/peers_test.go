@@ -34,8 +34,15 @@ func (r *member) fillFrom(peers ...Peer) error {
 func TestAGapIsNamedAndThenFilled(t *testing.T) {
 	t.Parallel()
 	for name, whileAway := range map[string]func(*venue){
-		"within a day": func(v *venue) { v.trade(100); v.snapshot(); v.trade(100) },
-		"over days":    func(v *venue) { v.days(2, 50); v.trade(50) },
+		"within a day": func(v *venue) {
+			v.trade(100)
+			v.snapshot()
+			v.trade(100)
+		},
+		"over days": func(v *venue) {
+			v.days(2, 50)
+			v.trade(50)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := newVenue(t, 2, smallSegments)
@@ -70,7 +77,10 @@ func TestAGapIsNamedAndThenFilled(t *testing.T) {
 				v.snapshot()
 			}
 			cut := func(b []byte) []byte { return b[:len(b)-1] }
-			changed := func(b []byte) []byte { b[len(b)-500] ^= 1; return b }
+			changed := func(b []byte) []byte {
+				b[len(b)-500] ^= 1
+				return b
+			}
 			if err := two.fillFrom(one.peer(cut), one.peer(changed)); err == nil || two.keeper.Status().Gaps != 1 {
 				t.Errorf("damaged answers: %v", err)
 			}
@@ -80,7 +90,8 @@ func TestAGapIsNamedAndThenFilled(t *testing.T) {
 			v.days(1, 50)
 			v.snapshot()
 			v.expectWhole(v.open(two.dir), Span{}, v.trades)
-			if two.expectDays(1, v.day-1); two.keeper.Status().Gaps != 0 || len(two.logged("set aside")) > 0 {
+			two.expectDays(1, v.day-1)
+			if two.keeper.Status().Gaps != 0 || len(two.logged("set aside")) > 0 {
 				t.Errorf("%+v, %v", two.keeper.Status(), two.log)
 			}
 		})
@@ -98,7 +109,8 @@ func TestAReplicaWithANewDiskGetsTheKeptDays(t *testing.T) {
 	v.days(4, 30)
 	v.trade(5)
 	two.takeState()
-	if v.trade(5); len(two.logged("began after them")) != 1 {
+	v.trade(5)
+	if len(two.logged("began after them")) != 1 {
 		t.Errorf("%v", two.log)
 	}
 	v.snapshot()
@@ -128,7 +140,8 @@ func TestFillingSetsAsideWhatTheClusterGaveUp(t *testing.T) {
 	v.trade(1)
 	v.snapshot()
 	must(t, two.fillFrom(one.peer(nil)))
-	if v.expectWhole(v.open(two.dir), Span{}, v.trades); len(two.logged("set aside")) != 1 {
+	v.expectWhole(v.open(two.dir), Span{}, v.trades)
+	if len(two.logged("set aside")) != 1 {
 		t.Errorf("%v", two.log)
 	}
 }

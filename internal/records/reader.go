@@ -75,10 +75,12 @@ func (r *Reader) addStretch(s storedStretch) {
 		i, r.days = len(r.days), append(r.days, Day{Session: s.Session, Began: s.Began, First: s.First})
 	}
 	d := &r.days[i]
-	if d.Bytes += s.bytes; !slices.Contains(d.Folders, s.folder) {
+	d.Bytes += s.bytes
+	if !slices.Contains(d.Folders, s.folder) {
 		d.Folders = append(d.Folders, s.folder)
 	}
-	if d.Began = cmp.Or(d.Began, s.Began); s.Begins && !d.begins {
+	d.Began = cmp.Or(d.Began, s.Began)
+	if s.Begins && !d.begins {
 		d.begins, d.First = true, s.First
 	}
 	if s.Last >= d.Last {

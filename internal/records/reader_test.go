@@ -62,7 +62,8 @@ func TestAPrunedJournalLacksTheBeginningOfItsDay(t *testing.T) {
 
 	next := j.First().Index + 1
 	result, err := r.Entries(t.Context(), Span{}, func(e *journal.Record, commands []book.Command) error {
-		if next++; e.After.Index != next-1 || len(commands) != 2 {
+		next++
+		if e.After.Index != next-1 || len(commands) != 2 {
 			t.Fatalf("entry %d with %d commands in place of entry %d", e.After.Index, len(commands), next-1)
 		}
 		return nil
@@ -99,7 +100,8 @@ func TestEachEventBelongsToOneDay(t *testing.T) {
 		for range 500 {
 			v.decide(v.order(book.Buy, 900))
 		}
-		if v.newDay(); day != 1 {
+		v.newDay()
+		if day != 1 {
 			v.snapshot()
 		}
 	}
@@ -108,7 +110,8 @@ func TestEachEventBelongsToOneDay(t *testing.T) {
 		result, err := v.open(v.replicas[0].folder(day)).Replay(t.Context(), Span{Session: session(day)}, Visitor{Step: func(s *Step) error {
 			for _, e := range s.Events {
 				if e.FeedSeq != 0 {
-					if next++; e.FeedSeq != next-1 {
+					next++
+					if e.FeedSeq != next-1 {
 						t.Fatalf("day %d: feed number %d in place of %d", day, e.FeedSeq, next-1)
 					}
 				}

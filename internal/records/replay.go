@@ -65,7 +65,8 @@ func (r *Result) note(entry uint64, ns int64) {
 	if r.Last == 0 {
 		r.First, r.From = entry, at
 	}
-	if r.Last = entry; at.After(r.To) {
+	r.Last = entry
+	if at.After(r.To) {
 		r.To = at
 	}
 }
@@ -175,7 +176,8 @@ func (p *replay) bound() bool {
 		}
 		p.day, p.next = &p.days[i], max(p.next, p.firstOf(i))
 	} else if span.First == 0 && span.From.IsZero() {
-		if p.next = p.start(); len(p.days) > 0 && p.days[0].begins && p.days[0].First == p.next {
+		p.next = p.start()
+		if len(p.days) > 0 && p.days[0].begins && p.days[0].First == p.next {
 			p.opening = p.days[0].Session
 		}
 	}
@@ -241,7 +243,8 @@ func (p *replay) run(ctx context.Context) error {
 			continue
 		}
 		if err := p.load(b); err != nil {
-			if p.failed[b.name], failure = true, fmt.Errorf("%s: %w", b.name, err); hasVanished(err) {
+			p.failed[b.name], failure = true, fmt.Errorf("%s: %w", b.name, err)
+			if hasVanished(err) {
 				p.reload()
 			}
 			continue
@@ -296,7 +299,8 @@ func (p *replay) begin(m *book.Market, b *base) {
 
 // nameSession also names the first commands of a cluster, before which the market has no session.
 func (p *replay) nameSession() {
-	if p.step.Session = p.step.Market.FeedSession(); p.step.Session == "" && len(p.days) > 0 && p.days[0].First == 1 {
+	p.step.Session = p.step.Market.FeedSession()
+	if p.step.Session == "" && len(p.days) > 0 && p.days[0].First == 1 {
 		p.step.Session = p.days[0].Session
 	}
 }
@@ -306,7 +310,8 @@ const progressEvery = 1024
 
 // apply executes an entry, and passes its steps on.
 func (p *replay) apply(e *journal.Record) error {
-	if p.done++; p.Progress != nil && p.done%progressEvery == 0 {
+	p.done++
+	if p.Progress != nil && p.done%progressEvery == 0 {
 		p.Progress(min(p.done, p.total), p.total)
 	}
 	if p.executor.Before == nil {
@@ -314,7 +319,8 @@ func (p *replay) apply(e *journal.Record) error {
 	}
 	p.step.Entry, p.stopped = e.After.Index, nil
 	err := p.executor.Execute(p.step.Market, state.Payload(e.Payload), func(c *book.Command, events []book.Event) {
-		if p.applying = false; p.stopped == nil {
+		p.applying = false
+		if p.stopped == nil {
 			p.stopped = p.makeSteps(c, events)
 		}
 	})
@@ -336,7 +342,8 @@ func (p *replay) beforeCommand(c *book.Command) error {
 // makeSteps makes steps of a command's events.
 func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
 	s := &p.step
-	if s.Command = c; state.MarksHistory(c) {
+	s.Command = c
+	if state.MarksHistory(c) {
 		s.History = timeOf(int64(state.HistoryBegan(c)))
 	} else if c.Kind == book.RaiseBehaviour {
 		p.nameSession()

@@ -90,7 +90,8 @@ func (k *Keeper) Trim() {
 }
 
 func (r *review) trim() (err error) {
-	if r.parts, err = findParts(r.dir()); err != nil {
+	r.parts, err = findParts(r.dir())
+	if err != nil {
 		return err
 	}
 	old, _ := filepath.Glob(filepath.Join(r.dir(), "*", "*"+oldSuffix)) // of a removal that was interrupted
@@ -122,7 +123,8 @@ func (r *review) findRoom() (allowed int64) {
 	if r.started.IsZero() {
 		r.started, r.startBytes = r.now, used
 	}
-	if allowed = r.o.MaxBytes; r.now.Sub(r.started) < startGrace {
+	allowed = r.o.MaxBytes
+	if r.now.Sub(r.started) < startGrace {
 		allowed = max(allowed, r.startBytes)
 	}
 	r.mu.Unlock()
@@ -164,7 +166,8 @@ func (r *review) removalOf(p *part) time.Time {
 func (r *review) noteWarned() (err error) {
 	for _, p := range r.parts {
 		if expiring := r.expiring(p); p.unreadable == nil && expiring == p.Warned.IsZero() {
-			if p.Warned = (time.Time{}); expiring {
+			p.Warned = (time.Time{})
+			if expiring {
 				p.Warned = r.now.UTC()
 			}
 			err = errors.Join(err, p.writeNote())
@@ -191,7 +194,8 @@ func (r *review) publish(failed error) {
 		topics, s.Warnings = append(topics, topic), append(s.Warnings, fmt.Sprintf(format, values...))
 	}
 	r.describeParts(&s, warn)
-	if s.NearlyFull = r.nearlyFull(); s.NearlyFull && r.diskFull {
+	s.NearlyFull = r.nearlyFull()
+	if s.NearlyFull && r.diskFull {
 		warn("space", "the journal's disk has less free than records.keep_free_bytes (%s), so the records get only %s; beyond that the oldest "+
 			"are removed, first those of day %s: free the disk, or lower that setting", Size(r.o.KeepFree), Size(r.room), r.parts[0].name())
 	} else if s.NearlyFull {
@@ -210,7 +214,8 @@ func (r *review) publish(failed error) {
 	said := map[string]time.Time{}
 	var news []string
 	for i, topic := range topics {
-		if said[topic] = r.said[topic]; r.now.Sub(said[topic]) >= oneDay {
+		said[topic] = r.said[topic]
+		if r.now.Sub(said[topic]) >= oneDay {
 			said[topic], news = r.now, append(news, s.Warnings[i])
 		}
 	}
@@ -229,7 +234,8 @@ func (r *review) nearlyFull() bool {
 	days, open := map[string]int64{}, newest(r.parts)
 	for _, p := range r.parts {
 		if open != nil && p.day() != open.day() {
-			if days[p.day()] += p.bytes; used+days[p.day()] > r.room || r.diskFull {
+			days[p.day()] += p.bytes
+			if used+days[p.day()] > r.room || r.diskFull {
 				return true
 			}
 		}
@@ -250,7 +256,8 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 			}
 		}
 		if i == 0 || p.day() != r.parts[i-1].day() {
-			if s.Days++; r.expiring(p) && s.Days > maxNamed {
+			s.Days++
+			if r.expiring(p) && s.Days > maxNamed {
 				unnamed = p
 			} else if r.expiring(p) && !planted.Bug("records are removed without a warning") {
 				s.Expiring = true
@@ -261,7 +268,8 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 		}
 		// Records begin somewhere: before the oldest part, only a fresh gap gets a warning.
 		if p.unreadable != nil || p.Lacks != nil && (i > 0 || p.Lacks.Why == whyNew && r.now.Sub(p.Lacks.To) < oneDay) {
-			if s.Gaps++; s.Gaps <= maxNamed && p.unreadable != nil {
+			s.Gaps++
+			if s.Gaps <= maxNamed && p.unreadable != nil {
 				warn(p.dir, "a part of the daily records cannot be read: %v; %s", p.unreadable, readTogether)
 			} else if s.Gaps <= maxNamed {
 				warn(p.dir, "the daily records have a gap: %s", p.Lacks)

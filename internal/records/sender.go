@@ -203,7 +203,8 @@ func (s *Sender) sendEntries(q Request, w *sending) error {
 			if err == nil {
 				err = w.writeEntry(&e)
 			}
-			if sent = time.Now(); err != nil {
+			sent = time.Now()
+			if err != nil {
 				return err
 			}
 		}

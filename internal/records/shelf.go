@@ -118,7 +118,8 @@ func (s *shelf) addPlace(dir string) error {
 	}
 	s.addParts(parts)
 	s.gone = slices.Concat(s.gone, readGone(dir), readGone(filepath.Join(dir, Dir)))
-	if s.journal, s.unread = nil, unread; unread == nil {
+	s.journal, s.unread = nil, unread
+	if unread == nil {
 		s.journal = view
 		s.addJournal(dir, view, bases, days, parts)
 	} else if !errors.Is(unread, journal.ErrNone) {
@@ -145,7 +146,8 @@ func (s *shelf) addParts(parts []*part) {
 		if slices.ContainsFunc(s.parts, func(known *part) bool { return known.dir == p.dir }) {
 			continue
 		}
-		if s.parts = append(s.parts, p); p.unreadable != nil {
+		s.parts = append(s.parts, p)
+		if p.unreadable != nil {
 			continue
 		}
 		s.bases = append(s.bases, p.base())
@@ -194,7 +196,8 @@ func (s *shelf) checkCluster(p *part) error {
 	if p == nil || p.Cluster == "" {
 		return nil
 	}
-	if s.named = cmp.Or(s.named, p); p.Cluster != s.named.Cluster {
+	s.named = cmp.Or(s.named, p)
+	if p.Cluster != s.named.Cluster {
 		return fmt.Errorf("they are of cluster %q, and %s of cluster %q; name the records of one cluster", p.Cluster, s.named.day(), s.named.Cluster)
 	}
 	return nil

@@ -20,7 +20,8 @@ import (
 )
 
 func must(t testing.TB, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -190,7 +191,8 @@ func (v *venue) trade(n int) {
 	for range n {
 		v.decide(v.order(book.Sell, 1000), v.order(book.Buy, 1000))
 	}
-	if v.sync(); len(v.trades) != before+n {
+	v.sync()
+	if len(v.trades) != before+n {
 		v.t.Fatalf("%d of %d trades", len(v.trades)-before, n)
 	}
 }

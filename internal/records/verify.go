@@ -53,7 +53,8 @@ func (p *part) verify(m *meter) error {
 		}
 		bytes := 0
 		failure, err := p.run(f).follow(m.ctx, &c, f.last, func(e *journal.Record) (err error) {
-			if bytes += entryHeader + len(e.Payload); bytes >= 1<<20 {
+			bytes += entryHeader + len(e.Payload)
+			if bytes >= 1<<20 {
 				bytes, err = 0, m.add(bytes)
 			}
 			return err

@@ -148,7 +148,8 @@ func (s *State) Differences(d *Data) []Change {
 	for _, entries := range d.entries {
 		for _, e := range entries {
 			c := Change{Key: e.Key, From: s.Entry(e.Key)}
-			if c.To, c.Problem = resolve(listed, e); equal(c.From, c.To) {
+			c.To, c.Problem = resolve(listed, e)
+			if equal(c.From, c.To) {
 				continue
 			}
 			if s.Behaviour < book.VenueBehaviour && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {

@@ -39,7 +39,8 @@ var columnKeys, numberColumns = func() (keys map[string]string, numbers []string
 		}
 	}
 	for _, s := range Instrument.Settings() {
-		if keys[plainHeader(s.Key)] = s.Key; isNumber[s.Key] {
+		keys[plainHeader(s.Key)] = s.Key
+		if isNumber[s.Key] {
 			numbers = append(numbers, s.Key)
 		}
 	}
@@ -178,7 +179,8 @@ func (t *table) next() (Row, error) {
 		return row, nil
 	}
 	for i, text := range cells {
-		switch text = cell(text); {
+		text = cell(text)
+		switch {
 		case text == "":
 		case i >= len(t.keys):
 			return row, fmt.Errorf("line %d has more cells than the header; a number with a comma needs quotation marks", row.Line)
@@ -217,7 +219,8 @@ func plainNumbers(rows []Row) error {
 				}
 				mark = slices.Collect(maps.Keys(marks))[0]
 			}
-			if row.Settings[key], given = plainNumber(text, cmp.Or(mark, ".")); !given {
+			row.Settings[key], given = plainNumber(text, cmp.Or(mark, "."))
+			if !given {
 				return fmt.Errorf("line %d: %s %q is not a number; write it like 0.01", row.Line, key, text)
 			}
 		}

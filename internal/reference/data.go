@@ -71,7 +71,8 @@ func dataOf(c *config.Config, has func(Kind) bool) *Data {
 	}
 	for k, list := range [numKinds]any{c.Calendars, c.Instruments, participants, c.FIXSessions, c.OUCHAccounts,
 		c.Operators, []config.Day{c.Day}} {
-		if d.has[k] = has(Kind(k)); d.has[k] {
+		d.has[k] = has(Kind(k))
+		if d.has[k] {
 			for _, value := range reflect.ValueOf(list).Seq2() {
 				d.put(newEntry(value.Interface()))
 			}

@@ -27,7 +27,8 @@ const stopEvery = 64
 // false.
 func AppendBooksUnless(dst []byte, m *book.Market, stop func() bool) (text []byte, whole bool) {
 	for number := 1; number <= m.NumInstruments(); number++ {
-		if dst, whole = appendBook(dst, m, uint16(number), stop); !whole {
+		dst, whole = appendBook(dst, m, uint16(number), stop)
+		if !whole {
 			return dst, false
 		}
 	}
@@ -38,7 +39,8 @@ func appendBook(dst []byte, m *book.Market, number uint16, stop func() bool) (te
 	in, read := m.Instrument(number), 0
 	for side, letter := range []byte{book.Buy: 'B', book.Sell: 'S'} {
 		if !m.EachResting(number, book.Side(side), func(o book.RestingOrder) bool {
-			if read++; read%stopEvery == 0 && stop() {
+			read++
+			if read%stopEvery == 0 && stop() {
 				return false
 			}
 			if o.Shown == 0 {

@@ -115,7 +115,8 @@ func (c *Client) setHeaders(set func(name, value string)) {
 // Send sends a request that the caller has prepared, and reads the whole answer. It returns an
 // error only if no answer came.
 func (c *Client) Send(q *fasthttp.Request, timeout time.Duration) (*fasthttp.Response, error) {
-	if c.setHeaders(q.Header.Set); c.hasPassword() {
+	c.setHeaders(q.Header.Set)
+	if c.hasPassword() {
 		timeout = max(timeout, loginTimeout)
 	}
 	answer := new(fasthttp.Response)
@@ -144,7 +145,8 @@ func (c *Client) Get(address, path string, timeout time.Duration, into any) (sta
 	if err != nil {
 		return 0, err
 	}
-	if status = answer.StatusCode(); status != fasthttp.StatusOK {
+	status = answer.StatusCode()
+	if status != fasthttp.StatusOK {
 		return status, errors.New(string(answer.Body()))
 	}
 	return status, json.Unmarshal(answer.Body(), into)

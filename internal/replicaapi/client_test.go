@@ -34,7 +34,8 @@ func echo(w http.ResponseWriter, q *http.Request) {
 func askBothWays(c *Client, address string) (answers [2]string, errs [2]error) {
 	_, errs[0] = c.Get(address, StatusPath, time.Minute, &answers[0])
 	file, err := c.Download(context.Background(), address, IDsPath)
-	if errs[1] = err; err == nil {
+	errs[1] = err
+	if err == nil {
 		defer file.Close()
 		errs[1] = json.NewDecoder(file).Decode(&answers[1])
 	}

@@ -159,7 +159,10 @@ func TestAUserCanLeaveOnlyAFewGreetingsUnread(t *testing.T) {
 
 func TestABellThatWasNotAskedForBreaksTheLink(t *testing.T) {
 	var replica *Link
-	path, result := listenOnce(t, t.TempDir(), func(s *Socket) (err error) { replica, err = s.Handshake(0); return err })
+	path, result := listenOnce(t, t.TempDir(), func(s *Socket) (err error) {
+		replica, err = s.Handshake(0)
+		return err
+	})
 	c, err := Dial(t.Context(), path)
 	if err = errors.Join(err, <-result); err != nil {
 		t.Fatal(err)
@@ -177,7 +180,10 @@ func TestABellThatWasNotAskedForBreaksTheLink(t *testing.T) {
 }
 
 func TestARefusedClientLearnsWhy(t *testing.T) {
-	path, _ := listenOnce(t, t.TempDir(), func(s *Socket) error { s.Refuse("there are too many"); return nil })
+	path, _ := listenOnce(t, t.TempDir(), func(s *Socket) error {
+		s.Refuse("there are too many")
+		return nil
+	})
 	const want = "replica 2 refuses the connection: there are too many"
 	if _, err := Dial(t.Context(), path); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
@@ -186,7 +192,10 @@ func TestARefusedClientLearnsWhy(t *testing.T) {
 
 func TestDialEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	path, _ := listenOnce(t, t.TempDir(), func(*Socket) error { cancel(); return nil })
+	path, _ := listenOnce(t, t.TempDir(), func(*Socket) error {
+		cancel()
+		return nil
+	})
 	if _, err := Dial(ctx, path); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}

@@ -74,7 +74,8 @@ func AfterSkippedCloses(at int64, zone *time.Location, calendars func() []book.C
 	_, offset := time.Unix(0, at).In(zone).Zone()
 	_, before := time.Unix(0, at).Add(-3 * time.Hour).In(zone).Zone()
 	skipped := int64(offset-before) * int64(time.Second)
-	if begins = at; skipped <= 0 {
+	begins = at
+	if skipped <= 0 {
 		return begins
 	}
 	for _, k := range calendars() {

@@ -46,7 +46,8 @@ var LocalName = sync.OnceValue(func() string {
 	name, set := os.LookupEnv("TZ")
 	if !set {
 		link, _ := filepath.EvalSymlinks("/etc/localtime") // without the file, the zone is UTC
-		if name = link; link != "" && !strings.Contains(link, "zoneinfo/") {
+		name = link
+		if link != "" && !strings.Contains(link, "zoneinfo/") {
 			text, _ := os.ReadFile("/etc/timezone")
 			name = cmp.Or(strings.TrimSpace(string(text)), LocalZone)
 		}

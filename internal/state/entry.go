@@ -105,7 +105,8 @@ func (x *Executor) Execute(m *book.Market, payload []byte, then func(*book.Comma
 		return x.executeSingly(m, payload, then)
 	}
 	for offset := 0; offset < len(payload); {
-		if x.commands, offset, err = decode(x.commands[:0], payload, offset, decodedAtOnce); err != nil {
+		x.commands, offset, err = decode(x.commands[:0], payload, offset, decodedAtOnce)
+		if err != nil {
 			return err
 		}
 		x.events = m.ApplyInParts(x.commands, x.events, then)
@@ -114,7 +115,8 @@ func (x *Executor) Execute(m *book.Market, payload []byte, then func(*book.Comma
 }
 
 func (x *Executor) executeSingly(m *book.Market, payload []byte, then func(*book.Command, []book.Event)) (err error) {
-	if x.commands, err = AppendCommands(x.commands[:0], payload); err != nil {
+	x.commands, err = AppendCommands(x.commands[:0], payload)
+	if err != nil {
 		return err
 	}
 	for i := range x.commands {

@@ -34,7 +34,8 @@ const figuresMagic, cancelsMagic = "EXFIGS01", "EXCANC01"
 // followRules is called after the market has applied a RaiseBehaviour, or was restored.
 func (f *tradeFigures) followRules(m *book.Market) {
 	if f.carriedFrom == 0 && m.Behaviour() >= book.FiguresBehaviour {
-		if f.carriedFrom = m.Index(); m.NextFeedSeq() > SnapshotMessages {
+		f.carriedFrom = m.Index()
+		if m.NextFeedSeq() > SnapshotMessages {
 			older := f.all
 			f.all, f.countedAfter = new(ws.Figures), m.Index()
 			f.all.Succeed(older)
@@ -56,7 +57,8 @@ func (f *tradeFigures) count(events []book.Event, i int, info itch.InstrumentInf
 func (f *tradeFigures) nextSession(e *book.Event) {
 	if f.carriedFrom == 0 || e.Index < f.carriedFrom || planted.Bug("figures begin anew each day") {
 		logs := f.all.LogsTrades()
-		if f.all = new(ws.Figures); logs {
+		f.all = new(ws.Figures)
+		if logs {
 			f.all.LogTrades()
 		}
 		return
@@ -109,7 +111,8 @@ func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 
 // recount makes the figures of a state that has none from the state's feed.
 func (f *tradeFigures) recount(store *feed.Store) error {
-	if f.all = new(ws.Figures); store.First() > 1 || store.Next() > SnapshotMessages {
+	f.all = new(ws.Figures)
+	if store.First() > 1 || store.Next() > SnapshotMessages {
 		return nil
 	}
 	m := ws.NewMarket(ws.Config{Records: 1})

@@ -23,7 +23,8 @@ func (o *Outbox) AwaitsReleases() bool { return o.held.released != allReleased }
 
 // BeginEntry names the entry whose events follow, and the length of its payload.
 func (o *Outbox) BeginEntry(index uint64, payloadBytes int) {
-	if o.holds = index > o.held.released; o.holds {
+	o.holds = index > o.held.released
+	if o.holds {
 		o.held.begin(index, payloadBytes)
 	}
 }

@@ -13,7 +13,8 @@ func TestHeldOutputIsBounded(t *testing.T) {
 	for index := uint64(1); index < 4*heldEvents; index++ {
 		h.begin(index, 10)
 		h.add([]book.Event{{OutSeq: 2*index - 1}, {OutSeq: 2 * index}})
-		if h.released = index - 1; index%7 == 0 {
+		h.released = index - 1
+		if index%7 == 0 {
 			h.release(func(events []book.Event) {
 				for i := range events {
 					if events[i].OutSeq != next {

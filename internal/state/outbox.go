@@ -130,7 +130,8 @@ func (o *Outbox) file(events []book.Event) {
 			}
 		}
 		if e.OutSeq != 0 {
-			if o.Reports.Append(e); e.Kind == book.TradeLogged {
+			o.Reports.Append(e)
+			if e.Kind == book.TradeLogged {
 				continue // subscriptions read it with their timers
 			}
 			o.touch(e.Session)

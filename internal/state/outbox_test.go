@@ -43,7 +43,10 @@ func TestFeedIsToldBeforeTheOwner(t *testing.T) {
 		o := emptyOutbox()
 		o.listed(1, itch.InstrumentInfo{Symbol: itch.MakeSymbol("ABC"), Tick: 100, Lot: 1})
 		var told []string
-		f, err := o.Feed.FollowExpress(func() bool { told = append(told, "feed"); return true }, nil)
+		f, err := o.Feed.FollowExpress(func() bool {
+			told = append(told, "feed")
+			return true
+		}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

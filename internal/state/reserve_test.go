@@ -23,7 +23,8 @@ func TestLargeTablesTakeOneCollection(t *testing.T) {
 	if after.NumGC != before.NumGC {
 		t.Errorf("%d collections while %d tables were made", after.NumGC-before.NumGC, len(tables))
 	}
-	if runtime.ReadMemStats(&after); after.NumForcedGC != before.NumForcedGC+1 || debug.SetGCPercent(percent) != percent {
+	runtime.ReadMemStats(&after)
+	if after.NumForcedGC != before.NumForcedGC+1 || debug.SetGCPercent(percent) != percent {
 		t.Errorf("%d collections followed, or the collector is not as it was", after.NumForcedGC-before.NumForcedGC)
 	}
 }

@@ -114,7 +114,10 @@ func (s *Staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
 // ApplyEach is Apply that calls begin before each command, so that a death can be traced to its
 // command.
 func (s *Staged) ApplyEach(payload []byte, begin func()) error {
-	s.executor.Before = func(*book.Command) error { begin(); return nil }
+	s.executor.Before = func(*book.Command) error {
+		begin()
+		return nil
+	}
 	defer func() { s.executor.Before = nil }()
 	return s.Apply(payload)
 }
@@ -144,7 +147,8 @@ func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	o.Reports.BeginBatch()
 	defer o.Reports.EndBatch()
 	if mayWait := 2 * heldAtMost(o.cfg); s.entry != 0 {
-		if s.entry++; following > uint64(mayWait) {
+		s.entry++
+		if following > uint64(mayWait) {
 			o.held.trim(0, o.file)
 			o.holds = false
 		} else {
@@ -165,7 +169,8 @@ func (s *Staged) followed(c *book.Command, events []book.Event) {
 	m, o := s.Market, &s.Outbox
 	s.early.check(m, &s.options.Limits, events)
 	o.NoteCommand(m, c)
-	if o.Take(m.WithTradeLog(events)); o.holds {
+	o.Take(m.WithTradeLog(events))
+	if o.holds {
 		o.held.trimEvents(replayedEventsAtMost, o.file)
 		o.holds = o.held.waiting() > 0
 	}

@@ -9,7 +9,10 @@ import (
 func TestWaitsEndWithTheirContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	checks := 0
-	if !Until(ctx, func() bool { checks++; return checks == 3 }) || Sleep(ctx, 0) != nil {
+	if !Until(ctx, func() bool {
+		checks++
+		return checks == 3
+	}) || Sleep(ctx, 0) != nil {
 		t.Errorf("gave up after %d checks, while the context lasts", checks)
 	}
 	cancel()

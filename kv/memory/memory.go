@@ -86,7 +86,8 @@ func Open(p Place, self int) (l *Link, err error) {
 	}
 	cfg.Provider.Name = p.Provider
 	l = &Link{gathers: p.Provider != "shm"}
-	if l.provider, err = replica.OpenProvider(&cfg, 1, nil); err != nil {
+	l.provider, err = replica.OpenProvider(&cfg, 1, nil)
+	if err != nil {
 		return nil, err
 	}
 	if err = l.connect(rdmaio.NodeID(Replica + Client - self)); err != nil {
@@ -102,10 +103,12 @@ func (l *Link) connect(other rdmaio.NodeID) error {
 		return err
 	}
 	l.region = region.Bytes()
-	if l.local, err = l.provider.AllocLocal(Slots * slotSize); err != nil {
+	l.local, err = l.provider.AllocLocal(Slots * slotSize)
+	if err != nil {
 		return err
 	}
-	if l.queue, err = l.provider.CreateCQ(depth); err != nil {
+	l.queue, err = l.provider.CreateCQ(depth)
+	if err != nil {
 		return err
 	}
 	l.pair, err = l.provider.Connect(other, domain, l.queue)
@@ -156,7 +159,8 @@ func (l *Link) Send(number uint64, kind byte, length int) error {
 	binary.LittleEndian.PutUint64(b[8:], uint64(crc32.Checksum(b[8:], castagnoli)))
 	r := &l.request
 	r.Opcode, r.Flags, r.RemoteOffset, r.Local = rdmaio.Write, rdmaio.Unsignaled, uint64(at), b
-	if l.sent++; l.sent%Slots == 0 { // so that the queue never fills
+	l.sent++
+	if l.sent%Slots == 0 { // so that the queue never fills
 		r.Flags = 0
 	}
 	l.unsent = l.gathers
@@ -178,7 +182,8 @@ func (l *Link) Receive(dst []byte, number uint64) (out []byte, kind byte, ok boo
 	if length > MaxBody {
 		return dst, 0, false
 	}
-	if l.inARow++; l.inARow%lookAhead == 2 { // the next ones' memory comes while this one is read
+	l.inARow++
+	if l.inARow%lookAhead == 2 { // the next ones' memory comes while this one is read
 		for ahead := range uint64(2 * lookAhead) {
 			atomic.LoadUint64((*uint64)(unsafe.Pointer(&l.region[(number+1+ahead)%Slots*slotSize])))
 		}

@@ -23,7 +23,8 @@ func TestMessages(t *testing.T) {
 			var ends [2]*Link
 			for i := range ends {
 				var err error
-				if ends[i], err = Open(p, i+1); err != nil {
+				ends[i], err = Open(p, i+1)
+				if err != nil {
 					t.Fatal(err)
 				}
 				defer ends[i].Close()
@@ -57,7 +58,8 @@ func TestMessages(t *testing.T) {
 						}
 						break
 					}
-					if both(); time.Now().After(until) {
+					both()
+					if time.Now().After(until) {
 						t.Fatalf("message %d does not arrive", n)
 					}
 				}

@@ -83,7 +83,8 @@ func (k *controlPlane) write(name, text string) (path string) {
 }
 
 func (k *controlPlane) must(err error) {
-	if k.t.Helper(); err != nil {
+	k.t.Helper()
+	if err != nil {
 		k.t.Fatal(err)
 	}
 }

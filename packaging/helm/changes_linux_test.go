@@ -203,7 +203,8 @@ func (r *release) restartContainer(name string) {
 	last := r.pods["market-voter-2"]
 	r.pods[name].stop(syscall.SIGTERM)
 	r.awaitSet("market-voter", "has no quorum", func(s statefulSet) bool { return s.Status.ReadyReplicas == 0 })
-	if r.follow(); r.pods[last.name] != last {
+	r.follow()
+	if r.pods[last.name] != last {
 		r.t.Fatalf("%s was replaced while it waited for the others", last.name)
 	}
 	r.pods[name].startContainer()

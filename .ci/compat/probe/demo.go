@@ -73,8 +73,14 @@ func probeDemo(program string, seen *lineSet, complete func() bool) (failed []st
 		return nil, err
 	}
 	ended := make(chan struct{})
-	go func() { _ = process.Wait(); close(ended) }()
-	defer func() { stop(); <-ended }()
+	go func() {
+		_ = process.Wait()
+		close(ended)
+	}()
+	defer func() {
+		stop()
+		<-ended
+	}()
 	if err := d.awaitStart(output.Name(), ended); err != nil {
 		return nil, err
 	}

@@ -74,7 +74,8 @@ func check(source *source, program, wantedFile string) ([]string, error) {
 	}
 	var holding, ofDemo []string
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, sourcePrefix) {
+		line = strings.TrimSpace(line)
+		if !strings.HasPrefix(line, sourcePrefix) {
 			ofDemo = append(ofDemo, line)
 		} else if source.has(line) {
 			holding = append(holding, line)

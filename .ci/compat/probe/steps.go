@@ -32,7 +32,8 @@ const (
 func (d *demo) runSteps(complete func() bool) (failed []string) {
 	run := func(block string) (failed []string) {
 		for step := range strings.Lines(block) {
-			if step = strings.TrimSpace(step); step == "" || step[0] == '#' {
+			step = strings.TrimSpace(step)
+			if step == "" || step[0] == '#' {
 				continue
 			}
 			if err := d.run(step); err != nil {
@@ -75,7 +76,8 @@ func (d *demo) run(step string) error {
 	case "keep":
 		object, _ := d.last.(map[string]any)
 		value, has := object[more]
-		if d.values[first] = fmt.Sprint(value); !has {
+		d.values[first] = fmt.Sprint(value)
+		if !has {
 			return fmt.Errorf("the last answer has no key %s", more)
 		}
 		return nil
@@ -97,7 +99,8 @@ func (d *demo) command(name string, args []string, input string) error {
 	var stderr bytes.Buffer
 	c.Stdin, c.Stderr = strings.NewReader(input), &stderr
 	output, err := c.Output()
-	if d.last = d.seen.addJSON(name, output); err != nil && d.last == nil {
+	d.last = d.seen.addJSON(name, output)
+	if err != nil && d.last == nil {
 		return fmt.Errorf("%w: %s", err, &stderr)
 	}
 	return nil

@@ -10,7 +10,8 @@ import (
 
 func TestPlantedBugIsFound(t *testing.T) {
 	defer planted.Plant("")
-	if planted.Plant("dir counts from the working directory"); len(lostData(t)) == 0 {
+	planted.Plant("dir counts from the working directory")
+	if len(lostData(t)) == 0 {
 		t.Error("not found")
 	}
 }

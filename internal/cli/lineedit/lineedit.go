@@ -31,7 +31,8 @@ type Editor struct {
 func Start(keyboard *os.File, screen io.Writer, prompt string, lines chan<- string, interrupt func()) (*Editor, error) {
 	e := &Editor{device: device{keyboard: keyboard, screen: screen, interrupt: interrupt}, resized: make(chan os.Signal, 1)}
 	var err error
-	if e.before, err = term.MakeRaw(int(e.Fd())); err != nil {
+	e.before, err = term.MakeRaw(int(e.Fd()))
+	if err != nil {
 		return nil, fmt.Errorf("prepare the terminal for line editing: %w; set TERM=dumb to do without", err)
 	}
 	e.line = term.NewTerminal(&e.device, prompt)

@@ -86,7 +86,8 @@ func Trade(ctx context.Context, o Options, lines <-chan string) error {
 	d.Session.OnRefused = d.refusal.note
 	d.Session.OnUp = func(address string) { d.say("* logged %s at %s as %s", d.on, address, d.name) }
 	d.Session.OnDown = func(reason string) {
-		if d.refusal.set(fromExchange, reason); ctx.Err() == nil {
+		d.refusal.set(fromExchange, reason)
+		if ctx.Err() == nil {
 			d.say("* connection gone: %s", reason)
 		}
 	}
@@ -96,7 +97,10 @@ func Trade(ctx context.Context, o Options, lines <-chan string) error {
 		d.name, d.on, d.queryCommand, d.protocol = o.Session.Sender, "on", "status", newFIX(d)
 	}
 	var running sync.WaitGroup
-	defer func() { stop(); running.Wait() }()
+	defer func() {
+		stop()
+		running.Wait()
+	}()
 	ended := make(chan error, 1)
 	running.Go(func() { ended <- d.protocol.run(ctx) })
 	select {
@@ -227,7 +231,8 @@ func (d *desk) enter(words []string) error {
 	}
 	o.symbol = d.listed(o.symbol)
 	upper := strings.ToUpper(o.symbol)
-	if words[1] = o.symbol; o.symbol == upper || slices.Contains(d.Symbols, o.symbol) {
+	words[1] = o.symbol
+	if o.symbol == upper || slices.Contains(d.Symbols, o.symbol) {
 		return d.protocol.enter(o, words)
 	}
 	answered := d.await(answerPatience) // the next rejection has to be this order's

@@ -45,7 +45,10 @@ func newFIX(d *desk) *fixDesk {
 	}
 	o := d.Session
 	o.AdoptNumbers, o.OnReceived = true, f.take
-	o.OnUp = func(address string) { d.Session.OnUp(address); d.loggedOn() }
+	o.OnUp = func(address string) {
+		d.Session.OnUp(address)
+		d.loggedOn()
+	}
 	f.session = client.New(o)
 	return f
 }
@@ -172,7 +175,8 @@ func (f *fixDesk) identify(id, symbol string, words []string) (o order, err erro
 		for side := range fixSides {
 			f.askStatus(id, order{side: side, symbol: symbol}, request{quiet: true})
 		}
-		if f.await(answerPatience); !found() { // the exchange will say so
+		f.await(answerPatience)
+		if !found() { // the exchange will say so
 			o = order{side: "buy", symbol: symbol, qty: "1"}
 		}
 	default:
@@ -253,7 +257,8 @@ func (f *fixDesk) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 func (f *fixDesk) takeReport(r *fix.Received) {
 	o := reported(r)
 	if r.OrderID != 0 && r.ExecType != '8' && field(r, "38") != "" { // a trade cancel may leave nothing of an order
-		if f.known[o.id], f.open[r.OrderID] = o, o; o.open == "0" {
+		f.known[o.id], f.open[r.OrderID] = o, o
+		if o.open == "0" {
 			delete(f.open, r.OrderID)
 		}
 	}
@@ -265,7 +270,8 @@ func (f *fixDesk) takeReport(r *fix.Received) {
 		f.filled(o, number(r, "32", 0), number(r, "31", priceDigits), "", o.progress())
 	case 'G', 'H':
 		qty, price := number(r, "32", 0), number(r, "31", priceDigits)
-		if answers = ""; r.ExecType == 'G' {
+		answers = ""
+		if r.ExecType == 'G' {
 			f.filled(o, qty, price, asCorrection, o.progress())
 		} else {
 			f.tradeCancelled(o, fmt.Sprintf("%d of %s", r.Match, at(qty, price)), o.progress())

@@ -108,10 +108,12 @@ func parseOrder(words []string) (o order, err error) {
 // parseTerms reads QTY@PRICE or QTY@market.
 func (o *order) parseTerms(word string) (err error) {
 	qty, price, found := strings.Cut(word, "@")
-	if o.qty = normal(qty, 0); !found || o.qty == "" {
+	o.qty = normal(qty, 0)
+	if !found || o.qty == "" {
 		return fmt.Errorf("%q: write quantity and price like 100@10.00 or 100@market", word)
 	}
-	if o.market = strings.EqualFold(price, "market"); !o.market {
+	o.market = strings.EqualFold(price, "market")
+	if !o.market {
 		o.price, err = parseDecimal("price", price)
 	}
 	return err
@@ -183,7 +185,8 @@ func ParseDecimals(texts []string) (map[string]book.Decimals, error) {
 		first, second, _ := strings.Cut(numbers, ",")
 		price, err := strconv.ParseInt(first, 10, 8)
 		quantity, other := strconv.ParseInt(second, 10, 8)
-		if all[symbol] = book.MakeDecimals(int(price), int(quantity)); err != nil || other != nil || !all[symbol].Valid() {
+		all[symbol] = book.MakeDecimals(int(price), int(quantity))
+		if err != nil || other != nil || !all[symbol].Valid() {
 			return nil, fmt.Errorf("--decimals %q: write it like BTC-USD=2,5, with at most %d for prices and %d for quantities",
 				text, book.MaxPriceDecimals, book.MaxQuantityDecimals)
 		}

@@ -176,7 +176,8 @@ func (u *ouchDesk) enter(o order, words []string) error {
 	if err != nil {
 		return err
 	}
-	if q.Symbol, q.Side = ouch.MakeSymbol(feedSymbol), ouch.SideBuy; o.side == "sell" {
+	q.Symbol, q.Side = ouch.MakeSymbol(feedSymbol), ouch.SideBuy
+	if o.side == "sell" {
 		q.Side = ouch.SideSell
 	}
 	u.session.Do(func(i *ouch.Initiator, now int64) { err = u.send(i, now, q, o.channel, words) })

@@ -32,7 +32,8 @@ func Trades(ctx context.Context, addresses []string, show, notice func(line stri
 		if now := time.Now(); now.Sub(second) >= time.Second {
 			second, shown = now, 0
 		}
-		if shown++; shown > tapeLinesPerSecond {
+		shown++
+		if shown > tapeLinesPerSecond {
 			return nil
 		}
 		line := string(tape.AppendLine(nil, number, &change))

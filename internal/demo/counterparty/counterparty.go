@@ -164,7 +164,8 @@ func (t *trader) take(i *ouch.Initiator, now int64, message []byte) error {
 		return err
 	}
 	t.seen = max(t.seen, change.Match)
-	if delete(t.plans, change.OldRef); change.Left == 0 {
+	delete(t.plans, change.OldRef)
+	if change.Left == 0 {
 		delete(t.plans, change.Ref)
 	} else if p := t.plans[change.Ref]; p != nil && change.Traded() {
 		p.trades++
@@ -192,7 +193,8 @@ func (t *trader) report(i *ouch.Initiator, _ uint64, r *ouch.Report, now int64) 
 			_, _ = i.Send(now, &ouch.Request{Type: ouch.CancelOrder, UserRefNum: number})
 		}
 	}
-	if t.act(i, now); t.Opened != nil && t.cleared && i.Unanswered() == 0 {
+	t.act(i, now)
+	if t.Opened != nil && t.cleared && i.Unanswered() == 0 {
 		t.Opened()
 		t.Opened = nil
 	}
@@ -218,7 +220,8 @@ func (t *trader) act(i *ouch.Initiator, now int64) {
 		return
 	}
 	for side, letter := range sides {
-		if t.orders = b.AppendOrders(t.orders[:0], letter); len(t.orders) == 0 {
+		t.orders = b.AppendOrders(t.orders[:0], letter)
+		if len(t.orders) == 0 {
 			continue
 		}
 		first := t.orders[0]

@@ -141,7 +141,8 @@ func (a *accounts) password(key reference.Key, owner, name, given string) string
 func (a *accounts) addFirm(firm *Firm, number int) {
 	name := firm.Name
 	a.record.Member(name)
-	if a.addParticipant(name); !reflect.ValueOf(firm.ParticipantLimits).IsZero() {
+	a.addParticipant(name)
+	if !reflect.ValueOf(firm.ParticipantLimits).IsZero() {
 		a.ParticipantLimits[name] = firm.ParticipantLimits
 	}
 	if !slices.ContainsFunc(a.FIXSessions, func(s config.FIXSession) bool { return s.Participant == name }) {
@@ -149,7 +150,8 @@ func (a *accounts) addFirm(firm *Firm, number int) {
 	}
 	for i := range a.FIXSessions {
 		if s := &a.FIXSessions[i]; s.Participant == name {
-			if a.FIX[name] = append(a.FIX[name], s.Name()); s.PasswordHash == "" || firm.Password != "" {
+			a.FIX[name] = append(a.FIX[name], s.Name())
+			if s.PasswordHash == "" || firm.Password != "" {
 				a.setPassword(s, firm.Password)
 			}
 		}

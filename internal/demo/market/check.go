@@ -143,11 +143,14 @@ func Text(value any) string {
 }
 
 func (flow *Flow) check(dir string, find finder) (err error) {
-	if flow.instrument, err = find("flows", flow.Symbol); err != nil {
+	flow.instrument, err = find("flows", flow.Symbol)
+	if err != nil {
 		return err
 	}
-	if flow.Pace = 1; flow.Speed != nil {
-		if flow.Pace, err = play.ParseSpeed(Text(flow.Speed)); err != nil {
+	flow.Pace = 1
+	if flow.Speed != nil {
+		flow.Pace, err = play.ParseSpeed(Text(flow.Speed))
+		if err != nil {
 			return err
 		}
 	}
@@ -158,7 +161,8 @@ func (flow *Flow) check(dir string, find finder) (err error) {
 		return nil
 	}
 	if flow.From != "" {
-		if flow.start, err = play.ParseTime(flow.From); err != nil {
+		flow.start, err = play.ParseTime(flow.From)
+		if err != nil {
 			return fmt.Errorf("from: %w", err)
 		}
 	}
@@ -207,7 +211,8 @@ var (
 )
 
 func (a *Action) check() (err error) {
-	if a.byClock = strings.Contains(a.At, ":"); a.byClock {
+	a.byClock = strings.Contains(a.At, ":")
+	if a.byClock {
 		a.after, err = play.ParseTime(a.At)
 	} else {
 		a.after, err = time.ParseDuration(a.At)

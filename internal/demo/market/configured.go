@@ -133,7 +133,8 @@ func (f *File) checkActions(c *config.Config) error {
 // entry returns the kind and the name of what an action like "participant change" is about. An
 // OUCH account counts as a session, as it does for the command disconnect.
 func (a *Action) entry() (kind, name string) {
-	switch kind, _, _ = strings.Cut(a.Operation, " "); kind {
+	kind, _, _ = strings.Cut(a.Operation, " ")
+	switch kind {
 	case "instrument":
 		return kind, a.Request.Get("symbol")
 	case "account":

@@ -156,11 +156,13 @@ func Load(name string) (*File, error) {
 		}
 	}
 	f := &File{Record: NewRecord()}
-	if f.Dir, err = filepath.Abs(filepath.Dir(name)); err != nil {
+	f.Dir, err = filepath.Abs(filepath.Dir(name))
+	if err != nil {
 		return nil, err
 	}
 	own, reference := split(text)
-	if f.reference, f.sections, err = config.ReadReference(name, reference); err != nil {
+	f.reference, f.sections, err = config.ReadReference(name, reference)
+	if err != nil {
 		return nil, err
 	}
 	if err = f.decode(own); err == nil {
@@ -185,7 +187,8 @@ func split(text []byte) (own, reference []byte) {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimRight(line, "\r\n")
 		key := header.FindSubmatch(line)
-		if inTable = inTable || key != nil; !inTable {
+		inTable = inTable || key != nil
+		if !inTable {
 			key = topKey.FindSubmatch(line)
 		}
 		if key != nil {

@@ -23,7 +23,8 @@ func load(t *testing.T, text string) (*File, error) {
 func configured(t *testing.T, f *File, seed string) *config.Config {
 	t.Helper()
 	c := config.Default()
-	if f.Configure(&c, seed); c.Check() != nil {
+	f.Configure(&c, seed)
+	if c.Check() != nil {
 		t.Fatal(c.Check())
 	}
 	return &c

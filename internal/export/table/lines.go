@@ -19,7 +19,8 @@ type lineWriter struct {
 }
 
 func (w *lineWriter) Write(row []Value) error {
-	if w.buffer = w.appendRow(w.buffer, w.columns, row); len(w.buffer) < lineBuffer {
+	w.buffer = w.appendRow(w.buffer, w.columns, row)
+	if len(w.buffer) < lineBuffer {
 		return nil
 	}
 	return w.flush()

@@ -95,7 +95,8 @@ func (w *parquetWriter) Write(row []Value) error {
 		}
 		w.batch[i] = append(w.batch[i], value)
 	}
-	if w.rows++; w.rows%batchRows != 0 {
+	w.rows++
+	if w.rows%batchRows != 0 {
 		return nil
 	}
 	if err := w.writeBatch(); err != nil || w.rows < groupRows && w.text < groupText {

@@ -39,7 +39,8 @@ func Printable(s string) string {
 
 // AppendDecimal appends a price or an amount exactly, with at least two digits behind the point.
 func AppendDecimal(b []byte, n int64, places int) []byte {
-	if b = fixedpoint.Append(b, n, places, min(places, 2)); places < 2 {
+	b = fixedpoint.Append(b, n, places, min(places, 2))
+	if places < 2 {
 		b = append(b, ".00"[2*max(places, 0):]...)
 	}
 	return b

@@ -61,7 +61,8 @@ func New(limits Limits) *Door {
 func (d *Door) Enter(address net.Addr, now time.Time) error {
 	why := d.enter(AddressOf(address), now)
 	if takesDescriptor(address) && why == nil {
-		if why = descriptors.take(d.limits.Operators); why != nil {
+		why = descriptors.take(d.limits.Operators)
+		if why != nil {
 			d.leave(AddressOf(address))
 		}
 	}

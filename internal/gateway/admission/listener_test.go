@@ -12,9 +12,13 @@ func TestListenerPacesOnlyWhoIsLetIn(t *testing.T) {
 	const pause = 20 * time.Millisecond
 	var first net.Conn
 	paced, refused := 0, 0
-	pace := func() time.Duration { paced++; return pause }
+	pace := func() time.Duration {
+		paced++
+		return pause
+	}
 	l := NewListener(endless{}, New(Limits{All: 1}), pace, func(net.Conn, error) {
-		if refused++; refused == 100 {
+		refused++
+		if refused == 100 {
 			first.Close()
 		}
 	})

@@ -195,7 +195,8 @@ func (c *Conn) submit() {
 	commands := c.adapter.Commands()
 	for i := range commands {
 		if commands[i].Kind == book.Logon {
-			if commands[i].ClientID = c.Proof; !c.loggedOn {
+			commands[i].ClientID = c.Proof
+			if !c.loggedOn {
 				commands[i].Credentials = c.Credentials
 			}
 			c.resets = c.loggedOn
@@ -300,7 +301,8 @@ func (c *Conn) send() (more bool) {
 	c.submit()
 	if b := c.adapter.Bytes(); len(b) > 0 {
 		err := c.socket.send(b)
-		if c.adapter.Sent(len(b)); err != nil {
+		c.adapter.Sent(len(b))
+		if err != nil {
 			c.fail(err)
 		}
 	}
@@ -431,7 +433,8 @@ func (c *Conn) Visit(f func(Adapter)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f(c.adapter)
-	if c.submit(); len(c.commands) > 0 {
+	c.submit()
+	if len(c.commands) > 0 {
 		c.wake()
 	}
 }

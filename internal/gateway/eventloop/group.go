@@ -69,7 +69,8 @@ func NewGroup(cfg Config) *Group {
 
 // Open makes the event loops.
 func (g *Group) Open() (err error) {
-	if g.embedded, err = g.newLoop(g.cfg.Wake); err != nil {
+	g.embedded, err = g.newLoop(g.cfg.Wake)
+	if err != nil {
 		return err
 	}
 	for range threads(g.cfg.Processors) {
@@ -86,7 +87,8 @@ func (g *Group) Open() (err error) {
 
 func (g *Group) newLoop(wake func()) (l *loop, err error) {
 	l = &loop{group: g, wake: wake, conns: map[int32]*Conn{}}
-	if l.poller, err = newPoller(l.alert); err != nil {
+	l.poller, err = newPoller(l.alert)
+	if err != nil {
 		return nil, err
 	}
 	return l, nil
@@ -118,7 +120,10 @@ func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn)
 	c.loop = g.embedded
 	if _, isRing := accepted.(*ringlink.Socket); isRing {
 		// Close waits for the goroutine that reads the bells, and the loop must not.
-		c.socket.closer = func() error { go accepted.Close(); return nil }
+		c.socket.closer = func() error {
+			go accepted.Close()
+			return nil
+		}
 	} else if len(g.loops) > 0 {
 		c.loop = g.loops[g.accepted.Add(1)%uint32(len(g.loops))]
 	}

@@ -102,7 +102,8 @@ func TestAFloodFillsOnlyItsFirmsShareOfTheInbox(t *testing.T) {
 	if want := []uint16{1, other, 1, other, 1, other, 1, 1}; !slices.Equal(sessions, want) {
 		t.Errorf("the turns go to the sessions %v, and should go to %v", sessions, want)
 	}
-	if q.Drain(); len(q.putAfter(&ends[1], commandsOf(1, 128))) > 0 {
+	q.Drain()
+	if len(q.putAfter(&ends[1], commandsOf(1, 128))) > 0 {
 		t.Error("the firm has not its whole share of the empty inbox")
 	}
 }
@@ -140,7 +141,8 @@ func TestAFirmWithManyDelayedSessionsWaitsAlone(t *testing.T) {
 	if len(q.Put(commandsOf(own, 1)...)) == 0 || len(q.Put(commandsOf(other, 1)...)) > 0 {
 		t.Error("the firm does not wait, or the other one does")
 	}
-	if q.Delay(1, false); len(q.Put(commandsOf(own, 1)...)) > 0 {
+	q.Delay(1, false)
+	if len(q.Put(commandsOf(own, 1)...)) > 0 {
 		t.Error("the firm goes on waiting")
 	}
 }
@@ -162,7 +164,8 @@ func TestABurstThatSitsOutDoesNotFillTheRing(t *testing.T) {
 				t.Fatalf("command %d of the other firm finds no room", others)
 			}
 		}
-		if q.Take(c); c.Session != 1 {
+		q.Take(c)
+		if c.Session != 1 {
 			continue
 		} else if c.InSeq != long {
 			t.Fatalf("command %d of the burst comes in the place of %d", c.InSeq, long)
@@ -170,7 +173,8 @@ func TestABurstThatSitsOutDoesNotFillTheRing(t *testing.T) {
 		long++
 		q.SitOut(1, 64)
 	}
-	if q.Drain(); q.Waiting() != 0 {
+	q.Drain()
+	if q.Waiting() != 0 {
 		t.Errorf("%d commands are counted in the empty inbox", q.Waiting())
 	}
 }

@@ -186,7 +186,8 @@ func (l *loop) serve(c *Conn, now int64) {
 // adopt gives a new connection its id, and has the poller watch its socket after the handshake.
 func (l *loop) adopt(c *Conn) {
 	for c.id == 0 {
-		if l.lastID++; l.conns[l.lastID] == nil && l.lastID != 0 {
+		l.lastID++
+		if l.conns[l.lastID] == nil && l.lastID != 0 {
 			c.id, l.conns[l.lastID] = l.lastID, c
 		}
 	}

@@ -16,8 +16,11 @@ type echo struct {
 	closed bool
 }
 
-func (e *echo) Room() int                { return readAtOnce }
-func (e *echo) Receive(b []byte) int     { e.out = append(e.out, b...); return len(b) }
+func (e *echo) Room() int { return readAtOnce }
+func (e *echo) Receive(b []byte) int {
+	e.out = append(e.out, b...)
+	return len(b)
+}
 func (e *echo) Follow() bool             { return false }
 func (e *echo) Behind() bool             { return false }
 func (e *echo) ClockStepped(int64)       {}
@@ -71,7 +74,11 @@ func runGroup(t *testing.T, processors int, sleeps bool) *Group {
 			}
 		}
 	}()
-	t.Cleanup(func() { close(stop); <-stopped; g.Close() })
+	t.Cleanup(func() {
+		close(stop)
+		<-stopped
+		g.Close()
+	})
 	return g
 }
 
@@ -106,7 +113,10 @@ func connectEcho(t *testing.T, g *Group) net.Conn {
 		t.Fatal(err)
 	}
 	var conn *Conn
-	g.Connect(accepted, nil, func(c *Conn) (Adapter, Owner) { conn = c; return new(echo), nobody{} })
+	g.Connect(accepted, nil, func(c *Conn) (Adapter, Owner) {
+		conn = c
+		return new(echo), nobody{}
+	})
 	t.Cleanup(conn.Abandon)
 	conn.Start()
 	return client
@@ -144,7 +154,8 @@ func TestASocketKnowsOfAHangUpBehindUnreadInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := socket{fd: -1}
-	if s.Conn, err = l.Accept(); err == nil {
+	s.Conn, err = l.Accept()
+	if err == nil {
 		err = s.detach()
 	}
 	if err != nil {

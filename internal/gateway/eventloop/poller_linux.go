@@ -26,10 +26,12 @@ type poller struct {
 // newPoller makes a poller. While it is armed, alert is called when a socket is ready.
 func newPoller(alert func()) (p *poller, err error) {
 	p = new(poller)
-	if p.sockets, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+	p.sockets, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
 		return nil, fmt.Errorf("create an epoll for the order ports: %w", err)
 	}
-	if p.alarm, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err == nil {
+	p.alarm, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err == nil {
 		p.alarmFile = onReadable(p.alarm, func() {
 			if p.armed.Load() {
 				alert()
@@ -105,7 +107,10 @@ func onReadable(fd int, f func()) *os.File {
 	_ = unix.SetNonblock(fd, true) // so the runtime polls it; this cannot fail for an open descriptor
 	file := os.NewFile(uintptr(fd), "wake-ups")
 	raw, _ := file.SyscallConn()
-	go raw.Read(func(uintptr) bool { f(); return false })
+	go raw.Read(func(uintptr) bool {
+		f()
+		return false
+	})
 	return file
 }
 

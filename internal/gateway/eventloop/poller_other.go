@@ -18,8 +18,14 @@ func (*poller) watch(c *Conn) error {
 	if err != nil {
 		return err
 	}
-	go raw.Read(func(uintptr) bool { c.signal(readable | untilEmpty); return false })
-	go raw.Write(func(uintptr) bool { c.signal(writable); return false })
+	go raw.Read(func(uintptr) bool {
+		c.signal(readable | untilEmpty)
+		return false
+	})
+	go raw.Write(func(uintptr) bool {
+		c.signal(writable)
+		return false
+	})
 	return nil
 }
 

@@ -43,7 +43,10 @@ func listenForRings(t *testing.T, g *Group) (path string, ends chan error) {
 				return
 			}
 			var conn *Conn
-			g.Connect(accepted, nil, func(c *Conn) (Adapter, Owner) { conn = c; return &hangups{why: ends}, nobody{} })
+			g.Connect(accepted, nil, func(c *Conn) (Adapter, Owner) {
+				conn = c
+				return &hangups{why: ends}, nobody{}
+			})
 			go conn.Start()
 		}
 	}()

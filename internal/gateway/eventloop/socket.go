@@ -105,7 +105,8 @@ func (s *socket) receive(b []byte) (n int, err error) {
 		read, err = s.stream.Read(b[n:])
 		n += read
 	}
-	if s.hasInput = err != syscall.EAGAIN; n > 0 || !s.hasInput {
+	s.hasInput = err != syscall.EAGAIN
+	if n > 0 || !s.hasInput {
 		return n, nil
 	}
 	return 0, err

@@ -49,7 +49,8 @@ type resender interface{ WantsResend() bool }
 func (v *Virtual) received() {
 	v.c.submit()
 	r, resends := v.c.adapter.(resender)
-	if v.ended = v.c.closed(); v.ended || len(v.c.adapter.Bytes()) > 0 || resends && r.WantsResend() {
+	v.ended = v.c.closed()
+	if v.ended || len(v.c.adapter.Bytes()) > 0 || resends && r.WantsResend() {
 		v.c.wake()
 	}
 }

@@ -150,7 +150,8 @@ func (a *Adapter) followReports() bool {
 	}
 	for i := 0; i < n && !a.WantsResend(); i++ { // live reports wait for the end of a resend
 		if a.ReadsMarket(&a.reports[i]) {
-			if a.subscriber = true; !a.conn.MayWait() {
+			a.subscriber = true
+			if !a.conn.MayWait() {
 				break
 			}
 		}
@@ -170,7 +171,8 @@ func (a *Adapter) resend() {
 	for i := range n {
 		a.Resend(now, &a.reports[i]) // it passes over those beyond the range
 	}
-	if a.resendFrom = first + uint64(n); n == 0 || a.resendFrom > a.resendTo {
+	a.resendFrom = first + uint64(n)
+	if n == 0 || a.resendFrom > a.resendTo {
 		a.ResendDone(now)
 	}
 }

@@ -106,7 +106,8 @@ func (a *Adapter) Follow() (more bool) {
 // deliver gives the acceptor an event, and then the input that has waited for the event.
 func (a *Adapter) deliver(now int64, e *book.Event) {
 	pending := a.Pending()
-	if a.Deliver(now, e); pending && !a.Pending() {
+	a.Deliver(now, e)
+	if pending && !a.Pending() {
 		a.Acceptor.Receive(now, nil)
 	}
 }
@@ -120,7 +121,8 @@ func (a *Adapter) Tick() {
 		return
 	}
 	now := a.conn.Wall()
-	switch a.Acceptor.Tick(now); {
+	a.Acceptor.Tick(now)
+	switch {
 	case !a.Ended() || a.released || len(a.Bytes()) > 0:
 	case a.endedAt == 0:
 		a.endedAt, a.released = now, !a.conn.CloseOutput()
@@ -145,7 +147,8 @@ func (a *Adapter) Closed() (bool, string) {
 
 // Hangup closes the session.
 func (a *Adapter) Hangup(why error) {
-	if a.released = true; why == io.EOF { // with unread data the client's system would have reset it
+	a.released = true
+	if why == io.EOF { // with unread data the client's system would have reset it
 		a.HangupInOrder("connection closed by the client")
 	} else {
 		a.Acceptor.Hangup(why.Error())

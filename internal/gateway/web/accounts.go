@@ -13,7 +13,8 @@ import (
 
 // balances gives the participant's balance in each currency that it has or can trade, by name.
 func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
-	if bad = g.catchUp(c.login); bad != nil {
+	bad = g.catchUp(c.login)
+	if bad != nil {
 		return nil, bad
 	}
 	bad = g.read(func(m *book.Market) { all = m.Balances(m.Session(c.session).Participant) })

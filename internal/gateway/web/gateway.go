@@ -146,20 +146,23 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if g.mayLogIn(request) && !g.on.Serving() { // it may not know the key yet
 		return g.notServing()
 	}
-	if c.login, bad = g.authenticate(request); bad != nil {
+	c.login, bad = g.authenticate(request)
+	if bad != nil {
 		return bad
 	}
 	public.Identify(http, c.key.Participant)
 	if !http.IsGet() && !c.key.Trade {
 		return errReadOnly
 	}
-	if c.params, bad = paramsOf(http.QueryArgs(), body); bad != nil {
+	c.params, bad = paramsOf(http.QueryArgs(), body)
+	if bad != nil {
 		return bad
 	}
 	// A participant has one profile, and all products are of the type spot.
 	c.params.take("profile_id")
 	c.params = slices.DeleteFunc(c.params, func(p param) bool { return p == param{"market_type", "spot"} })
-	if c.id = id; strings.Contains(id, "%") {
+	c.id = id
+	if strings.Contains(id, "%") {
 		c.id = unescaped(id)
 	}
 	answer, bad := serve(g, http.Response.SwapBody(nil)[:0], c)

@@ -147,7 +147,8 @@ func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.R
 		q.To = min(to, cmp.Or(q.To, math.MaxInt64))
 	}
 	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
-		if rows, bad = g.readRows(c, q); p.rising {
+		rows, bad = g.readRows(c, q)
+		if p.rising {
 			slices.Reverse(rows)
 		}
 		if len(rows) < q.Limit || p.enough(len(rows), func(i int) int64 { return millisecond(rows[i].Time) }) {
@@ -159,7 +160,8 @@ func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.R
 // readRows gives the rows of a query, the newest first.
 func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusal) {
 	found, err := g.on.Ledger.List(func(f func(*book.Market)) error {
-		if bad = g.readPiece(c, f); bad != nil {
+		bad = g.readPiece(c, f)
+		if bad != nil {
 			return errors.New(bad.message)
 		}
 		return nil
@@ -209,7 +211,8 @@ func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
 		o.text("type", "fee")
 	}
 	o.details("trade_id", strconv.FormatUint(r.Match, 10))
-	if o.text("product_id", g.product(r.Instrument).id); r.OrderID != 0 {
+	o.text("product_id", g.product(r.Instrument).id)
+	if r.OrderID != 0 {
 		o.id("order_id", r.OrderID)
 	}
 	return append(o.close(), '}')
@@ -224,7 +227,8 @@ func appendTransfer(dst []byte, r *ledger.Row) []byte {
 	o.time("processed_at", r.Time)
 	o.b = append(o.key("canceled_at"), "null"...)
 	o.details("ledger_id", r.ID().String())
-	if o.text("reference", r.TransferID); r.Other != "" {
+	o.text("reference", r.TransferID)
+	if r.Other != "" {
 		o.b = append(o.key("counterparty"), quoted(r.Other)...)
 	}
 	return append(o.close(), '}')

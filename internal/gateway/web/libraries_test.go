@@ -110,7 +110,8 @@ func TestARouteThatIsNotOffered(t *testing.T) {
 		}
 		text := make([]byte, 200)
 		n, _ := response.Body.Read(text)
-		if response.Body.Close(); response.StatusCode != 404 || !strings.Contains(string(text[:n]), "not offered") {
+		response.Body.Close()
+		if response.StatusCode != 404 || !strings.Contains(string(text[:n]), "not offered") {
 			t.Errorf("%s: %d %s", request, response.StatusCode, text[:n])
 		}
 	}

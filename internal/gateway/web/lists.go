@@ -107,7 +107,8 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 	badCursor := p.takeCursors(&c.params, cursor)
 	hasStart, badStart := takeTime(&c.params, "start_date", &p.start)
 	_, badEnd := takeTime(&c.params, "end_date", &p.end)
-	if bad = cmp.Or(badCursor, badStart, badEnd); bad != nil {
+	bad = cmp.Or(badCursor, badStart, badEnd)
+	if bad != nil {
 		return p, bad
 	}
 	if hasStart {
@@ -122,10 +123,12 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 			return p, invalid("%s must be %s", only.name, only.value)
 		}
 	}
-	if p.product, bad = g.productFilter(c); bad != nil {
+	p.product, bad = g.productFilter(c)
+	if bad != nil {
 		return p, bad
 	}
-	if bad = c.params.left(); bad == nil {
+	bad = c.params.left()
+	if bad == nil {
 		bad = g.catchUp(c.login)
 	}
 	if p.product != nil {
@@ -161,7 +164,8 @@ func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
 				if position <= p.low || position >= p.high {
 					break
 				}
-				if has, more = wanted(item); has {
+				has, more = wanted(item)
+				if has {
 					found = append(found, *item)
 				}
 				from, looked, more = position, looked+1, more && !p.enough(len(found), ms)
@@ -230,7 +234,8 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 	orders, more, bad := readPage(&p, createdAt, func(p *page) ([]book.WebOrder, *refusal) { return g.orders(c, p, wanted) })
 	if bad == nil && done && !g.on.Ledger.HasRecords() {
 		var h book.WebHorizon
-		if h, bad = g.horizon(c); p.lacks(h.Order, h.Created, more, func() uint64 { return orders[len(orders)-1].ID }) {
+		h, bad = g.horizon(c)
+		if p.lacks(h.Order, h.Created, more, func() uint64 { return orders[len(orders)-1].ID }) {
 			bad = errBeyond("orders", h.Created)
 		}
 	}
@@ -267,7 +272,8 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 		orders = append(found, orders...)
 	}
 	slices.SortStableFunc(orders, func(a, b book.WebOrder) int { return cmp.Compare(b.ID, a.ID) })
-	if orders = slices.CompactFunc(orders, func(a, b book.WebOrder) bool { return a.ID == b.ID }); p.rising {
+	orders = slices.CompactFunc(orders, func(a, b book.WebOrder) bool { return a.ID == b.ID })
+	if p.rising {
 		slices.Reverse(orders)
 	}
 	return orders, bad
@@ -296,7 +302,8 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	ofOrder := text != ""
 	if ofOrder {
 		var bad *refusal
-		if order, bad = parseOrderID(text); bad != nil {
+		order, bad = parseOrderID(text)
+		if bad != nil {
 			return dst, bad
 		}
 	}
@@ -317,7 +324,8 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	}
 	// In an auction a participant may trade with itself. Its two fills must be on one page.
 	if n := len(fills); more && fills[:n+1][n].Match == fills[n-1].Match {
-		if fills = fills[:n+1]; n > 1 {
+		fills = fills[:n+1]
+		if n > 1 {
 			fills = fills[:n-1]
 		}
 	}

@@ -99,7 +99,8 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 // ago, at a replica that is further.
 func (g *Gateway) findKey(id string) (key *apikey.Key, bad *refusal) {
 	keys := g.on.Directory.Keys()
-	if key = keys.Find(id); key == nil && id != "" && g.on.Serving() && g.withinRate("", strangersPerSecond) {
+	key = keys.Find(id)
+	if key == nil && id != "" && g.on.Serving() && g.withinRate("", strangersPerSecond) {
 		bad = g.passBarrier()
 		key = keys.Find(id)
 	}

@@ -48,7 +48,8 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.SelfTrade = book.SelfTrade(f.choice("stp", selfTrades, "dc"))
 	market := f.choice("type", []string{"limit", "market"}, "limit") == 1
 	p.dropUnset("stop_price", "max_floor", "funds", "expire_time")
-	if c.SetFunds(f.funds()); c.Funds() != 0 {
+	c.SetFunds(f.funds())
+	if c.Funds() != 0 {
 		p.dropUnset("size")
 	}
 	if market {

@@ -111,7 +111,8 @@ func (o *object) doneReason(name string, filled bool, why book.Reason) {
 	if why == book.NotAuthorized { // that of the exchange's own mass cancel, and nothing about the key
 		why = book.CancelledByExchange
 	}
-	if o.text(name, "canceled"); why != book.NoReason {
+	o.text(name, "canceled")
+	if why != book.NoReason {
 		o.b = append(o.key("cancel_reason"), quoted(why.String())...)
 	}
 }
@@ -161,10 +162,12 @@ func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant stri
 		o.text("stop", stops[order.Side])
 		o.price("stop_price", order.StopPrice)
 	}
-	if o.text("time_in_force", timeInForceOf(order)); order.Expire != 0 {
+	o.text("time_in_force", timeInForceOf(order))
+	if order.Expire != 0 {
 		o.time("expire_time", order.Expire)
 	}
-	if o.flag("post_only", order.Conditions&book.PostOnly != 0); order.SelfTrade != book.SelfTradeAllowed {
+	o.flag("post_only", order.Conditions&book.PostOnly != 0)
+	if order.SelfTrade != book.SelfTradeAllowed {
 		o.text("stp", selfTrades[order.SelfTrade])
 	}
 	o.time("created_at", order.Created)
@@ -172,7 +175,8 @@ func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant stri
 	o.value("executed_value", order.Value)
 	o.fee("fill_fees", order.Fee)
 	o.text("status", statusOf(order))
-	if o.flag("settled", order.Ended != 0); order.Ended != 0 {
+	o.flag("settled", order.Ended != 0)
+	if order.Ended != 0 {
 		o.time("done_at", order.Ended)
 		if o.product.cutAtLargest(order) {
 			o.doneReason("done_reason", false, book.QuantityOutOfRange)
@@ -197,7 +201,8 @@ func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []
 	o.fee("fee", f.Fee)
 	o.text("liquidity", liquidity)
 	o.time("created_at", f.Time)
-	if o.flag("settled", true); o.product.quote == "USD" {
+	o.flag("settled", true)
+	if o.product.quote == "USD" {
 		o.value("usd_volume", f.Price*f.Qty)
 	} else {
 		o.text("usd_volume", "") // typed libraries need the key

@@ -64,7 +64,8 @@ func (n node) check(value any) (err error) {
 	case bool:
 		kind = "boolean"
 	case float64:
-		if kind = "number"; v == float64(int64(v)) && n["type"] == "integer" {
+		kind = "number"
+		if v == float64(int64(v)) && n["type"] == "integer" {
 			kind = "integer"
 		}
 	case string:

@@ -100,7 +100,8 @@ func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 
 // findOrder reads an order as Market.WebOrder names it. Its ID is 0 if there is none.
 func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book.WebOrder, bad *refusal) {
-	if bad = g.catchUp(c.login); bad != nil {
+	bad = g.catchUp(c.login)
+	if bad != nil {
 		return order, bad
 	}
 	mayWait := false
@@ -152,7 +153,8 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 // cancel executes a command for the product that the call names, if any.
 func (g *Gateway) cancel(c *call, command *book.Command) (*request, *refusal) {
 	p, bad := g.productFilter(c)
-	if bad = cmp.Or(bad, c.params.anyLeft()); bad != nil {
+	bad = cmp.Or(bad, c.params.anyLeft())
+	if bad != nil {
 		return nil, bad
 	}
 	if p != nil {

@@ -168,7 +168,8 @@ func TestOtherHostsNeedTLS(t *testing.T) {
 			request.Header.Set(name, values[0])
 		}
 		c.Init(&request, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}, nil) // no socket is opened
-		if r.g.on.AllowPlain = allowed; !r.g.Handle(&c) || c.Response.StatusCode() != status {
+		r.g.on.AllowPlain = allowed
+		if !r.g.Handle(&c) || c.Response.StatusCode() != status {
 			t.Errorf("allow_plain %v: %d %s", allowed, c.Response.StatusCode(), c.Response.Body())
 		}
 	}
@@ -247,7 +248,8 @@ func TestRepeatsAtTheSameMomentMakeOneOrder(t *testing.T) {
 func (r *replica) fill(orders int) {
 	for i := range orders {
 		c := book.Command{Kind: book.Enter, Protocol: book.Web, Session: 1, Instrument: 1, Qty: 1, Price: 900, TIF: book.GoodTillCancel}
-		if copy(c.ClientID[:], fmt.Sprint("f", r.m.Orders())); i%3 == 2 {
+		copy(c.ClientID[:], fmt.Sprint("f", r.m.Orders()))
+		if i%3 == 2 {
 			c.TIF = book.ImmediateOrCancel
 		}
 		r.apply(c)

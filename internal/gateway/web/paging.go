@@ -38,7 +38,8 @@ type finder[T any] func(*page) ([]T, *refusal)
 // readPage returns the items of a page. With more, the first item of the next page lies behind
 // them in the same array.
 func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T, more bool, bad *refusal) {
-	if bad = checkPassed(p, find); bad != nil {
+	bad = checkPassed(p, find)
+	if bad != nil {
 		return nil, false, bad
 	}
 	items, more, bad = cutPage(p, timeOf, find)

@@ -33,7 +33,8 @@ func paramsOf(query *fasthttp.Args, body string) (p params, bad *refusal) {
 		return p, nil
 	}
 	inQuery := len(p)
-	if p, bad = p.appendJSON(body); bad != nil || inQuery == 0 {
+	p, bad = p.appendJSON(body)
+	if bad != nil || inQuery == 0 {
 		return p, bad
 	}
 	fields := slices.DeleteFunc(p[inQuery:], func(field param) bool { return slices.Contains(p[:inQuery], field) })
@@ -70,7 +71,8 @@ func (p params) appendJSON(text string) (params, *refusal) {
 	for rest = strings.TrimLeft(rest, blanks); rest[0] != '}'; rest = strings.TrimLeft(rest, blanks+",") {
 		var name, value string
 		name, rest = cutString(rest)
-		switch rest = strings.TrimLeft(rest, blanks+":"); rest[0] {
+		rest = strings.TrimLeft(rest, blanks+":")
+		switch rest[0] {
 		case '{', '[':
 			return nil, invalid("%.40q must be a string, a number or a boolean", name)
 		case '"':
@@ -88,7 +90,8 @@ func (p params) appendJSON(text string) (params, *refusal) {
 func cutString(text string) (value, rest string) {
 	end, plain := 1, true
 	for ; text[end] != '"'; end++ {
-		if plain = plain && text[end] != '\\' && text[end] < 0x80; text[end] == '\\' {
+		plain = plain && text[end] != '\\' && text[end] < 0x80
+		if text[end] == '\\' {
 			end++
 		}
 	}

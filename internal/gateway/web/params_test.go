@@ -26,7 +26,8 @@ func FuzzNewOrder(f *testing.F) {
 		}
 		var want map[string]any
 		decoder := json.NewDecoder(strings.NewReader(body))
-		if decoder.UseNumber(); decoder.Decode(&want) != nil || want == nil {
+		decoder.UseNumber()
+		if decoder.Decode(&want) != nil || want == nil {
 			t.Fatal("it is no JSON object")
 		}
 		got := map[string]string{}

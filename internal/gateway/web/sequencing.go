@@ -64,7 +64,8 @@ func (g *Gateway) execute(c *book.Command) (*request, *refusal) {
 		return nil, errBusy
 	}
 	defer place.Store(nil)
-	if c.Protocol, c.InSeq = book.Web, r.token; c.Kind == book.Enter && c.ClientID[0] == 0 {
+	c.Protocol, c.InSeq = book.Web, r.token
+	if c.Kind == book.Enter && c.ClientID[0] == 0 {
 		strconv.AppendUint(append(c.ClientID[:0], generatedID), r.token, 10)
 	}
 	timeout := time.NewTimer(answerWithin)
@@ -133,7 +134,8 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 		}
 	}
 	all.sweeping = slices.DeleteFunc(all.sweeping, func(r *request) bool {
-		if r.noteCancels(m, events); r.answer.Kind != 0 {
+		r.noteCancels(m, events)
+		if r.answer.Kind != 0 {
 			g.await(r)
 		}
 		return r.answer.Kind != 0

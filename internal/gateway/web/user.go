@@ -172,7 +172,8 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 		products[i] = p.id
 	}
 	if s.FromSequence != nil {
-		if message, reason = u.g.checkResume(l.session, *s.FromSequence); message != "" {
+		message, reason = u.g.checkResume(l.session, *s.FromSequence)
+		if message != "" {
 			return message, reason
 		}
 	}
@@ -257,7 +258,8 @@ func (u *user) unsubscribe(products []string) {
 			u.products[p.id] = true
 		}
 	}
-	if u.all = false; len(products) == 0 {
+	u.all = false
+	if len(products) == 0 {
 		clear(u.products)
 	}
 	for _, id := range products {
@@ -271,7 +273,8 @@ func (u *user) unsubscribe(products []string) {
 // pause stops the messages, and tells whether anything was subscribed.
 func (u *user) pause() bool {
 	stop := u.stop
-	if u.stop = nil; stop != nil {
+	u.stop = nil
+	if stop != nil {
 		stop()
 	}
 	return stop != nil
@@ -294,7 +297,10 @@ func (u *user) resume() {
 	u.conn.Send(ws.AppendText(nil, fmt.Appendf(nil,
 		`{"type":"subscriptions","channels":[{"name":"user","product_ids":%s,"sequence":%d}]}`, list, u.base+u.sent)))
 	stop, ended := make(chan struct{}), make(chan struct{})
-	u.stop = func() { close(stop); <-ended }
+	u.stop = func() {
+		close(stop)
+		<-ended
+	}
 	u.conn.Go(func() {
 		defer close(ended)
 		u.follow(stop)
@@ -320,7 +326,8 @@ func (u *user) follow(stop <-chan struct{}) {
 			if !u.conn.Send(u.frames(events[:n])) {
 				return
 			}
-			if u.sent, news = 2*events[n-1].OutSeq, closed; u.sent < 2*u.replayEnd {
+			u.sent, news = 2*events[n-1].OutSeq, closed
+			if u.sent < 2*u.replayEnd {
 				replay.Pace()
 			}
 		}
@@ -334,7 +341,11 @@ func (u *user) follow(stop <-chan struct{}) {
 }
 
 // closed is a channel that never makes anybody wait.
-var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
+var closed = func() chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
 
 func (u *user) frames(events []book.Event) []byte {
 	out := messages{participant: u.key.Participant}

@@ -54,11 +54,13 @@ type messages struct {
 func (out *messages) open(kind string, sequence uint64, e *book.Event) object {
 	o := openObject(out.text[:0], out.product)
 	o.text("type", kind)
-	if o.time("time", e.Time); sequence != 0 {
+	o.time("time", e.Time)
+	if sequence != 0 {
 		o.number("sequence", sequence)
 	}
 	o.owner(out.participant)
-	if o.clientOID(&e.ClientID); e.ClientID[0] == generatedID && kind == "received" {
+	o.clientOID(&e.ClientID)
+	if e.ClientID[0] == generatedID && kind == "received" {
 		o.text("client_oid", "") // typed libraries need the key
 	}
 	if kind != "match" {
@@ -119,7 +121,8 @@ func (out *messages) doneAsListed(sequence uint64, e *book.Event, order *book.We
 func (o *object) terms(e *book.Event) {
 	o.price("price", e.Price*o.product.Tick)
 	o.text("order_type", typeOf(e.Type))
-	if o.size("size", e.Qty*o.product.Lot); e.StopPrice != 0 {
+	o.size("size", e.Qty*o.product.Lot)
+	if e.StopPrice != 0 {
 		o.text("stop_type", stops[e.Side])
 		o.price("stop_price", e.StopPrice*o.product.Tick)
 	}
@@ -133,7 +136,8 @@ func (o *object) sizes(e *book.Event, remaining int64) {
 
 // match has the maker's side. A client knows its own role by which fee rate is there.
 func (o *object) match(e *book.Event) {
-	if o.trade(e); e.Resting {
+	o.trade(e)
+	if e.Resting {
 		o.text("side", sides[e.Side])
 		o.id("maker_order_id", e.OrderID)
 		o.text("taker_order_id", nobody)

@@ -105,7 +105,8 @@ func (f *copyFloor) both(size int) error {
 	copy(f.mem[0][f.offset:f.offset+size], f.src)
 	copy(f.mem[1][f.offset:f.offset+size], f.src)
 	atomic.AddUint64(&f.fence, 1) // a full fence
-	if f.offset += size; f.offset > rdmaRegion-2048 {
+	f.offset += size
+	if f.offset > rdmaRegion-2048 {
 		f.offset = 0
 	}
 	return nil
@@ -167,7 +168,8 @@ type plainFloor struct {
 }
 
 func (f *plainFloor) both(size int) error {
-	if f.offset += uint64(size); f.offset > rdmaRegion-2048 {
+	f.offset += uint64(size)
+	if f.offset > rdmaRegion-2048 {
 		f.offset = 0
 	}
 	return f.write(f.offset, size)

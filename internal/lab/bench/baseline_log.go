@@ -42,7 +42,8 @@ func (f *floorLog) word(at int) *uint64 { return (*uint64)(unsafe.Pointer(&f.mem
 // advance goes behind an entry of size bytes.
 func (f *floorLog) advance(size int) {
 	f.entries++
-	if f.at += (floorFlag + size + floorSpacing - 1) &^ (floorSpacing - 1); f.at > floorBytes-floorFlag-1<<15 {
+	f.at += (floorFlag + size + floorSpacing - 1) &^ (floorSpacing - 1)
+	if f.at > floorBytes-floorFlag-1<<15 {
 		f.at = 0
 	}
 }

@@ -223,7 +223,8 @@ func (g *regime) pass(figures *bookFigures) error {
 		}
 		at, record, last := int32(0), 0, time.Since(start)
 		events = g.apply(m, commands, events, func(*book.Command, []book.Event) {
-			if at++; at < ends[record] {
+			at++
+			if at < ends[record] {
 				return
 			}
 			now := time.Since(start)

@@ -84,7 +84,8 @@ func withBudget(page, workload string, c counts) string {
 // checkBudget counts until that is within the budget, or has been above it too often.
 func checkBudget(budget counts, count func() counts) (c counts, err error) {
 	for range 1 + recounts {
-		if c = count(); c.within(budget) {
+		c = count()
+		if c.within(budget) {
 			return c, nil
 		}
 	}
@@ -182,7 +183,10 @@ func TestOnlyACountThatStaysAboveItsBudgetFails(t *testing.T) {
 		{[]counts{{1000, 0.04}, {1000, 0.04}, {1000, 0.04}}, true},
 	} {
 		taken := 0
-		_, err := checkBudget(counts{1000, 0.02}, func() counts { taken++; return c.counts[taken-1] })
+		_, err := checkBudget(counts{1000, 0.02}, func() counts {
+			taken++
+			return c.counts[taken-1]
+		})
 		if (err != nil) != c.fails || taken != len(c.counts) {
 			t.Errorf("%v: %d counts, %v", c.counts, taken, err)
 		}

@@ -272,7 +272,8 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	c.Provider, c.Durability, c.Members = "sim", "none", []config.Member{{ID: 1}}
 	c.Instruments, c.OUCHAccounts = []config.Instrument{config.NewInstrument("S0", "0.01", 1)}, nil
 	c.FIXSessions = []config.FIXSession{{Sender: fixSender(1), Target: cluster.Target, Participant: "FIRM1"}}
-	if c.Gateway.Serve = logon.ServeLeader; client.streamed {
+	c.Gateway.Serve = logon.ServeLeader
+	if client.streamed {
 		c.Gateway.Serve = logon.ServeAll
 	}
 	if client.dropCopy {
@@ -297,7 +298,8 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 		t.Fatal(err)
 	}
 	for !v.replica.Serving() {
-		if v.turn(time.Millisecond); v.network.Now() > int64(10*time.Second) {
+		v.turn(time.Millisecond)
+		if v.network.Now() > int64(10*time.Second) {
 			t.Fatal("the replica does not lead")
 		}
 	}

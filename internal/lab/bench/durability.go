@@ -44,7 +44,8 @@ func Durability(ctx context.Context, o DurabilityOptions) (*Report, error) {
 	b := &durabilityBench{o: o, dir: dir, ours: series[durabilityLoad]{}}
 	report := newReport("durability", o.Setup, durabilityMembers)
 	if o.WithPeers {
-		if b.raft, err = startRaftPeers(ctx, dir); err != nil {
+		b.raft, err = startRaftPeers(ctx, dir)
+		if err != nil {
 			return nil, err
 		}
 		defer b.raft.end()
@@ -92,7 +93,8 @@ func (b *durabilityBench) round(ctx context.Context, policy string) error {
 	defer members.end()
 	for id := 1; id <= durabilityMembers; id++ {
 		settings := durabilitySettings{id, b.o.Provider, policy, dir, addresses}
-		if members[id], err = b.o.start(fmt.Sprint("process ", id), durabilityCommand, settings); err != nil {
+		members[id], err = b.o.start(fmt.Sprint("process ", id), durabilityCommand, settings)
+		if err != nil {
 			return err
 		}
 	}

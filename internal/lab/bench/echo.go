@@ -28,7 +28,8 @@ type echoServer struct {
 
 func startEcho(s Setup, settings echoSettings) (e *echoServer, err error) {
 	e = &echoServer{echoSettings: settings}
-	if e.process, err = s.start("the echo server", echoCommand, settings); err != nil {
+	e.process, err = s.start("the echo server", echoCommand, settings)
+	if err != nil {
 		return nil, err
 	}
 	if err := e.get(&e.address, "address"); err != nil {

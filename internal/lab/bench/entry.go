@@ -196,7 +196,8 @@ func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replica
 		}
 		echo := func(name string, work time.Duration) (err error) {
 			if baselines[work] == nil {
-				if baselines[work], err = b.dialEcho(v, work); err != nil {
+				baselines[work], err = b.dialEcho(v, work)
+				if err != nil {
 					return err
 				}
 			}

@@ -40,7 +40,8 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 	defer os.RemoveAll(dir)
 	o.Durability = "memory"
 	b := &failoverBench{o: o, inForce: newSamples(), report: newReport("failover", o.Setup, failoverMembers)}
-	if b.members, err = newMembers(o.Provider, dir, failoverMembers); err != nil {
+	b.members, err = newMembers(o.Provider, dir, failoverMembers)
+	if err != nil {
 		return nil, err
 	}
 	defer b.peers.end()
@@ -195,7 +196,8 @@ func (b *failoverBench) leader() (leader int, err error) {
 			return 0, err
 		}
 	}
-	if leader = views[1].Leader; !views[leader].Whole {
+	leader = views[1].Leader
+	if !views[leader].Whole {
 		return 0, nil
 	}
 	return leader, nil

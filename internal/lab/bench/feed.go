@@ -52,7 +52,8 @@ func Feed(ctx context.Context, o FeedOptions) (*Report, error) {
 	m := &feedBench{o: o, report: newReport("feed", o.Setup, 3), venue: venue{clients: clients{ouch: 1, plain: true}}}
 	m.report.Orders = plainOrders
 	var err error
-	if m.cluster, err = cluster.Start(o.clusterOptions(3, m.market)); err != nil {
+	m.cluster, err = cluster.Start(o.clusterOptions(3, m.market))
+	if err != nil {
 		return nil, err
 	}
 	defer m.cluster.Stop()
@@ -66,7 +67,8 @@ func Feed(ctx context.Context, o FeedOptions) (*Report, error) {
 		return nil, err
 	}
 	defer echo.end()
-	if m.baseline, err = echo.dial(1); err != nil {
+	m.baseline, err = echo.dial(1)
+	if err != nil {
 		return nil, err
 	}
 	defer m.baseline.close()

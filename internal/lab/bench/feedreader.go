@@ -71,7 +71,8 @@ func openLine(replica cluster.Replica) (*feedReader, error) {
 				break
 			}
 			if number >= next && m[0] == itch.AddOrder {
-				if added++; r.added != nil {
+				added++
+				if r.added != nil {
 					r.added(number)
 				}
 			}

@@ -57,7 +57,8 @@ func newBenchNode(s member) (*benchNode, error) {
 		cfg.Members = append(cfg.Members, rdmaio.NodeID(m.ID))
 	}
 	n.provider = p
-	if n.node, err = consensus.New(cfg, p); err != nil {
+	n.node, err = consensus.New(cfg, p)
+	if err != nil {
 		p.Close()
 		return nil, err
 	}
@@ -83,8 +84,11 @@ func runNode(m member, in io.Reader, out io.Writer) error {
 			standing = 0
 			n.park.Prepare()
 			n.park.Sleep(min(followerNap, n.node.LongestNap()))
-		} else if standing++; standing%yieldEvery == 0 {
-			thread.Yield() // it waits for others, and they may be waiting for this processor
+		} else {
+			standing++
+			if standing%yieldEvery == 0 {
+				thread.Yield() // it waits for others, and they may be waiting for this processor
+			}
 		}
 	})
 	return nil

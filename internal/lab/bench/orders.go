@@ -85,10 +85,11 @@ func (b *ordersBench) plan() {
 // measure takes a cluster through all steps, and with the first cluster the baseline.
 func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 	o, r, v := b.o, b.report, &venue{clients: b.clients}
-	if v.cluster, err = cluster.Start(o.clusterOptions(replicas, func(c *config.Config) {
+	v.cluster, err = cluster.Start(o.clusterOptions(replicas, func(c *config.Config) {
 		v.market(c)
 		c.Limits.ClientIDs = config.Default().Limits.ClientIDs
-	})); err != nil {
+	}))
+	if err != nil {
 		return err
 	}
 	defer v.cluster.Stop()
@@ -135,7 +136,8 @@ func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
 		}
 		f := ours.figure("request_to_report",
 			with{"fix": o.FIX, "ouch": o.OUCH, "drop_copies": b.dropCopies(), "replicas": replicas, step.param: step.value})
-		if r.Figures = append(r.Figures, f); baseline == nil {
+		r.Figures = append(r.Figures, f)
+		if baseline == nil {
 			step.one = f
 			continue
 		}

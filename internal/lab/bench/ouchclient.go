@@ -21,7 +21,8 @@ type soupClient struct {
 
 func dialSoup(address, user, password string) (c *soupClient, err error) {
 	c = &soupClient{soup: soupbin.MakeClient(soupbin.Session{}, 0)}
-	if c.pipeline, err = dialPipeline(address); err != nil {
+	c.pipeline, err = dialPipeline(address)
+	if err != nil {
 		return nil, err
 	}
 	_, err = c.conn.Write(c.soup.Login(nil, user, password, 0))
@@ -43,7 +44,8 @@ func (c *soupClient) count(isAnswer func(message []byte) (bool, error)) counter 
 			if err != nil || n == 0 {
 				return answers, done, err
 			}
-			switch done += n; e.Kind {
+			done += n
+			switch e.Kind {
 			case soupbin.LoginWasRejected:
 				return answers, done, fmt.Errorf("login refused: %v", e.Reason)
 			case soupbin.SequencedData:

@@ -65,7 +65,8 @@ func (s Setup) start(name, command string, settings any) (*process, error) {
 func startProgram(name, program string, args ...string) (p *process, err error) {
 	p = &process{cmd: exec.Command(program, args...), name: name}
 	p.cmd.Stderr = os.Stderr
-	if p.in, err = p.cmd.StdinPipe(); err != nil {
+	p.in, err = p.cmd.StdinPipe()
+	if err != nil {
 		return nil, err
 	}
 	out, err := p.cmd.StdoutPipe()

@@ -94,11 +94,13 @@ func (b *rdmaBench) start(ctx context.Context) (err error) {
 		return err
 	}
 	for id := 2; id <= 4; id++ {
-		if b.peers[id], err = b.o.startMember(rdmaCommand, member{Config: members, ID: id}); err != nil {
+		b.peers[id], err = b.o.startMember(rdmaCommand, member{Config: members, ID: id})
+		if err != nil {
 			return err
 		}
 	}
-	if b.self, err = newRDMASide(member{Config: members, ID: 1}); err != nil {
+	b.self, err = newRDMASide(member{Config: members, ID: 1})
+	if err != nil {
 		return err
 	}
 	if err := b.self.waitReady(ctx); err != nil {

@@ -36,10 +36,12 @@ func newRDMASide(s member) (*rdmaSide, error) {
 		}
 		r.mem[i] = region.Bytes()
 	}
-	if r.local, err = p.AllocLocal(1 << 16); err != nil {
+	r.local, err = p.AllocLocal(1 << 16)
+	if err != nil {
 		return nil, err
 	}
-	if r.cq, err = p.CreateCQ(1024); err != nil {
+	r.cq, err = p.CreateCQ(1024)
+	if err != nil {
 		return nil, err
 	}
 	for _, m := range s.Config.Members {
@@ -47,7 +49,8 @@ func newRDMASide(s member) (*rdmaSide, error) {
 			if m.ID == s.ID {
 				continue
 			}
-			if r.pairs[i][m.ID], err = p.Connect(rdmaio.NodeID(m.ID), rdmaio.PD(i), r.cq); err != nil {
+			r.pairs[i][m.ID], err = p.Connect(rdmaio.NodeID(m.ID), rdmaio.PD(i), r.cq)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -74,7 +77,8 @@ func (r *rdmaSide) waitReady(ctx context.Context) error {
 func (r *rdmaSide) writeBoth(size int) error {
 	wr := &r.wr
 	wr.Opcode, wr.RemoteOffset, wr.Local = rdmaio.Write, r.offset, r.local[:size]
-	if r.offset += uint64(size); r.offset > rdmaRegion-2048 {
+	r.offset += uint64(size)
+	if r.offset > rdmaRegion-2048 {
 		r.offset = 0
 	}
 	if err := r.pairs[0][2].PostSend(wr); err != nil {

@@ -60,7 +60,8 @@ func Replicate(ctx context.Context, o ReplicateOptions) (*Report, error) {
 	defer b.stop()
 	if o.WithPeers {
 		b.report.Notes = append(b.report.Notes, replicateNote)
-		if b.raft, err = startRaftPeers(ctx, dir); err != nil {
+		b.raft, err = startRaftPeers(ctx, dir)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -136,11 +137,13 @@ func (b *replicateBench) start(ctx context.Context, dir string) (err error) {
 	if err != nil {
 		return err
 	}
-	if b.self, err = newBenchNode(member{Config: members, ID: 1, Incarnation: 1}); err != nil {
+	b.self, err = newBenchNode(member{Config: members, ID: 1, Incarnation: 1})
+	if err != nil {
 		return err
 	}
 	for id := 2; id <= replicateMembers; id++ {
-		if b.peers[id], err = b.o.startMember(nodeCommand, member{Config: members, ID: id, Incarnation: 1}); err != nil {
+		b.peers[id], err = b.o.startMember(nodeCommand, member{Config: members, ID: id, Incarnation: 1})
+		if err != nil {
 			return err
 		}
 	}
@@ -252,7 +255,10 @@ func (b *replicateBench) round(size, flight int, to *samples) error {
 			}
 		}
 		i := 0
-		if err := b.decided(flight, func() { to.record(int64(time.Since(start)) - b.times[i]); i++ }); err != nil {
+		if err := b.decided(flight, func() {
+			to.record(int64(time.Since(start)) - b.times[i])
+			i++
+		}); err != nil {
 			return err
 		}
 	}

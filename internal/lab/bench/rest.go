@@ -38,12 +38,13 @@ func REST(ctx context.Context, o RESTOptions) (*Report, error) {
 	r, v := newReport("rest", o.Setup, 3), &venue{clients: clients{fix: o.FIX}}
 	r.Orders = "REST orders are signed, have a client_oid and hold funds; half of them trade. " + v.describe()
 	var err error
-	if v.cluster, err = cluster.Start(o.clusterOptions(r.Replicas, func(c *config.Config) {
+	v.cluster, err = cluster.Start(o.clusterOptions(r.Replicas, func(c *config.Config) {
 		v.market(c)
 		c.Limits.ClientIDs = config.Default().Limits.ClientIDs
 		c.Participants = append(c.Participants, restFirms[:]...)
 		c.Instruments = append(c.Instruments, config.NewInstrument(restSymbol, "0.01", 1))
-	})); err != nil {
+	}))
+	if err != nil {
 		return nil, err
 	}
 	defer v.cluster.Stop()
@@ -56,7 +57,10 @@ func REST(ctx context.Context, o RESTOptions) (*Report, error) {
 	if err := v.connect(ctx); err != nil {
 		return nil, err
 	}
-	defer context.AfterFunc(ctx, func() { v.close(); web.close() })()
+	defer context.AfterFunc(ctx, func() {
+		v.close()
+		web.close()
+	})()
 	for _, p := range v.traders {
 		p.enterAndCancel()
 	}
@@ -72,8 +76,14 @@ func REST(ctx context.Context, o RESTOptions) (*Report, error) {
 			_, other := v.traders.closedLoop(1, o.Time/4)
 			return cmp.Or(err, other)
 		}},
-		{"measuring the highest rate", func() (err error) { highest, err = web.closedLoop(1, o.Time); return err }},
-		{"measuring FIX alone", func() (err error) { alone, err = fix(); return err }},
+		{"measuring the highest rate", func() (err error) {
+			highest, err = web.closedLoop(1, o.Time)
+			return err
+		}},
+		{"measuring FIX alone", func() (err error) {
+			alone, err = fix()
+			return err
+		}},
 		{"measuring FIX and REST", func() (err error) {
 			ended := make(chan error)
 			go func() {

@@ -116,7 +116,8 @@ func (b *ringBench) startFloor(v *venue) (err error) {
 	}
 	settings := v.echoSettings()
 	settings.Rings = b.dir
-	if b.echo, err = startEcho(b.o.Setup, settings); err != nil {
+	b.echo, err = startEcho(b.o.Setup, settings)
+	if err != nil {
 		return err
 	}
 	b.floor, err = b.echo.dial(1)

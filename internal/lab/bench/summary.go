@@ -158,7 +158,8 @@ func (s *Summary) Print(w io.Writer) {
 		printSentences(w, report.Host.warning())
 		for _, row := range part.rows {
 			if f := row.in(report); f != nil {
-				if fmt.Fprintf(w, line, row.text, nice(f.P50), nice(f.P99), nice(f.P999)); f.Rate > 0 {
+				fmt.Fprintf(w, line, row.text, nice(f.P50), nice(f.P99), nice(f.P999))
+				if f.Rate > 0 {
 					fmt.Fprintf(w, " %11.0f", f.Rate)
 				}
 				fmt.Fprintln(w)

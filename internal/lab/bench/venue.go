@@ -90,7 +90,8 @@ func (c clients) market(cfg *config.Config) {
 func (s Setup) clusterOptions(replicas int, market func(*config.Config)) cluster.Options {
 	return cluster.Options{Replicas: replicas, Provider: s.Provider, Durability: s.Durability, Binary: s.Binary,
 		Serve: s.Serve, Market: func(c *config.Config) {
-			if market(c); s.Serve == logon.ServeAll {
+			market(c)
+			if s.Serve == logon.ServeAll {
 				c.Timing.SuspectAfter = "off" // the clients' replica is to keep its role
 			}
 		}}
@@ -127,15 +128,17 @@ type venue struct {
 // connect logs all clients on anew, and cancels their orders.
 func (v *venue) connect(ctx context.Context) error {
 	return atLeader(ctx, v.cluster, func(file *cluster.File) (err error) {
-		if v.close(); v.atFollower {
+		v.close()
+		if v.atFollower {
 			file.Leader = file.Leader%len(file.Replicas) + 1 // its addresses are tried first
 		}
 		addresses, copied := file.Addresses(cluster.Replica.FIXAddress), new(atomic.Int64)
 		v.copied = copied
 		v.copiedBytes.Store(0)
-		if v.copies, err = dialCrowd(v.dropCopies(), func(n int) (*pipeline, error) {
+		v.copies, err = dialCrowd(v.dropCopies(), func(n int) (*pipeline, error) {
 			return newFIXClient(copySender(n), 0).dial(addresses)
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 		for _, p := range v.copies {
@@ -148,7 +151,7 @@ func (v *venue) connect(ctx context.Context) error {
 				}
 			}()
 		}
-		if v.traders, err = dialCrowd(v.fix+v.ouch, func(n int) (*pipeline, error) {
+		v.traders, err = dialCrowd(v.fix+v.ouch, func(n int) (*pipeline, error) {
 			if n <= v.fix {
 				return v.fixClient(n).dial(addresses)
 			}
@@ -161,7 +164,8 @@ func (v *venue) connect(ctx context.Context) error {
 				return nil, err
 			}
 			return c.pipeline, nil
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 		return v.cancelAll()
@@ -241,7 +245,8 @@ func (v *venue) retry(ctx context.Context, round func() error) error {
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		if v.retries++; v.retries > mostRetries {
+		v.retries++
+		if v.retries > mostRetries {
 			return fmt.Errorf("the leader changes again and again: %w; give the machine less else to do", err)
 		}
 		if err := v.connect(ctx); err != nil {

@@ -99,7 +99,8 @@ func (f *wsFeed) order(ref uint64, side byte, price uint32) {
 // publish makes events: an order comes, or goes.
 func (f *wsFeed) publish(events int) {
 	for range events {
-		if f.rests = !f.rests; f.rests {
+		f.rests = !f.rests
+		if f.rests {
 			f.order(1, 'B', 1_000_100)
 		} else {
 			f.add(itch.Message{Type: itch.OrderDelete, Locate: 1, Ref: 1})
@@ -194,7 +195,8 @@ func (f *wsFloor) start(s Setup, clients int) error {
 	started := make(chan error)
 	go func() {
 		var err error
-		if f.clients, err = startWSClients(s, wsSettings{l.Addr().String(), clients, true}); err != nil {
+		f.clients, err = startWSClients(s, wsSettings{l.Addr().String(), clients, true})
+		if err != nil {
 			l.Close()
 		}
 		started <- err

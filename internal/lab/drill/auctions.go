@@ -155,17 +155,22 @@ func (r *auctionRun) logOn() {
 	var running sync.WaitGroup
 	running.Go(func() { r.bidder.Run(ctx) })
 	r.work.Go(running.Wait)
-	r.logOut = func() { cancel(); running.Wait() }
+	r.logOut = func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (r *auctionRun) received(i *fix.Initiator, m *fix.Received, now int64) {
 	trades := r.blotter.Trades
-	if r.blotter.Take(m); r.blotter.Trades > trades {
+	r.blotter.Take(m)
+	if r.blotter.Trades > trades {
 		var run, bid int
 		if n, _ := fmt.Sscanf(client.Text(m.ClOrdID), "%d-%d", &run, &bid); n == 2 && run == r.number {
 			r.bids[bid].filled += m.LastQty
 		}
-		if r.fills = append(r.fills, fill{match: m.Match, qty: m.LastQty, price: m.LastPx}); trades == 0 {
+		r.fills = append(r.fills, fill{match: m.Match, qty: m.LastQty, price: m.LastPx})
+		if trades == 0 {
 			close(r.firstFill)
 		}
 	}
@@ -246,7 +251,8 @@ func (r *auctionRun) judge(feed []itch.Message) (faults []string) {
 	left := [2]int64{volume, volume}
 	for _, b := range inTurn {
 		due := min(b.qty, left[b.side])
-		if left[b.side] -= due; b.filled != due {
+		left[b.side] -= due
+		if b.filled != due {
 			fault("by price and time %d of the order %+v are filled", due, b)
 			break
 		}

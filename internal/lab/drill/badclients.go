@@ -115,7 +115,10 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 		Clients: o.Clients, MemoryBound: MemoryOfBadClients, Faults: []string{}}
 	running, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
-	defer func() { end(); work.Wait() }()
+	defer func() {
+		end()
+		work.Wait()
+	}()
 	for i := range o.Clients {
 		l := newFIXLoad(s.file.FIXSessions[i], s.file.Addresses(cluster.Replica.FIXAddress), cluster.ActiveSymbols,
 			Options{Window: 16, Rate: o.Rate, Seed: o.Seed}, i)
@@ -251,7 +254,8 @@ func (s *badScene) judge(leader int) {
 	if r.RingsKept > 0 {
 		fault("the replicas keep the memory of %d rings whose clients have gone", r.RingsKept)
 	}
-	if r.Verdict = "pass"; len(r.Faults) > 0 {
+	r.Verdict = "pass"
+	if len(r.Faults) > 0 {
 		r.Verdict = "fail"
 	}
 }
@@ -304,7 +308,8 @@ func enterOrders(w io.Writer, from, to uint32) error {
 	var b []byte
 	for n := from; n <= to; n++ {
 		q.UserRefNum, q.Price = n, uint64(10_000+100*(n%500))
-		if b = soupbin.AppendPacket(b, soupbin.Unsequenced, q.AppendTo(nil)); len(b) > 60_000 || n == to {
+		b = soupbin.AppendPacket(b, soupbin.Unsequenced, q.AppendTo(nil))
+		if len(b) > 60_000 || n == to {
 			if _, err := w.Write(b); err != nil {
 				return err
 			}

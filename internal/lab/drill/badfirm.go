@@ -49,7 +49,8 @@ func costlyOrders(ctx context.Context, s *badScene) {
 		}
 		for _, orders := range costlyRounds[round%len(costlyRounds)] {
 			for range orders.times {
-				if send("D", orders.fields); flush(conn, firm) != nil {
+				send("D", orders.fields)
+				if flush(conn, firm) != nil {
 					return
 				}
 			}

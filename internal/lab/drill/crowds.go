@@ -86,7 +86,10 @@ func (s *scene) beginStorm(ctx context.Context) {
 
 // endStorm waits until all are logged on, and lets them log out.
 func (s *scene) endStorm() error {
-	defer func() { s.storm.end(); s.storm.work.Wait() }()
+	defer func() {
+		s.storm.end()
+		s.storm.work.Wait()
+	}()
 	patience, cancel := context.WithTimeout(context.Background(), s.o.Patience)
 	defer cancel()
 	up := 0
@@ -163,7 +166,8 @@ func (s *scene) stopReading(ctx context.Context, _ int) (int64, error) {
 	work.Wait()
 	s.feed.mu.Lock()
 	defer s.feed.mu.Unlock()
-	if s.feed.reached = s.feed.reached[:first]; err != nil { // the readers have left
+	s.feed.reached = s.feed.reached[:first]
+	if err != nil { // the readers have left
 		err = fmt.Errorf("a reader that had stopped does not get the whole feed: %w", err)
 	}
 	return at, err
@@ -177,7 +181,10 @@ func (s *scene) flood(ctx context.Context, _ int) (int64, error) {
 	for _, act := range []func(context.Context, *badScene){silentConnections, reconnects, wrongPasswords, garbage} {
 		work.Go(func() { act(acting, bad) })
 	}
-	defer func() { end(); work.Wait() }()
+	defer func() {
+		end()
+		work.Wait()
+	}()
 	for range floodRounds {
 		if err := s.moreAnswers(ctx); err != nil {
 			return 0, err

@@ -172,7 +172,8 @@ const repairSaid = "the journal was damaged, and is repaired"
 
 // wasRepaired checks that the replica noticed the damage, and has a whole journal.
 func (s *scene) wasRepaired() error {
-	if s.repairs++; s.own.Said(repairSaid) < s.repairs {
+	s.repairs++
+	if s.own.Said(repairSaid) < s.repairs {
 		s.unexpected("replica %d does not say that it has repaired its journal", s.struck)
 	}
 	damage, err := s.lacksRecords(s.struck)

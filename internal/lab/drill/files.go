@@ -36,7 +36,10 @@ func (f *Files) list(r *Results) []reportFile {
 		all = append(all,
 			reportFile{"--out", filepath.Join(f.Dir, savedName), func(w io.Writer) error { return cli.PrintJSON(w, r) }},
 			reportFile{"--out", filepath.Join(f.Dir, "report.html"), page},
-			reportFile{"--out", filepath.Join(f.Dir, "report.txt"), func(w io.Writer) error { r.Print(w); return nil }})
+			reportFile{"--out", filepath.Join(f.Dir, "report.txt"), func(w io.Writer) error {
+				r.Print(w)
+				return nil
+			}})
 	}
 	return slices.DeleteFunc(all, func(file reportFile) bool { return file.path == "" })
 }
@@ -44,7 +47,8 @@ func (f *Files) list(r *Results) []reportFile {
 // Prepare finds out before the drills whether the files can be written.
 func (f *Files) Prepare(scenarios []Scenario, replicas int) (err error) {
 	if f.Against != "" {
-		if f.Before, err = Load(f.Against); err != nil {
+		f.Before, err = Load(f.Against)
+		if err != nil {
 			return fmt.Errorf("--against: %w", err)
 		}
 	}

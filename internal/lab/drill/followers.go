@@ -32,7 +32,10 @@ var processScenarios = []Scenario{
 // moreAnswers waits until each client has had more answers than can have been under way.
 func (s *scene) moreAnswers(ctx context.Context) error {
 	before := make([]int, len(s.loads))
-	answers := func(l *load) int { accepted, rejected := l.counts(); return accepted + rejected }
+	answers := func(l *load) int {
+		accepted, rejected := l.counts()
+		return accepted + rejected
+	}
 	for i, l := range s.loads {
 		before[i] = answers(l)
 	}

@@ -109,7 +109,8 @@ func misordered(all []operation) (count int, why string) {
 			text = fmt.Sprintf("command %d was answered %d ns before command %d was sent", o.index, before.called-o.returned, before.index)
 		}
 		if text != "" {
-			if count++; count == 1 {
+			count++
+			if count == 1 {
 				why = text
 			}
 		}

@@ -104,7 +104,11 @@ func (l *load) start(ctx context.Context, work *sync.WaitGroup) {
 func (l *load) run(ctx context.Context, work *sync.WaitGroup) {
 	ctx, cancel := context.WithCancel(ctx)
 	var session sync.WaitGroup
-	l.logOut = func() { l.leave(); cancel(); session.Wait() }
+	l.logOut = func() {
+		l.leave()
+		cancel()
+		session.Wait()
+	}
 	l.protocol.Locked(l.fill)
 	session.Go(func() { l.protocol.Run(ctx) })
 	session.Go(func() {

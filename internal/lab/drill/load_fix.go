@@ -58,10 +58,12 @@ func (l *fixLoad) received(_ *fix.Initiator, r *fix.Received, now int64) {
 			l.numbers.fault("a resend on a connection that was not interrupted: %s", fix.Readable(r.Raw))
 		}
 	}
-	if l.numbers.take(r); r.Duplicate || !application(r) {
+	l.numbers.take(r)
+	if r.Duplicate || !application(r) {
 		return
 	}
-	if l.blotter.Take(r); r.Is("8") {
+	l.blotter.Take(r)
+	if r.Is("8") {
 		l.note(r)
 	}
 	l.gotReport(cluster.Monotonic())
@@ -184,7 +186,8 @@ func (l *fixLoad) judgeSession(r *Report, fault func(string, ...any)) {
 		for _, text := range l.passed {
 			fault("%s", text)
 		}
-		if r.NumberFaults += l.holes; l.holes > 0 {
+		r.NumberFaults += l.holes
+		if l.holes > 0 {
 			fault("%d numbers up to %d never came", l.holes, l.numbers.highest)
 		}
 	})

@@ -180,7 +180,8 @@ func (l *ouchLoad) judgeSession(r *Report, fault func(string, ...any)) {
 		if differs == 0 && (number != uint64(next) || next >= l.content.len || contentOfReport(m) != *l.content.at(next)) {
 			differs = next
 		}
-		if next++; differs > 0 || next == l.content.len {
+		next++
+		if differs > 0 || next == l.content.len {
 			done()
 		}
 	}

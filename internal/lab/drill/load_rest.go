@@ -60,7 +60,10 @@ func (s *scene) startREST(ctx context.Context) error {
 	for i := range s.o.REST {
 		key := apikey.New(restFirm(i))
 		var err error
-		if !wait.Until(equipping, func() bool { err = s.equip(key); return err == nil }) {
+		if !wait.Until(equipping, func() bool {
+			err = s.equip(key)
+			return err == nil
+		}) {
 			return fmt.Errorf("funds and API key of %s: %w", key.Participant, err)
 		}
 		urls := s.addressesFor(i, func(r cluster.Replica) string { return "http://" + r.HTTP })
@@ -135,7 +138,8 @@ func (l *restLoad) enter(ctx context.Context, clientOID string, rng *rand.Rand) 
 		l.rejected[fmt.Sprint(err)]++
 		return made
 	}
-	if l.acknowledged[made.ID] = done; again.ID != made.ID {
+	l.acknowledged[made.ID] = done
+	if again.ID != made.ID {
 		l.doubled.fault("order %s is %s, and its repetition got %s", clientOID, made.ID, cmp.Or(again.ID, fmt.Sprint(err)))
 	}
 	return made
@@ -161,7 +165,8 @@ func (l *restLoad) flowing() bool {
 
 // stop waits for the answers to the requests under way, and sends no more.
 func (l *restLoad) stop(ctx context.Context) error {
-	if l.stopping.Store(true); !wait.Until(ctx, func() bool { return l.running.Load() == 0 }) {
+	l.stopping.Store(true)
+	if !wait.Until(ctx, func() bool { return l.running.Load() == 0 }) {
 		return fmt.Errorf("client %s: %d requests were not answered", l.name, l.running.Load())
 	}
 	return nil

@@ -63,7 +63,11 @@ func TestNumbersAreJudgedWhenSettled(t *testing.T) {
 	trader := newFIXLoad(cluster.Session{Sender: "CLIENT", Target: "VENUE"}, []string{l.Addr().String()}, nil, Options{}, 0)
 	var work sync.WaitGroup
 	trader.start(ctx, &work)
-	defer func() { cancel(); l.Close(); work.Wait() }()
+	defer func() {
+		cancel()
+		l.Close()
+		work.Wait()
+	}()
 	first := answerLogon(1)
 	if err := trader.settle(ctx); err != nil {
 		t.Fatal(err)

@@ -72,7 +72,8 @@ func runLosses(ctx context.Context, scenario Scenario, o Options) (*Report, erro
 
 // lose is one run.
 func (s *scene) lose(ctx context.Context, total *Report) (err error) {
-	if s.own, err = cluster.Start(s.o.Cluster); err != nil {
+	s.own, err = cluster.Start(s.o.Cluster)
+	if err != nil {
 		return err
 	}
 	s.cluster = s.own
@@ -88,7 +89,10 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 		return err
 	}
 	running, end := context.WithCancel(ctx)
-	defer func() { end(); s.work.Wait() }()
+	defer func() {
+		end()
+		s.work.Wait()
+	}()
 	if err := s.populate(running); err != nil {
 		return err
 	}
@@ -129,10 +133,14 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 		}
 		lost += len(orders)
 		for _, o := range orders {
-			if total.Loss.Oldest = max(total.Loss.Oldest, cut-o.at); cut-o.at <= total.Loss.Allowed {
+			total.Loss.Oldest = max(total.Loss.Oldest, cut-o.at)
+			if cut-o.at <= total.Loss.Allowed {
 				total.LostWithinBound++
-			} else if total.Lost++; total.Lost == 1 {
-				total.Faults = append(total.Faults, fmt.Sprintf("order %s is lost, which was acknowledged %v before the cut", client.Text(o.id), time.Duration(cut-o.at)))
+			} else {
+				total.Lost++
+				if total.Lost == 1 {
+					total.Faults = append(total.Faults, fmt.Sprintf("order %s is lost, which was acknowledged %v before the cut", client.Text(o.id), time.Duration(cut-o.at)))
+				}
 			}
 		}
 		acknowledged, rejected := l.counts()
@@ -235,7 +243,8 @@ func logIn(address string, login []byte, answered func(more []byte) bool) error 
 	_ = conn.SetDeadline(time.Now().Add(loginPatience))
 	_, err = conn.Write(login)
 	for buf, n := make([]byte, 4096), 0; err == nil; {
-		if n, err = conn.Read(buf); answered(buf[:n]) {
+		n, err = conn.Read(buf)
+		if answered(buf[:n]) {
 			return nil
 		}
 	}

@@ -148,7 +148,8 @@ func ParseObjective(name, limit string) (o Objective, err error) {
 		o.Limit = int64(d)
 		return o, nil
 	}
-	if o.Limit, err = strconv.ParseInt(limit, 10, 64); err != nil || o.Limit < 0 {
+	o.Limit, err = strconv.ParseInt(limit, 10, 64)
+	if err != nil || o.Limit < 0 {
 		return o, fmt.Errorf("%s=%s: a whole number is needed, like 0", name, limit)
 	}
 	return o, nil

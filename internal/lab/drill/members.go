@@ -127,7 +127,10 @@ func (o operator) changeMembers(verb string, request url.Values, kill bool, befo
 	delay := o.upTo(max(killWithin, time.Duration(o.rng.IntN(2))*o.commandTook[verb]))
 	return o.disturbed(before, func() error {
 		killed := make(chan error, 1)
-		go func() { wait.Sleep(o.ctx, delay); killed <- o.killLeader() }()
+		go func() {
+			wait.Sleep(o.ctx, delay)
+			killed <- o.killLeader()
+		}()
 		return errors.Join(o.command(verb, request, meanwhile), <-killed)
 	})()
 }
@@ -150,7 +153,8 @@ func (s *scene) spreadHomes() {
 	members := s.own.Members()
 	for i, l := range s.loads {
 		m := members[(i+s.report.MemberChanges)%len(members)]
-		if l.home = m.FIX; slices.ContainsFunc(s.own.Places(), func(p config.Member) bool { return p.OUCH == l.addresses[0] }) {
+		l.home = m.FIX
+		if slices.ContainsFunc(s.own.Places(), func(p config.Member) bool { return p.OUCH == l.addresses[0] }) {
 			l.home = m.OUCH
 		}
 	}

@@ -19,7 +19,10 @@ import (
 func (o operator) recoverNeedlessly(leader int) error {
 	chosen := o.anyBut(leader)
 	others := o.except(chosen)
-	freeze := func(id int) error { _, err := o.own.Pause(id); return err }
+	freeze := func(id int) error {
+		_, err := o.own.Pause(id)
+		return err
+	}
 	return inOrder(
 		o.stop(chosen), o.trade, forEach(freeze, others...), o.start(chosen), o.mustWait("does not answer", chosen),
 		func() error { return o.orderRecovery(chosen, forEach(o.own.Resume, others...)) },

@@ -116,14 +116,16 @@ func newNetwork(replicas int) (n *network, err error) {
 			n.close()
 		}
 	}()
-	if n.home, err = os.Open("/proc/thread-self/ns/net"); err != nil {
+	n.home, err = os.Open("/proc/thread-self/ns/net")
+	if err != nil {
 		return nil, err
 	}
 	if err := ip("link add hub type bridge", "addr add "+hubHost+"/24 dev hub", "link set hub up"); err != nil {
 		return nil, err
 	}
 	for id := 1; id <= replicas; id++ {
-		if n.spaces[id], err = n.newSpace(); err != nil {
+		n.spaces[id], err = n.newSpace()
+		if err != nil {
 			return nil, err
 		}
 		there := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), n.spaces[id].Fd())
@@ -207,7 +209,10 @@ func dialReplica(address string) (conn net.Conn, err error) {
 	if n := present.Load(); n != nil {
 		for id := range n.spaces {
 			if host == hostOf(id) {
-				err = n.within(id, func() (err error) { conn, err = net.DialTimeout("tcp", address, dialPatience); return err })
+				err = n.within(id, func() (err error) {
+					conn, err = net.DialTimeout("tcp", address, dialPatience)
+					return err
+				})
 				return conn, err
 			}
 		}

@@ -45,12 +45,16 @@ func (n *newcomer) run(r *referenceRun, session func(context.Context)) *newcomer
 	var running sync.WaitGroup
 	running.Go(func() { session(ctx) })
 	r.work.Go(running.Wait)
-	n.logOut = func() { cancel(); running.Wait() }
+	n.logOut = func() {
+		cancel()
+		running.Wait()
+	}
 	return n
 }
 
 func (n *newcomer) reported(became outcome, qty, price int64) {
-	if n.became = became; became != rejected && (qty != n.qty || price != n.price) {
+	n.became = became
+	if became != rejected && (qty != n.qty || price != n.price) {
 		n.wrong = fmt.Errorf("%s has ordered %d at %d, and gets a report of %d at %d", n.name, n.qty, n.price, qty, price)
 	}
 }

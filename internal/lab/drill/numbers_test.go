@@ -45,7 +45,8 @@ func TestNumbers(t *testing.T) {
 	} {
 		var n numbers
 		n.take(report(1, false, "52=1|11=a|"))
-		if n.take(c.next); n.count != c.faults || n.holes() != c.holes {
+		n.take(c.next)
+		if n.count != c.faults || n.holes() != c.holes {
 			t.Errorf("%s: %d holes, faults %q", c.name, n.holes(), n.faults)
 		}
 	}

@@ -84,7 +84,8 @@ func (s *silence) gotReport(now int64) {
 	if s.last != 0 {
 		s.longest = max(s.longest, now-s.last)
 	}
-	if s.last = now; s.first == 0 {
+	s.last = now
+	if s.first == 0 {
 		s.first = now
 	}
 }

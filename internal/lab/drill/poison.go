@@ -71,11 +71,15 @@ func (s *scene) sendPoison(ctx context.Context, _ int) (at int64, err error) {
 	session, end := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { owner.Run(session) })
-	defer func() { end(); running.Wait() }()
+	defer func() {
+		end()
+		running.Wait()
+	}()
 	if err := r.wait(ctx, owner.Up, "the owner of the order cannot log on"); err != nil {
 		return 0, err
 	}
-	if owner.Locked(func(now int64) { err = send(now) }); err != nil {
+	owner.Locked(func(now int64) { err = send(now) })
+	if err != nil {
 		return 0, err
 	}
 	if err := inOrder(r.restartUntilHeld, r.checkNamed); err != nil {
@@ -153,7 +157,8 @@ func (r *poisonRun) restartEnded() error {
 		if r.own.Ended(id, time.Millisecond) != nil {
 			continue
 		}
-		if r.deaths[id]++; r.deaths[id] > mostDeaths {
+		r.deaths[id]++
+		if r.deaths[id] > mostDeaths {
 			return fmt.Errorf("replica %d has died %d times: %s", id, r.deaths[id], r.own.LastWords(id))
 		}
 		if err := r.own.Restart(id); err != nil {

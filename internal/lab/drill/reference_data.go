@@ -108,7 +108,8 @@ func (s *scene) finishChanges(killed int) error {
 		return endingChanges[(r.number-1)%len(endingChanges)].check(r)
 	})
 	r.fix.logOut()
-	if r.ouch.logOut(); err != nil {
+	r.ouch.logOut()
+	if err != nil {
 		return err
 	}
 	return r.undisturbed(

@@ -56,8 +56,14 @@ func Replay(ctx context.Context, f *orderflow.File, o cluster.Options, window in
 	})
 	running, end := context.WithCancel(ctx)
 	stopped := make(chan struct{})
-	go func() { defer close(stopped); r.client.Run(running) }()
-	defer func() { end(); <-stopped }()
+	go func() {
+		defer close(stopped)
+		r.client.Run(running)
+	}()
+	defer func() {
+		end()
+		<-stopped
+	}()
 	lines, err := keep.listen(running, described)
 	if err != nil {
 		return orderflow.Result{}, err
@@ -171,7 +177,8 @@ func (r *replayer) name(id uint64) string {
 func (r *replayer) fill(i *fix.Initiator, now int64) {
 	for r.waiting < r.window && r.next < len(r.file.Records) && r.complaint == nil {
 		r.send(i, now, r.next, &r.file.Records[r.next])
-		if r.next++; r.next%1000 == 0 {
+		r.next++
+		if r.next%1000 == 0 {
 			r.progress(r.next)
 		}
 	}

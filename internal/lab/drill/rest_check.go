@@ -72,7 +72,8 @@ func (l *restLoad) readLists(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, o := range orders {
-		if l.listed[o.ID] = true; o.CreatedAt.After(l.newest) {
+		l.listed[o.ID] = true
+		if o.CreatedAt.After(l.newest) {
 			l.newest = o.CreatedAt
 		}
 	}

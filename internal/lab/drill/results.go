@@ -48,7 +48,8 @@ func NewResults(f PageFacts) *Results {
 
 // Add takes one more drill.
 func (r *Results) Add(d *Report) {
-	if r.Drills = append(r.Drills, d); d.Verdict != "pass" {
+	r.Drills = append(r.Drills, d)
+	if d.Verdict != "pass" {
 		r.Verdict = "fail"
 	}
 }

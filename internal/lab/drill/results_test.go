@@ -90,7 +90,8 @@ func TestCompare(t *testing.T) {
 	}
 	stricter, strict := NewResults(PageFacts{}), sample("leader-kill")
 	strict.Hold([]Objective{{Name: "outage-p99", Limit: 1}})
-	if stricter.Add(strict); stricter.Verdict != "fail" || Compare(a, stricter).Verdict != "pass" {
+	stricter.Add(strict)
+	if stricter.Verdict != "fail" || Compare(a, stricter).Verdict != "pass" {
 		t.Errorf("the same figures with a stricter objective: %+v", Compare(a, stricter))
 	}
 	if c := Compare(a, a); c.Verdict != "pass" || len(c.OnlyA)+len(c.OnlyB) > 0 {

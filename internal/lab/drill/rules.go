@@ -226,7 +226,8 @@ func (v *rules) reduce(o *restingOrder, shares uint64) {
 		v.fault("command %d: %d taken off order %d, which has %d", v.at, shares, o.ref, o.shares)
 		shares = o.shares
 	}
-	if o.shares -= shares; o.shares > 0 {
+	o.shares -= shares
+	if o.shares > 0 {
 		return
 	}
 	delete(v.resting, o.ref)

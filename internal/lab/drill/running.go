@@ -68,7 +68,8 @@ func Attach(c *cluster.Attached, symbol string, senders []string, traders int, p
 			return nil, fmt.Errorf("there is no FIX session with the SenderCompID %q", name)
 		}
 		session := c.File.FIXSessions[at]
-		if session.Password = cmp.Or(session.Password, password); session.Username != "" && session.Password == "" {
+		session.Password = cmp.Or(session.Password, password)
+		if session.Username != "" && session.Password == "" {
 			return nil, fmt.Errorf("session %s needs a password; give it by --password-file or EXCHANGE_PASSWORD", name)
 		}
 		r.Sessions = append(r.Sessions, session)
@@ -122,7 +123,10 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 		}
 	}
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
-	defer func() { end(); s.work.Wait() }()
+	defer func() {
+		end()
+		s.work.Wait()
+	}()
 	s.followFeeds(running, survey.Status(survey.Leader).FeedNumber)
 	for i, session := range r.Sessions {
 		l := newFIXLoad(session, s.addressesFor(i, cluster.Replica.FIXAddress), []string{r.Symbol}, o, i)
@@ -132,7 +136,8 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 		// Each try with a wrong password delays the next logons of this address.
 		logon, cancel := context.WithTimeout(starting, logonPatience)
 		err := s.wait(logon, l.Up, "no Logon")
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return nil, fmt.Errorf("session %s cannot log on: its password is wrong, or it is in use; "+
 				"a replica's server log has the reason", session.Sender)
 		}

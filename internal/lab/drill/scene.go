@@ -64,7 +64,8 @@ const (
 
 // configure completes the options of the drill's own cluster.
 func (o *Options) configure(scenario Scenario) {
-	if o.Serve = cmp.Or(o.Serve, ServeAll); scenario.leaderServes {
+	o.Serve = cmp.Or(o.Serve, ServeAll)
+	if scenario.leaderServes {
 		o.Serve = ServeLeader
 	}
 	if o.Serve == ServeAll { // without the key only the leader serves
@@ -214,7 +215,8 @@ func (s *scene) run(ctx context.Context) (report *Report, err error) {
 		if o.Receivers {
 			return nil, cluster.StartError{Err: errors.New("--receivers are on this host, and the replicas are not: leave it out")}
 		}
-		if s.network, err = newNetwork(o.Cluster.Replicas + o.Cluster.Gateways); err != nil {
+		s.network, err = newNetwork(o.Cluster.Replicas + o.Cluster.Gateways)
+		if err != nil {
 			return nil, err
 		}
 		defer s.network.close()
@@ -239,7 +241,10 @@ func (s *scene) run(ctx context.Context) (report *Report, err error) {
 		return nil, err
 	}
 	running, end := context.WithCancel(ctx)
-	defer func() { end(); s.work.Wait() }()
+	defer func() {
+		end()
+		s.work.Wait()
+	}()
 	if err := s.populate(running); err != nil {
 		return nil, err
 	}
@@ -260,7 +265,8 @@ func (s *scene) run(ctx context.Context) (report *Report, err error) {
 // repeat does the runs.
 func (s *scene) repeat(ctx context.Context) error {
 	for run, began := 0, time.Now(); s.o.done(run, began) < 1; run++ {
-		if s.report.Runs = run + 1; s.o.done(run+1, began) > 0.5 {
+		s.report.Runs = run + 1
+		if s.o.done(run+1, began) > 0.5 {
 			s.follow(s.joiners)
 			s.joiners = nil
 		}
@@ -271,7 +277,8 @@ func (s *scene) repeat(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("run %d: %w", run+1, err)
 		}
-		if s.o.progress(run+1, began); s.outOfMemory(began) {
+		s.o.progress(run+1, began)
+		if s.outOfMemory(began) {
 			break
 		}
 	}

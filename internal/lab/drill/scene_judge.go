@@ -13,7 +13,8 @@ type findings struct {
 }
 
 func (f *findings) fault(format string, args ...any) {
-	if f.count++; len(f.faults) < 10 {
+	f.count++
+	if len(f.faults) < 10 {
 		f.faults = append(f.faults, fmt.Sprintf(format, args...))
 	}
 }
@@ -39,7 +40,8 @@ func (s *scene) judge() {
 	s.judgeReplicas(fault)
 	s.feed.mu.Lock()
 	overOUCH, missing := s.feed.record.place(r.placed)
-	if r.operations = append(r.operations, overOUCH...); missing > 0 {
+	r.operations = append(r.operations, overOUCH...)
+	if missing > 0 {
 		r.Lost += missing
 		fault("%d orders that were acknowledged over OUCH or REST never came on the feed", missing)
 	}
@@ -47,7 +49,8 @@ func (s *scene) judge() {
 	r.OrderLatency, r.OrderLatencyDisturbed = s.phases.latencies(r.operations)
 	r.Around = around(s.phases.struck, r.operations, distribution(s.outages).Max)
 	var why string
-	if r.Misordered, why = misordered(r.operations); why != "" {
+	r.Misordered, why = misordered(r.operations)
+	if why != "" {
 		fault("%s", why)
 	}
 	if s.o.Running == nil {

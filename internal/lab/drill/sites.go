@@ -66,15 +66,18 @@ func RunSiteLoss(ctx context.Context, o SiteLossOptions, scratch string) (_ *Sit
 	s := &sites{o: o, random: rand.New(rand.NewPCG(o.Seed, 67)), scratch: scratch, ids: usedIDs{},
 		traded: map[uint64]bool{}}
 	s.report = &SiteLossReport{Schema: "exchange.site-loss/v1", Delay: int64(o.Delay), Loss: o.Loss, Runs: []SiteRun{}, Faults: []string{}}
-	if s.network, err = newNetwork(len(firstSite) + len(secondSite)); err != nil {
+	s.network, err = newNetwork(len(firstSite) + len(secondSite))
+	if err != nil {
 		return nil, err
 	}
 	defer s.network.close()
-	if s.link, err = s.network.link(firstSite, o.Delay, o.Loss); err != nil {
+	s.link, err = s.network.link(firstSite, o.Delay, o.Loss)
+	if err != nil {
 		return nil, err
 	}
 	defer s.link.close()
-	if s.cluster, err = cluster.Start(s.clusterOptions()); err != nil {
+	s.cluster, err = cluster.Start(s.clusterOptions())
+	if err != nil {
 		return nil, err
 	}
 	defer s.cluster.Stop()
@@ -91,7 +94,8 @@ func RunSiteLoss(ctx context.Context, o SiteLossOptions, scratch string) (_ *Sit
 		if err := s.run(ctx, &run); err != nil {
 			return s.report, fmt.Errorf("run %d: %w", number, err)
 		}
-		if s.report.Runs = append(s.report.Runs, run); o.Progress != nil {
+		s.report.Runs = append(s.report.Runs, run)
+		if o.Progress != nil {
 			o.Progress(number)
 		}
 	}
@@ -139,7 +143,10 @@ func (s *sites) run(ctx context.Context, run *SiteRun) error {
 func (s *sites) trade(ctx context.Context, site []int) {
 	running, end := context.WithCancel(ctx)
 	work := new(sync.WaitGroup)
-	s.loads, s.endLoads = nil, func() { end(); work.Wait() }
+	s.loads, s.endLoads = nil, func() {
+		end()
+		work.Wait()
+	}
 	for i, session := range s.cluster.Describe().FIXSessions[:s.o.Clients] {
 		l := newFIXLoad(session, s.fixAddresses(site, i), cluster.ActiveSymbols, s.o.Options, i)
 		l.prefix += "-" + strconv.FormatUint(uint64(s.random.Uint32()), 36)
@@ -228,7 +235,8 @@ func (s *sites) loseSite(ctx context.Context, run *SiteRun) (lost lostSite, err 
 	s.endLoads()
 	lost.matches = s.matches()
 	lost.acknowledged, lost.asked = s.acknowledged(), cluster.Monotonic()
-	if lost.leader, err = s.leaderOf(ctx, firstSite); err != nil {
+	lost.leader, err = s.leaderOf(ctx, firstSite)
+	if err != nil {
 		return lost, err
 	}
 	run.ShownEntries, run.ShownLag = lost.leader.Standby[0].LagEntries, lost.leader.Standby[0].Lag
@@ -295,7 +303,10 @@ func (s *sites) takeOver(ctx context.Context, run *SiteRun) error {
 		return err
 	}
 	var first []taken
-	if err := s.await(ctx, "no order is accepted", func() bool { first = s.acknowledged(); return len(first) > 0 }); err != nil {
+	if err := s.await(ctx, "no order is accepted", func() bool {
+		first = s.acknowledged()
+		return len(first) > 0
+	}); err != nil {
 		return err
 	}
 	run.ToFirstOrder = slices.MinFunc(first, func(a, b taken) int { return int(a.at - b.at) }).at - began

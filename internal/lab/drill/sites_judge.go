@@ -116,7 +116,8 @@ func (s *sites) judge(ctx context.Context, run *SiteRun, lost lostSite) error {
 		l.protocol.Locked(func(int64) { l.taken = series[taken]{} })
 		l.send(true)
 	}
-	if run.Moved = len(moved); !s.look(slices.Concat(firstSite, secondSite)).Agree {
+	run.Moved = len(moved)
+	if !s.look(slices.Concat(firstSite, secondSite)).Agree {
 		s.fault("the replicas' state hashes differ")
 	}
 	return nil

@@ -20,7 +20,10 @@ func (s *sites) fillBook(ctx context.Context) error {
 	}
 	running, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
-	defer func() { end(); work.Wait() }()
+	defer func() {
+		end()
+		work.Wait()
+	}()
 	session := s.cluster.Describe().FIXSessions[cluster.SampleTraders+1] // the first outside firm gets the deposits
 	l := newFIXLoad(session, s.fixAddresses(firstSite, 0), cluster.IdleSymbols, s.o.Options, 0)
 	l.stopping = true // it sends nothing by itself

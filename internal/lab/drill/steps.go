@@ -64,7 +64,10 @@ func (o operator) killLeader() error {
 	}
 	o.report.LeadersKilled++
 	return inOrder(o.affects(leader.ID), forEach(o.cut, leader.ID), forEach(o.ended, leader.ID),
-		func() error { _, err := awaitLeader(o.ctx, o.cluster, anyLeader); return err }, o.start(leader.ID))
+		func() error {
+			_, err := awaitLeader(o.ctx, o.cluster, anyLeader)
+			return err
+		}, o.start(leader.ID))
 }
 
 // makeLeader is a step that hands over until the replica leads.

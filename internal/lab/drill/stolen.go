@@ -49,7 +49,8 @@ type answerTimes struct {
 }
 
 func (a *answerTimes) add(from, until int64, t stealSamples) {
-	if a.all = append(a.all, until-from); !t.explain(from, until) {
+	a.all = append(a.all, until-from)
+	if !t.explain(from, until) {
 		a.undisturbed = append(a.undisturbed, until-from)
 	}
 }

@@ -45,7 +45,8 @@ func (s *scene) attempt(ctx context.Context) error {
 	percent := debug.SetGCPercent(-1)
 	collect := sync.OnceFunc(func() { debug.SetGCPercent(percent) })
 	defer collect()
-	if s.awaitStrike(ctx); ctx.Err() != nil {
+	s.awaitStrike(ctx)
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	// The time that the replica struck last took to come back is not taken off what clients have.
@@ -62,7 +63,8 @@ func (s *scene) attempt(ctx context.Context) error {
 	old := leader.ID
 	cluster.HangUp()
 	time.Sleep(afterSurvey)
-	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
+	s.struck = old
+	if s.scenario.whole || s.scenario.inTurn {
 		s.struck = 0
 	}
 	s.countConnections()
@@ -72,7 +74,8 @@ func (s *scene) attempt(ctx context.Context) error {
 	}
 	s.phases.struck = append(s.phases.struck, cluster.Monotonic())
 	at, err := s.scenario.strike(s, whole, old)
-	if s.noteFailed(); err != nil {
+	s.noteFailed()
+	if err != nil {
 		return err
 	}
 	s.phases.struck[len(s.phases.struck)-1] = at
@@ -80,7 +83,8 @@ func (s *scene) attempt(ctx context.Context) error {
 	missed := error(nil)
 	switch {
 	case s.scenario.steady:
-		if _, missed = s.cluster.WaitServing(whole); missed == nil {
+		_, missed = s.cluster.WaitServing(whole)
+		if missed == nil {
 			s.strikes = append(s.strikes, cluster.Monotonic()-at)
 		}
 	case s.scenario.whole:
@@ -98,12 +102,16 @@ func (s *scene) attempt(ctx context.Context) error {
 	}
 	if missed == nil {
 		var outages []int64
-		answered := func() bool { outages = s.outagesSince(at); return !slices.Contains(outages, 0) }
+		answered := func() bool {
+			outages = s.outagesSince(at)
+			return !slices.Contains(outages, 0)
+		}
 		if err := s.wait(whole, answered, "not every client got an answer from the next leader"); err != nil {
 			return fmt.Errorf("%w (%s)", err, s.waitingClients(outages))
 		}
 		s.splitOutages(outages)
-		if s.outages = append(s.outages, outages...); !s.scenario.steady {
+		s.outages = append(s.outages, outages...)
+		if !s.scenario.steady {
 			turn.FirstAnswer, turn.AllAnswered = slices.Min(outages), slices.Max(outages)
 		}
 	}

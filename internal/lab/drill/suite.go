@@ -115,13 +115,15 @@ func (u *Suite) Run(ctx context.Context, results *Results, between func(*Report)
 		} else {
 			err = report.failure()
 		}
-		if results.Add(report); err != nil {
+		results.Add(report)
+		if err != nil {
 			wrong = append(wrong, err)
 		}
 		if errors.Is(err, cli.ErrStopped) {
 			return wrong
 		}
-		if stepsBefore += o.steps(); i < len(u.Scenarios)-1 {
+		stepsBefore += o.steps()
+		if i < len(u.Scenarios)-1 {
 			between(report)
 		}
 	}

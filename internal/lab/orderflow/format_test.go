@@ -31,13 +31,28 @@ func TestHeaderMustFit(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, change := range map[string]func(b []byte) []byte{
-		"cut header":       func(b []byte) []byte { return b[:20] },
-		"prefill too many": func(b []byte) []byte { b[16] = 3; return b },
-		"records too many": func(b []byte) []byte { b[15] = 0xff; return b },
-		"no symbols":       func(b []byte) []byte { b[24] = 0; return b },
-		"side":             func(b []byte) []byte { b[33] = 2; return b },
-		"id 0":             func(b []byte) []byte { b[40] = 0; return b },
-		"more behind":      func(b []byte) []byte { return append(b, 0) },
+		"cut header": func(b []byte) []byte { return b[:20] },
+		"prefill too many": func(b []byte) []byte {
+			b[16] = 3
+			return b
+		},
+		"records too many": func(b []byte) []byte {
+			b[15] = 0xff
+			return b
+		},
+		"no symbols": func(b []byte) []byte {
+			b[24] = 0
+			return b
+		},
+		"side": func(b []byte) []byte {
+			b[33] = 2
+			return b
+		},
+		"id 0": func(b []byte) []byte {
+			b[40] = 0
+			return b
+		},
+		"more behind": func(b []byte) []byte { return append(b, 0) },
 	} {
 		if _, err := Decode(bytes.NewReader(change(bytes.Clone(good.Bytes())))); !errors.Is(err, ErrFormat) {
 			t.Errorf("%s: %v", what, err)

@@ -190,7 +190,8 @@ func (g *generator) put(r Record) {
 			if !e.Resting && e.Kind == book.Filled {
 				continue
 			}
-			if g.open[id] = uint32(e.Leaves); e.Leaves == 0 {
+			g.open[id] = uint32(e.Leaves)
+			if e.Leaves == 0 {
 				delete(g.open, id)
 			}
 		case book.Cancelled:

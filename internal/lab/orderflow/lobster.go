@@ -126,7 +126,8 @@ func readLobsterLine(fields []string) (line LobsterLine, seconds float64, err er
 	}
 	var v [5]int64
 	for i := range v {
-		if v[i], err = strconv.ParseInt(fields[i+1], 10, 64); err != nil {
+		v[i], err = strconv.ParseInt(fields[i+1], 10, 64)
+		if err != nil {
 			return line, 0, fmt.Errorf("field %d, %q: not a whole number in digits alone", i+2, fields[i+1])
 		}
 	}

@@ -182,11 +182,20 @@ func TestDamagedFilesAreExplained(t *testing.T) {
 		change func([]byte) []byte
 		says   string
 	}{
-		"another format": {func(b []byte) []byte { b[0] = 'X'; return b }, "does not begin"},
-		"cut":            {func(b []byte) []byte { return b[:len(b)-1] }, "ends in record 10"},
-		"impossible op":  {func(b []byte) []byte { b[32] = 9; return b }, "record 1: op 9"},
-		"symbol":         {func(b []byte) []byte { b[34] = 7; return b }, "symbol 7"},
-		"empty":          {func([]byte) []byte { return nil }, "does not begin"},
+		"another format": {func(b []byte) []byte {
+			b[0] = 'X'
+			return b
+		}, "does not begin"},
+		"cut": {func(b []byte) []byte { return b[:len(b)-1] }, "ends in record 10"},
+		"impossible op": {func(b []byte) []byte {
+			b[32] = 9
+			return b
+		}, "record 1: op 9"},
+		"symbol": {func(b []byte) []byte {
+			b[34] = 7
+			return b
+		}, "symbol 7"},
+		"empty": {func([]byte) []byte { return nil }, "does not begin"},
 	} {
 		_, err := Decode(bytes.NewReader(c.change(bytes.Clone(good.Bytes()))))
 		if err == nil || !strings.Contains(err.Error(), c.says) {

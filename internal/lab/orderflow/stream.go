@@ -74,7 +74,8 @@ func LobsterLines(r io.Reader) iter.Seq2[LobsterLine, error] {
 				yield(line, fmt.Errorf("%w: line %d: %w", ErrLobster, in.line, err))
 				return
 			}
-			if line.Number, line.Time, last = in.line, seconds, seconds; !yield(line, nil) {
+			line.Number, line.Time, last = in.line, seconds, seconds
+			if !yield(line, nil) {
 				return
 			}
 		}

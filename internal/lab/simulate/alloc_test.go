@@ -48,7 +48,8 @@ func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 		net.RunUntil(net.Now() + 2000)
 	}
 	for k := 0; !all[1].Serving(); k++ {
-		if turn(); k > 10_000 {
+		turn()
+		if k > 10_000 {
 			t.Fatal("replica 1 takes no orders")
 		}
 	}
@@ -73,7 +74,8 @@ func TestACommandAllocatesNothingInAReplica(t *testing.T) {
 		}
 		// every second order trades with the one before it
 		for k := 0; 2*all[3].Market().Trades() < uint64(next); k++ {
-			if turn(); k > 10_000 {
+			turn()
+			if k > 10_000 {
 				t.Fatalf("%d trades of %d orders", all[3].Market().Trades(), next)
 			}
 		}

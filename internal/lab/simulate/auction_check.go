@@ -98,8 +98,11 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 			a.answered(cancel, e)
 		} else if int(e.Session) > len(a.w.clients) || int(e.Instrument) > len(a.w.plan.symbols) {
 			a.take(e, reference)
-		} else if a.others = append(a.others, *e); e.Feed == 'S' && e.Code == book.StartOfMessages {
-			a.closed, a.trades = a.reference(), nil
+		} else {
+			a.others = append(a.others, *e)
+			if e.Feed == 'S' && e.Code == book.StartOfMessages {
+				a.closed, a.trades = a.reference(), nil
+			}
 		}
 	}
 	if c.Kind == book.SetPhase && c.Expire != 0 && c.Expire <= a.passed && a.phase != was {
@@ -176,15 +179,18 @@ func (a *auctions) take(e *book.Event, reference int64) {
 	case book.TradingStateChanged:
 		a.changePhase(e)
 	case book.CallTimed:
-		if a.endsAt = e.CallTiming().EndsAt; e.CallTiming().Extensions == 0 {
+		a.endsAt = e.CallTiming().EndsAt
+		if e.CallTiming().Extensions == 0 {
 			w.came[volatilityCalls]++
 		}
 	case book.Accepted:
-		if a.checkInTime(e); a.halted || a.phase == book.PhaseClosed || a.uncross != nil {
+		a.checkInTime(e)
+		if a.halted || a.phase == book.PhaseClosed || a.uncross != nil {
 			w.violated("command %d: order %d is accepted in the phase %v; halted: %v", e.Index, e.OrderID, a.phase, a.halted)
 		}
 		o = &bid{id: e.OrderID, side: e.Side, price: e.Price, open: e.Leaves}
-		if a.orders[e.OrderID] = o; e.TIF != book.OnClose || a.phase == book.PhaseClosingCall {
+		a.orders[e.OrderID] = o
+		if e.TIF != book.OnClose || a.phase == book.PhaseClosingCall {
 			a.place(o)
 		}
 	case book.Rested:
@@ -204,7 +210,8 @@ func (a *auctions) take(e *book.Event, reference int64) {
 			w.violated("command %d: trade %d is cancelled as %d at %d; the day's trades are %+v", e.Index, e.Match, e.LastQty, e.LastPrice, a.trades)
 			return
 		}
-		if a.trades[i].cancelled = true; e.OutSeq != 0 {
+		a.trades[i].cancelled = true
+		if e.OutSeq != 0 {
 			a.owed[execID(e)] = e.LastPrice
 		}
 	}
@@ -238,7 +245,8 @@ func (a *auctions) fill(e *book.Event, reference int64) {
 		return
 	case e.Code != 0:
 		u := a.beginAuction(reference)
-		if u.fills[e.OrderID] -= e.LastQty; u.fills[e.OrderID] < 0 || e.LastPrice != u.price {
+		u.fills[e.OrderID] -= e.LastQty
+		if u.fills[e.OrderID] < 0 || e.LastPrice != u.price {
 			w.violated("command %d: order %d gets %d at %d in an auction at %d, which leaves it %d to get", e.Index, e.OrderID,
 				e.LastQty, e.LastPrice, u.price, u.fills[e.OrderID])
 		}
@@ -247,7 +255,8 @@ func (a *auctions) fill(e *book.Event, reference int64) {
 	case distance*10_000 > reference*dynamicCorridor:
 		w.violated("command %d: order %d trades at %d, outside the price band around %d", e.Index, e.OrderID, e.LastPrice, reference)
 	}
-	if o.open -= e.LastQty; o.open == 0 {
+	o.open -= e.LastQty
+	if o.open == 0 {
 		delete(a.orders, e.OrderID)
 	}
 }
@@ -317,7 +326,8 @@ func priceOf(bids []*bid, reference int64) (price, volume int64) {
 			return other.surplus == c.surplus && (other.price-c.price)*c.surplus > 0
 		})
 	})
-	if keepLeast(func(c candidate) int64 { return abs(c.price - reference) }); all[0].volume == 0 {
+	keepLeast(func(c candidate) int64 { return abs(c.price - reference) })
+	if all[0].volume == 0 {
 		return 0, 0
 	}
 	return all[0].price, all[0].volume
@@ -329,7 +339,8 @@ func (a *auctions) endAuction(e *book.Event, reference int64) {
 		a.w.violated("command %d: an auction ends with %d at %d; by the rules %d trade at %d, and these fills are missing: %v",
 			e.Index, is.Volume, is.Price, u.volume, u.price, u.fills)
 	}
-	if a.uncross, a.endsAt = nil, 0; u.volume > 0 {
+	a.uncross, a.endsAt = nil, 0
+	if u.volume > 0 {
 		a.w.came[auctionsHeld]++
 	}
 	if u.leader != a.w.newestNumber {

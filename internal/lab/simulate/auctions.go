@@ -72,7 +72,8 @@ func (a *auctions) step() {
 	}
 	switch l := w.leader(); {
 	case l != nil && a.uncross != nil && !a.uncross.aimedAt && !w.settling:
-		if a.uncross.aimedAt = true; a.rng.IntN(3) > 0 && w.kill(l, false) {
+		a.uncross.aimedAt = true
+		if a.rng.IntN(3) > 0 && w.kill(l, false) {
 			w.faults[crash]++
 		}
 	case l == nil || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.VenueBehaviour:

@@ -102,7 +102,8 @@ func (b *backlogs) step() {
 	}
 	switch l := w.leader(); {
 	case l != nil && len(b.due) > 0 && !b.aimedAt && !w.settling:
-		if b.aimedAt = w.kill(l, false); b.aimedAt {
+		b.aimedAt = w.kill(l, false)
+		if b.aimedAt {
 			w.faults[crash]++
 		}
 	case l == nil || b.listed || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.IsolationBehaviour:
@@ -142,7 +143,8 @@ func (b *backlogs) bid(from *bidder) {
 }
 
 func (b *backlogs) received(m *fix.Received) {
-	if delete(b.owed, string(m.ExecID[:m.ExecIDLen])); m.Is("3") {
+	delete(b.owed, string(m.ExecID[:m.ExecIDLen]))
+	if m.Is("3") {
 		b.w.violated("a bidder gets %s", fix.Readable(m.Raw))
 	}
 }
@@ -229,7 +231,8 @@ func (b *backlogs) take(e *book.Event) {
 	if b.leader != 0 && b.leader != w.newestNumber {
 		w.came[backlogsTakenOver]++
 	}
-	if b.leader = w.newestNumber; e.Kind == book.Filled {
+	b.leader = w.newestNumber
+	if e.Kind == book.Filled {
 		b.owed[execID(e)] = true
 	}
 }

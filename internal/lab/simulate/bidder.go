@@ -68,7 +68,8 @@ func (b *bidder) step(listed, mayAsk bool, received func(*fix.Received), bid fun
 	for i := range messages {
 		received(&messages[i])
 	}
-	if b.Tick(w.wall()); b.Active() && now >= b.nextAt && mayAsk {
+	b.Tick(w.wall())
+	if b.Active() && now >= b.nextAt && mayAsk {
 		b.nextAt = now + b.rng.Int64N(1+20*w.pace)
 		b.sent++
 		bid(b)

@@ -127,7 +127,8 @@ func (r *replica) checkEpoch(n *consensus.Node) {
 	if now == r.leads {
 		return
 	}
-	if r.leads = now; !now {
+	r.leads = now
+	if !now {
 		return
 	}
 	r.ledFrom, r.ledAbove, r.number = n.Written(), r.w.decidedBelow, n.Epoch()

@@ -66,7 +66,8 @@ func (w *world) followDay(r *replica, c *book.Command, e *book.Event) {
 		w.saw(dayBegins, r, nil)
 	case e.Code == book.StartOfMarketHours && len(d.changes) > 0:
 		d.changes[d.begun].opens = e.Index
-		if d.begun++; d.leader != w.newestNumber {
+		d.begun++
+		if d.leader != w.newestNumber {
 			w.came[changesTakenOver]++
 		}
 	}
@@ -131,7 +132,8 @@ func (w *world) followNumbers(m *book.Market, c *book.Command) {
 		old := d.oldNumbers[c.Session]
 		expects := c.LogonTerms().NextExpected
 		continues := old > 1 && c.InSeq == old && (expects == 0 || expects > 2) && c.Flags&book.ResetNumbers == 0
-		if d.oldNumbers[c.Session] = 0; continues && m.Session(c.Session).Connected {
+		d.oldNumbers[c.Session] = 0
+		if continues && m.Session(c.Session).Connected {
 			w.violated("command %d: %s is let in with the MsgSeqNum %d from before a reset", m.Index(),
 				w.clients[c.Session-1].name, old)
 		}

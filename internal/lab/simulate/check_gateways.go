@@ -39,8 +39,11 @@ func (t *trouble) see(now int64, is bool) {
 	}
 	if !is {
 		t.since = 0
-	} else if t.lastAt = now; t.since == 0 {
-		t.since = now
+	} else {
+		t.lastAt = now
+		if t.since == 0 {
+			t.since = now
+		}
 	}
 }
 
@@ -69,14 +72,16 @@ func (w *world) watchTrouble(now int64) {
 			a, b := rdmaio.NodeID(r.id), rdmaio.NodeID(other.id)
 			is = is || other.votes && w.net.Cut(a, b) || other.votes && w.net.Cut(b, a)
 		}
-		if r.trouble.see(now, is); is {
+		r.trouble.see(now, is)
+		if is {
 			w.disturbedAt = now
 		}
 		if r.v != nil && r.v.WantsState() {
 			r.withoutStateAt = now
 		}
 	}
-	if w.trouble.see(now, !led || backlog); !led || backlog {
+	w.trouble.see(now, !led || backlog)
+	if !led || backlog {
 		w.disturbedAt = now
 	}
 	for _, c := range w.clients {
@@ -86,7 +91,8 @@ func (w *world) watchTrouble(now int64) {
 
 // loseCompletions lets the operations of one replica at another fail after the fabric's retries.
 func (w *world) loseCompletions(from, to *replica, pd rdmaio.PD) bool {
-	if w.disturbedAt = w.net.Now() + w.plan.fabric.RetryTime; w.plan.fabric.RetryTime >= int64(longTrouble) {
+	w.disturbedAt = w.net.Now() + w.plan.fabric.RetryTime
+	if w.plan.fabric.RetryTime >= int64(longTrouble) {
 		from.trouble.excuse(w.disturbedAt)
 		to.trouble.excuse(w.disturbedAt)
 	}

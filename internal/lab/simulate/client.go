@@ -95,7 +95,8 @@ func (w *world) newClient(k int) *client {
 		return c
 	}
 	s := newFIXSession(c)
-	if c.session = s; w.habits.doubles {
+	c.session = s
+	if w.habits.doubles {
 		c.double = newDouble(s)
 	}
 	return c
@@ -154,11 +155,13 @@ func (c *client) connect(now int64) {
 
 // hear takes a report, once.
 func (c *client) hear(m *fix.Received, r *report) {
-	if c.checkKnownToVoters(r); c.copies {
+	c.checkKnownToVoters(r)
+	if c.copies {
 		return
 	}
 	faults := c.blotter.FaultCount
-	if c.blotter.Take(m); c.blotter.FaultCount > faults {
+	c.blotter.Take(m)
+	if c.blotter.FaultCount > faults {
 		c.w.violated("%s: %s", c.name, c.blotter.Faults[len(c.blotter.Faults)-1])
 		return
 	}
@@ -181,14 +184,16 @@ func (c *client) hear(m *fix.Received, r *report) {
 
 // answered: a request is executed once, and not after a reset that it preceded.
 func (c *client) answered(o *operation, r *report) {
-	if o.answers++; o.answers > 1 {
+	o.answers++
+	if o.answers > 1 {
 		c.w.violated("%s: request %s is answered again, by %s", c.name, o.text(), r.text())
 	}
 	if o.sent && r.resets != o.resets {
 		c.w.violated("%s: request %s was sent before a reset, and is executed after it: %s", c.name, o.text(), r.text())
 	}
 	o.halted = c.w.halted(o.symbol, r.Index)
-	if o.returned, o.index, o.day = c.w.net.Now(), r.Index, r.day; !o.abandoned {
+	o.returned, o.index, o.day = c.w.net.Now(), r.Index, r.day
+	if !o.abandoned {
 		c.waiting--
 	}
 }
@@ -234,7 +239,8 @@ func (c *client) ask(now, wall int64) {
 	o.sentAt, o.sent, o.resets, o.stale = wall, c.session.Active(), c.ledger.resets, c.missedReset()
 	c.session.request(&o)
 	c.byID[o.id] = len(c.operations)
-	if c.operations = append(c.operations, o); !o.void {
+	c.operations = append(c.operations, o)
+	if !o.void {
 		c.waiting++
 	}
 }

@@ -83,7 +83,8 @@ func (w *world) ordersCancelled(session uint16) {
 	}
 	began, since := max(c.goneAt, r.servesFrom), c.link.check.since
 	if w.plan.gateways != nil { // the others have to get to know of the check through the log
-		if began = c.goneAt - 20*w.pace - 20*w.plan.heartbeat; w.disturbedAt >= began || r.servesFrom >= began {
+		began = c.goneAt - 20*w.pace - 20*w.plan.heartbeat
+		if w.disturbedAt >= began || r.servesFrom >= began {
 			return
 		}
 	}

@@ -131,7 +131,8 @@ func (w *world) settle(since string) {
 			}
 			return
 		}
-		if w.idle(); w.decided() >= w.wrapped {
+		w.idle()
+		if w.decided() >= w.wrapped {
 			w.ballastUntil = 0
 		}
 	}
@@ -196,7 +197,8 @@ func (w *world) checkEnd() {
 	var reports []clientReport
 	for _, c := range w.clients {
 		c.checkOpen(first.Market())
-		if c.session.checkEnd(); c.copies {
+		c.session.checkEnd()
+		if c.copies {
 			w.checkCopies(c)
 		}
 		operations = append(operations, c.executed()...)

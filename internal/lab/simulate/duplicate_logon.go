@@ -96,7 +96,8 @@ func (d *double) step(now, wall int64) {
 	}
 	d.c.w.came[refusedLogons]++
 	d.server = (d.server + len(d.c.w.replicas) - 1) % len(d.c.w.replicas)
-	if d.calls--; d.c.away && d.c.number <= d.c.w.plan.cancels && d.at.v != nil {
+	d.calls--
+	if d.c.away && d.c.number <= d.c.w.plan.cancels && d.at.v != nil {
 		d.refused(d.at, now)
 	}
 	if d.calls == 0 {
@@ -116,7 +117,8 @@ func (d *double) refused(r *replica, now int64) {
 	if d.calledAt <= d.since+c.w.plan.graces() {
 		return
 	}
-	if d.late++; d.late < enoughLate {
+	d.late++
+	if d.late < enoughLate {
 		return
 	}
 	d.calls = 0

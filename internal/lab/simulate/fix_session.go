@@ -72,7 +72,8 @@ func (s *fixSession) take(m *fix.Received) {
 	if m.Is("A") && !m.Duplicate {
 		s.takeLogon(m)
 	}
-	switch s.follow(m); {
+	s.follow(m)
+	switch {
 	case m.Duplicate:
 	case m.Is("8"), m.Is("9"):
 		s.takeReport(m)
@@ -149,7 +150,8 @@ func (s *fixSession) learn(r *report) {
 		MsgType: [2]byte{'8'}, Seq: r.OutSeq, ExecType: execTypes[r.Kind], ClOrdID: r.ClientID, OrigClOrdID: r.OrigID,
 		OrderID: r.OrderID, Price: r.Price * priceTick, OrderQty: r.Qty, CumQty: r.Cum, LeavesQty: r.Leaves,
 	}
-	switch m.ExecIDLen = uint8(copy(m.ExecID[:], r.execID)); r.Kind {
+	m.ExecIDLen = uint8(copy(m.ExecID[:], r.execID))
+	switch r.Kind {
 	case book.Filled:
 		m.LastPx, m.LastQty = r.LastPrice*priceTick, r.LastQty
 	case book.CancelRejected:

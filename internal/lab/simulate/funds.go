@@ -159,7 +159,8 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 	}
 	hasOrders := slices.ContainsFunc(slices.Collect(maps.Values(f.orders)),
 		func(o heldCover) bool { return o.firm == gets })
-	switch amount *= whole; {
+	amount *= whole
+	switch {
 	case f.booked[t.ID]:
 		f.w.came[repeatedTransfers]++
 	case !known || gets != "" && !f.w.changes.firms[gets] && !f.funded[gets]:
@@ -200,7 +201,8 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 	pays := holding{firm, paid[e.Side]}
 	switch {
 	case e.Reason == book.InsufficientFunds:
-		if f.w.came[uncoveredOrders]++; !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
+		f.w.came[uncoveredOrders]++
+		if !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
 			f.w.violated("command %d: %s has %d %s available, and its order is refused", e.Index, firm, f.available(pays), pays.currency)
 		}
 	case e.Kind == book.Filled && f.funded[firm]:
@@ -211,7 +213,8 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 		f.unfunded[pays.currency] -= cost(e.Side, e.LastPrice, e.LastQty)
 		f.unfunded[paid[1-e.Side]] += cost(1-e.Side, e.LastPrice, e.LastQty)
 	}
-	if f.orders[e.OrderID] = (heldCover{pays, cost(e.Side, e.Price, e.Leaves)}); e.Leaves == 0 {
+	f.orders[e.OrderID] = (heldCover{pays, cost(e.Side, e.Price, e.Leaves)})
+	if e.Leaves == 0 {
 		delete(f.orders, e.OrderID)
 	}
 }
@@ -229,7 +232,8 @@ func (f *funds) compare(m *book.Market) {
 	}
 	for row := range book.AccountsOf(m).Rows() {
 		h := holding{m.Participant(row.Participant), row.Currency}
-		if f.rows[h] = f.rows[h].Add(row.Amount); f.rows[h] != row.Balance {
+		f.rows[h] = f.rows[h].Add(row.Amount)
+		if f.rows[h] != row.Balance {
 			fail("the ledger has %+v, and the rows so far give %v", row, f.rows[h])
 		}
 	}
@@ -237,7 +241,8 @@ func (f *funds) compare(m *book.Market) {
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 		for _, b := range m.Balances(number) {
 			h := holding{m.Participant(number), b.Currency}
-			if left[b.Currency] -= units(b.Total); b.Available().IsNegative() || b.Hold.IsNegative() {
+			left[b.Currency] -= units(b.Total)
+			if b.Available().IsNegative() || b.Hold.IsNegative() {
 				fail("the funds of %s are negative: %v", h.firm, b)
 			} else if units(b.Total) != f.balances[h] || b.Total != f.rows[h] ||
 				units(b.Available()) != f.available(h) {
@@ -246,7 +251,8 @@ func (f *funds) compare(m *book.Market) {
 		}
 	}
 	for _, s := range m.Supplies() {
-		if left[s.Currency] -= units(s.Unfunded); units(s.Unfunded) != f.unfunded[s.Currency] {
+		left[s.Currency] -= units(s.Unfunded)
+		if units(s.Unfunded) != f.unfunded[s.Currency] {
 			fail("the market has %v; the reports give %d without funds", s, f.unfunded[s.Currency])
 		}
 	}

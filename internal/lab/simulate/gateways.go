@@ -139,7 +139,8 @@ func (w *world) strand() bool {
 	}
 	r, h := c.link.at, w.plan.heartbeat
 	limit, next := w.plan.graces()+200*h+int64(longTrouble), int64(never)
-	if c.away = true; w.rng.IntN(4) == 0 {
+	c.away = true
+	if w.rng.IntN(4) == 0 {
 		w.isolate(r)
 		limit += int64(streamSilence) + 2*w.plan.fabric.RetryTime
 	} else if w.kill(r, false) {
@@ -153,7 +154,8 @@ func (w *world) strand() bool {
 		}
 		return l != nil && l.v.Market().Session(uint16(c.number)).OpenOrders == 0
 	})
-	if c.away = false; !cancelled {
+	c.away = false
+	if !cancelled {
 		w.violated("the orders of %s are still open %v after its replica %d has failed", c.name, time.Duration(limit), r.id)
 	}
 	w.came[strandedClients]++

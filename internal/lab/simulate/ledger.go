@@ -114,7 +114,8 @@ func (l *ledger) number(e *book.Event, day int) error {
 		l.reports = append(l.reports, r)
 	case book.CarriedOver:
 		original, known := e.Original(), false
-		if m.report, known = l.byExecID[execID(&original)]; !known {
+		m.report, known = l.byExecID[execID(&original)]
+		if !known {
 			return fmt.Errorf("session %d: message %d repeats report %s, which was never made", e.Session, e.OutSeq,
 				execID(&original))
 		}
@@ -168,7 +169,8 @@ func (c *client) arrives(said *message, number, sum uint64, resent, possResend b
 		c.w.came[repeatedReports]++
 		return false
 	}
-	if r.sum, r.cameIn, r.cameUnder = sum, c.generation, number; said.kind == book.CarriedOver {
+	r.sum, r.cameIn, r.cameUnder = sum, c.generation, number
+	if said.kind == book.CarriedOver {
 		c.w.came[carriedReports]++
 	}
 	if said.report > c.taken {

@@ -181,7 +181,8 @@ func (l *link) serve(now int64) (over bool) {
 		if l.broken || l.clientClosed && l.up.empty() {
 			return true
 		}
-		if l.venue = l.at.v.Connect(l.protocol, venueEnd{l}); l.venue == nil {
+		l.venue = l.at.v.Connect(l.protocol, venueEnd{l})
+		if l.venue == nil {
 			return true
 		}
 	}

@@ -81,7 +81,8 @@ func (o *roster) step() {
 	if o == nil || o.w.settling {
 		return
 	}
-	if o.patience--; o.change != nil && (o.patience < 0 || o.pursue(*o.change)) {
+	o.patience--
+	if o.change != nil && (o.patience < 0 || o.pursue(*o.change)) {
 		o.change, o.patience = nil, o.rng.IntN(2)*o.rng.IntN(60)
 	} else if o.change == nil && o.patience < 0 {
 		o.change, o.patience = new(o.draw()), 40+o.rng.IntN(120)
@@ -118,7 +119,8 @@ func (o *roster) place(id int, another bool) string {
 // replicas have lost their memory, which a leader may not know yet.
 func (o *roster) pursue(c host.Change) (complete bool) {
 	w, l, next := o.w, o.w.leader(), o.list().Seats()
-	if next &^= consensus.Seats(0).With(c.Member.ID); c.Kind == host.PromoteMember {
+	next &^= consensus.Seats(0).With(c.Member.ID)
+	if c.Kind == host.PromoteMember {
 		next = next.With(c.Member.ID)
 	}
 	// A restarted member without a vote is admitted only for its promotion, so the last changes
@@ -277,7 +279,8 @@ func (o *roster) finish() {
 	var wanted []host.Member
 	for k, at := range order {
 		if m, listed := o.list().Member(at + 2); k < voters || listed && o.rng.IntN(2) == 0 {
-			if m.NonVoter, m.Joining = k >= voters, false; !listed {
+			m.NonVoter, m.Joining = k >= voters, false
+			if !listed {
 				m = o.member(at+2, o.place(at+2, false), true)
 			}
 			wanted = append(wanted, m)

@@ -34,7 +34,8 @@ func TestMembersChange(t *testing.T) {
 		}
 	}
 	for _, k := range []came{memberChanges, changesCutShort, membersLeft, connectionsKept} {
-		if t.Logf("%s: %d", cameNames[k], all[k]); all[k] == 0 && last-first >= 9 {
+		t.Logf("%s: %d", cameNames[k], all[k])
+		if all[k] == 0 && last-first >= 9 {
 			t.Errorf("%s never came about: the simulation shows less than it should", cameNames[k])
 		}
 	}

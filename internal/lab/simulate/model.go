@@ -88,7 +88,8 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 	}
 	answer.exec, answer.cum, answer.left = '5', r.cum, o.qty-r.cum
 	reports = append(reports, answer)
-	if r.owner = own; o.price == r.price && o.qty <= r.total && !o.requeues {
+	r.owner = own
+	if o.price == r.price && o.qty <= r.total && !o.requeues {
 		r.total, r.tif = o.qty, o.tif
 		m.resting[at] = r
 		return reports
@@ -228,12 +229,14 @@ func (m *model) followDays(days []dayChange, index uint64) ([]dayChange, error) 
 		for i := range m.resting {
 			m.resting[i].condemned = m.resting[i].condemned || m.resting[i].tif == book.Day
 		}
-		if m.closed = index <= days[0].opens; m.closed {
+		m.closed = index <= days[0].opens
+		if m.closed {
 			break
 		}
 		clear(m.names)
 		for _, r := range m.resting {
-			if m.name(r.owner); r.tif == book.Day {
+			m.name(r.owner)
+			if r.tif == book.Day {
 				return nil, fmt.Errorf("command %d opens a day, and the day order %s has not ended", days[0].opens,
 					trader.Text(r.owner.id))
 			}

@@ -55,7 +55,8 @@ func (n *newcomer) step(now int64) {
 	for i := range received {
 		n.take(&received[i])
 	}
-	if n.Tick(w.wall()); n.Active() && now >= n.nextAt {
+	n.Tick(w.wall())
+	if n.Active() && now >= n.nextAt {
 		n.order(now)
 	}
 	n.link.send(n, now)

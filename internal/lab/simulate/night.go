@@ -49,7 +49,8 @@ func (w *world) changeSchedule(rng *rand.Rand) {
 func (w *world) night(n int) {
 	rng, h := w.plan.days.rng, w.plan.heartbeat
 	if rng.IntN(4) > 0 {
-		if w.repair(); rng.IntN(3) == 0 {
+		w.repair()
+		if rng.IntN(3) == 0 {
 			w.changeSchedule(rng)
 		}
 		w.wait(int64(3*time.Second)+100*h, w.clientsConnected)
@@ -137,7 +138,10 @@ func (w *world) aimAtChange(rng *rand.Rand) (allStop bool) {
 	case 0:
 		stopLeader(nil, nil)
 	case 1: // with the command for the next day under way, or an order just before it
-		w.whenIdle, w.ambush = false, func(l *replica) { w.ambush = nil; stop(l) }
+		w.whenIdle, w.ambush = false, func(l *replica) {
+			w.ambush = nil
+			stop(l)
+		}
 	case 2, 3:
 		w.await(dayEnds, stopLeader)
 	case 4:
@@ -189,7 +193,10 @@ func (w *world) skip(d int64) {
 
 // askForDay runs exchange admin new-day. The operator does not ask again if the leader dies.
 func (w *world) askForDay(rng *rand.Rand) {
-	serves := func() bool { l := w.leader(); return l != nil && l.v.Serving() && l.v.Leads() }
+	serves := func() bool {
+		l := w.leader()
+		return l != nil && l.v.Serving() && l.v.Leads()
+	}
 	if !w.wait(int64(time.Second)+300*w.plan.heartbeat, serves) {
 		return
 	}

@@ -28,7 +28,8 @@ func (w *world) blockGateway() bool {
 	r := c.link.at
 	slack := 200*w.plan.heartbeat + int64(longTrouble) + 2*w.plan.fabric.RetryTime
 	closes, cancels := int64(leaderless)+slack, w.plan.graces()+slack
-	if c.away = true; g.rng.IntN(4) == 0 {
+	c.away = true
+	if g.rng.IntN(4) == 0 {
 		w.block(l, r)
 		closes += int64(streamSilence) // the end of its stream may be the first decision that it misses
 	} else {

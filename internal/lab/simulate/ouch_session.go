@@ -74,7 +74,8 @@ func (s *ouchSession) Receive(wall int64, b []byte) {
 // Hangup: a reset does not cut a sound connection off. The end of its session comes first.
 func (s *ouchSession) Hangup(int64) {
 	c, l := s.c, s.c.link
-	if s.closed = "connection lost"; !s.initiator.Ready() || !s.following || !c.missedReset() || l.broken || l.logsOut || c.away {
+	s.closed = "connection lost"
+	if !s.initiator.Ready() || !s.following || !c.missedReset() || l.broken || l.logsOut || c.away {
 		return
 	}
 	if r := c.w.replicas[l.server]; r.v != nil && r.serves && r.servesFrom <= s.since && c.stalled <= s.since {
@@ -127,7 +128,8 @@ func (s *ouchSession) request(o *operation) {
 	r := ouchRequest(o)
 	if o.kind != 'D' {
 		r.UserRefNum, r.OrigUserRefNum = order.number, order.number
-		if o.orig, o.requeues, o.void = order.id, true, order.over; !o.void {
+		o.orig, o.requeues, o.void = order.id, true, order.over
+		if !o.void {
 			order.change = len(s.c.operations)
 		}
 	}
@@ -178,7 +180,8 @@ func (s *ouchSession) take(number uint64, m *ouch.Report) {
 		s.following, s.misled = true, false
 		c.loggedOn()
 	}
-	if s.received++; number != s.received {
+	s.received++
+	if number != s.received {
 		c.w.violated("%s got message %d in place of %d", c.name, number, s.received)
 	}
 	said := c.numbered(number)
@@ -237,7 +240,8 @@ func (s *ouchSession) follow(m *ouch.Report, r *report) {
 	execution := s.execution(order, m)
 	execution.Seq, execution.OrderID = r.OutSeq, r.OrderID
 	execution.ExecIDLen = uint8(copy(execution.ExecID[:], r.execID))
-	if c.hear(&execution, r); c.w.fail != nil {
+	c.hear(&execution, r)
+	if c.w.fail != nil {
 		return
 	}
 	if order.over && order.change != 0 { // the end of the order is all the answer that there is
@@ -266,7 +270,8 @@ func (s *ouchSession) execution(order *ouchOrder, r *ouch.Report) fix.Received {
 		order.id, order.number = m.ClOrdID, r.UserRefNum
 		s.byNumber[r.UserRefNum] = order
 	case ouch.Canceled:
-		if m.ExecType = '4'; r.Reason == 'U' {
+		m.ExecType = '4'
+		if r.Reason == 'U' {
 			s.answer(order, &m)
 		}
 		order.qty -= int64(r.Quantity)
@@ -296,7 +301,8 @@ func (s *ouchSession) answer(order *ouchOrder, m *fix.Received) {
 		return
 	}
 	o := &s.c.operations[order.change]
-	if m.ClOrdID, m.OrigClOrdID, order.change = o.id, order.id, 0; o.kind == 'G' {
+	m.ClOrdID, m.OrigClOrdID, order.change = o.id, order.id, 0
+	if o.kind == 'G' {
 		m.ExecType = '5'
 	}
 }

@@ -73,7 +73,8 @@ func drawPlan(rng *rand.Rand, o *Options) plan {
 	p.fabric = sim.Config{
 		Seed: rng.Uint64(), MinLatency: 500, MaxLatency: 1500 + rng.Int64N(4000+p.heartbeat/20*rng.Int64N(3)), MinNotice: slow, MaxNotice: 4 * slow, RetryTime: 30_000 + p.heartbeat*(20+190*max(0, rng.Int64N(4)-1)),
 	}
-	if p.entries = 256; rng.IntN(3) == 0 {
+	p.entries = 256
+	if rng.IntN(3) == 0 {
 		p.entries = 1 + rng.IntN(8)
 	}
 	if rng.IntN(3) > 0 {
@@ -124,7 +125,8 @@ func (p *plan) marketLimits() book.Limits {
 	if p.backlogs { // protections.go
 		l.Participants, l.PriceNodes, l.ClientIDs = l.Participants+2, 2*l.PriceNodes, 2*l.ClientIDs
 	}
-	if l.EndAtOnce = p.pieces; p.changes || p.auctions || p.backlogs || p.rushes {
+	l.EndAtOnce = p.pieces
+	if p.changes || p.auctions || p.backlogs || p.rushes {
 		return roomForChanges(l)
 	}
 	return l

@@ -111,7 +111,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		found := Result{}
 		if seed := firstSeeds[bug]; seed > 0 {
 			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}, {}} {
-				if found = Run(seed, o); found.Violation != "" {
+				found = Run(seed, o)
+				if found.Violation != "" {
 					break
 				}
 			}

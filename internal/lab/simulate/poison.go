@@ -48,7 +48,8 @@ func newPoison(p *plan, o *Options) poison {
 
 // executes is told of each entry before a replica executes it.
 func (p *poison) executes(index uint64, payload []byte) {
-	if p.command = 0; p.journal != nil && index == uint64(len(p.journal))+1 {
+	p.command = 0
+	if p.journal != nil && index == uint64(len(p.journal))+1 {
 		p.journal = append(p.journal, slices.Clone(payload))
 	}
 }
@@ -58,7 +59,8 @@ func (p *poison) follow(c *book.Command, events []book.Event) {
 	for i := range events {
 		switch e := &events[i]; {
 		case e.Kind == book.Accepted && p.countdown > 0 && e.Flags&book.DropCopy == 0:
-			if p.countdown--; p.countdown == 0 {
+			p.countdown--
+			if p.countdown == 0 {
 				p.struck, p.session = true, c.Session
 				panic("the simulation has poisoned this order")
 			}
@@ -86,7 +88,8 @@ func (w *world) setPoisonAside() {
 	}
 	p.countdown, p.underWay = 1+w.rng.IntN(2), true
 	w.quota += poisonRequests
-	if w.settle("an order was poisoned"); p.countdown > 0 || w.fail != nil {
+	w.settle("an order was poisoned")
+	if p.countdown > 0 || w.fail != nil {
 		p.countdown = 0 // the clients have had no order accepted
 		return
 	}

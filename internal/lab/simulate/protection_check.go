@@ -108,12 +108,14 @@ func (p *protections) take(e *book.Event, firm int, afterFill bool) {
 	switch e.Kind {
 	case book.Accepted:
 		o := &guardedOrder{firm: firm, side: e.Side, expire: p.expires[e.ClientID], open: e.Leaves, immediate: e.TIF == book.ImmediateOrCancel}
-		if p.orders[e.OrderID] = o; e.Type == book.Limit {
+		p.orders[e.OrderID] = o
+		if e.Type == book.Limit {
 			o.limit, o.reference = e.Price, reference
 		}
 		p.checkOpenValue(e, firm)
 	case book.Cancelled:
-		if delete(p.orders, e.OrderID); e.Reason.IsLimit() {
+		delete(p.orders, e.OrderID)
+		if e.Reason.IsLimit() {
 			p.w.came[stoppedByLimits]++
 		}
 	case book.Uncrossed:
@@ -122,7 +124,8 @@ func (p *protections) take(e *book.Event, firm int, afterFill bool) {
 		if e.Code != 0 && p.auction.at == 0 {
 			p.auction.at, p.auction.reference = e.Time, reference
 		}
-		if p.checkFill(e, reference); afterFill && !e.Resting {
+		p.checkFill(e, reference)
+		if afterFill && !e.Resting {
 			p.last = e.LastPrice
 			p.w.came[guardedTrades]++
 		}

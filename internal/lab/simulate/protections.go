@@ -122,7 +122,8 @@ func (p *protections) operate(l *replica) {
 		x := m.Exposure(firm)
 		x.MaxDayValue = max(x.MaxDayValue, x.DayValue+x.OpenValue+20*lotValue)
 		parts, _ := m.AppendRecord(nil, book.ParticipantRules{Name: "G2", ParticipantLimits: x.ParticipantLimits}, 0)
-		if l.v.ProposeRecord(parts); first.connected() && !p.parting && p.partings < maxBursts {
+		l.v.ProposeRecord(parts)
+		if first.connected() && !p.parting && p.partings < maxBursts {
 			p.partings, p.parting = p.partings+1, true
 			for range expiringTogether {
 				p.send(first, buy, 1, "40=2|44="+guardedLimit(buy, -2))

@@ -80,7 +80,8 @@ func (c *changes) step() {
 	if w.settling || l == nil || !l.v.Serving() {
 		return
 	}
-	if c.funds.step(l); now < c.nextAt || c.proposed >= maxChanges || c.awaited == w.newestNumber {
+	c.funds.step(l)
+	if now < c.nextAt || c.proposed >= maxChanges || c.awaited == w.newestNumber {
 		return
 	}
 	r := c.draw()

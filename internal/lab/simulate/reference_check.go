@@ -59,7 +59,8 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 		case ours && e.Kind == book.SessionClosed:
 			w.violated("command %d: a change of reference data disconnects %s", e.Index, m.Session(e.Session).Name)
 		default:
-			if c.others = append(c.others, *e); e.Feed == 'S' && e.Code == book.StartOfMessages {
+			c.others = append(c.others, *e)
+			if e.Feed == 'S' && e.Code == book.StartOfMessages {
 				c.nextDay()
 			} else if e.Feed == 'S' && e.Code == book.StartOfMarketHours {
 				c.checkEnded(w)
@@ -77,7 +78,8 @@ func (c *changes) take(m *book.Market, r book.Record, events []book.Event) {
 	}
 	for i := range events {
 		if e := &events[i]; e.Kind == book.RecordDone || e.Kind == book.RecordRefused {
-			if c.w.came[referenceChanges]++; e.Reason != want {
+			c.w.came[referenceChanges]++
+			if e.Reason != want {
 				c.w.violated("command %d: %+v is answered with %q, and not with %q", e.Index, r, e.Reason, want)
 			}
 		}
@@ -185,7 +187,8 @@ func (c *changes) report(m *book.Market, e *book.Event) {
 		c.w.violated("command %d: order %d was %+v, and is reported as %+v", e.Index, e.OrderID, o, now)
 		return
 	case e.Kind == book.Cancelled && e.Reason >= book.InstrumentRemoved:
-		if c.w.came[endedByChanges]++; !o.ends {
+		c.w.came[endedByChanges]++
+		if !o.ends {
 			c.w.violated("command %d: order %d, %+v, is cancelled: %v", e.Index, e.OrderID, *o, e.Reason)
 		}
 	}
@@ -195,7 +198,8 @@ func (c *changes) report(m *book.Market, e *book.Event) {
 			owed[execID(e)] = true
 		}
 	}
-	if now.ends, c.orders[e.OrderID] = o != nil && o.ends, &now; e.Leaves == 0 {
+	now.ends, c.orders[e.OrderID] = o != nil && o.ends, &now
+	if e.Leaves == 0 {
 		delete(c.orders, e.OrderID)
 	}
 }

@@ -148,7 +148,8 @@ func (t *truth) account(r *replica, events []book.Event) {
 			if e.Cum+e.Leaves != e.Qty {
 				r.w.violated("command %d: of the %d of order %d %d are filled and %d open", e.Index, e.Qty, e.OrderID, e.Cum, e.Leaves)
 			}
-			if o.qty = e.Leaves; e.Kind != book.Reduced {
+			o.qty = e.Leaves
+			if e.Kind != book.Reduced {
 				o = open{e.Leaves, e.Feed == 'U', e.Instrument, e.Side, e.Price, e.Ref}
 			}
 		case book.Rested:
@@ -162,7 +163,8 @@ func (t *truth) account(r *replica, events []book.Event) {
 			continue
 		}
 		sum += o.qty - was
-		if t.orders[e.OrderID] = o; o.qty == 0 {
+		t.orders[e.OrderID] = o
+		if o.qty == 0 {
 			delete(t.orders, e.OrderID)
 		}
 	}

@@ -72,7 +72,8 @@ func (r *replica) start() {
 	if r.joins {
 		r.place, r.stored, r.joins = r.nextPlace, new(w.roster.list()), false
 	}
-	if r.restartAt = never; r.outside && r.incarnation == 0 {
+	r.restartAt = never
+	if r.outside && r.incarnation == 0 {
 		return
 	}
 	r.open(r.incarnation > 0 || !r.votes || r.stored != nil)
@@ -145,7 +146,8 @@ func (r *replica) running() bool { return r.v != nil && r.pausedUntil <= r.w.net
 func (r *replica) turn() {
 	w, now := r.w, r.w.net.Now()
 	r.readClocks()
-	if r.takeTransfer(now); w.fail != nil {
+	r.takeTransfer(now)
+	if w.fail != nil {
 		return
 	}
 	if w.rng.IntN(4) > 0 {
@@ -190,10 +192,12 @@ func (r *replica) serveLinks(now int64) {
 // applied is told of each command that the state machine has applied.
 func (r *replica) applied(c *book.Command, events []book.Event) {
 	m := r.v.Market()
-	if r.w.poison.command++; m.Index() == uint64(len(r.w.truth.commands)) {
+	r.w.poison.command++
+	if m.Index() == uint64(len(r.w.truth.commands)) {
 		r.w.poison.follow(c, events)
 	}
-	if r.commands = m.Index(); r.votes || r.v.Node().Seats().Has(r.id) {
+	r.commands = m.Index()
+	if r.votes || r.v.Node().Seats().Has(r.id) {
 		r.w.votersApplied = max(r.w.votersApplied, r.commands)
 	}
 	if c.Kind == book.Recall && r.leads {

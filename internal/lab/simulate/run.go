@@ -196,7 +196,8 @@ func (w *world) suffer() {
 	nights, passed := 0, 0
 	if w.plan.days != nil {
 		nights = w.plan.days.nights
-		if w.trade(0, 0); !w.awaitSchedule(w.settlePatience()) {
+		w.trade(0, 0)
+		if !w.awaitSchedule(w.settlePatience()) {
 			w.violated("the schedule does not take effect")
 		}
 	}

@@ -255,7 +255,8 @@ func (w *world) aim() bool {
 	relay := w.rng.IntN(2) == 0
 	w.await(m, func(r, other *replica) {
 		if other == nil || w.rng.IntN(2) == 0 {
-			if other = w.replicas[w.rng.IntN(len(w.replicas))]; other == r {
+			other = w.replicas[w.rng.IntN(len(w.replicas))]
+			if other == r {
 				other = w.replicas[r.id%len(w.replicas)]
 			}
 		}

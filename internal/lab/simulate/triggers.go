@@ -66,7 +66,8 @@ func (r *replica) seeMoments(writers []rdmaio.NodeID) {
 		}
 	}
 	if votes := n.Votes(); votes != r.admitted {
-		if r.admitted = votes; votes {
+		r.admitted = votes
+		if votes {
 			w.saw(admitted, r, nil)
 		}
 	}
@@ -75,7 +76,8 @@ func (r *replica) seeMoments(writers []rdmaio.NodeID) {
 		writer = writers[0]
 	}
 	if writer != r.writer {
-		if r.writer = writer; writer != 0 {
+		r.writer = writer
+		if writer != 0 {
 			w.saw(letsIn, r, w.replicas[writer-1])
 		}
 	}

@@ -83,7 +83,8 @@ func Start(dir string, log io.Writer, input io.Reader, program string, args ...s
 	}
 	s := &Server{Dir: dir, program: program, args: args, log: log}
 	if input != nil {
-		if s.input, err = io.ReadAll(input); err != nil {
+		s.input, err = io.ReadAll(input)
+		if err != nil {
 			return nil, err
 		}
 	}

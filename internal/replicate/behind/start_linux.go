@@ -15,7 +15,8 @@ func (p *process) run() error {
 		defer runtime.UnlockOSThread()
 		p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 		err := p.cmd.Start()
-		if started <- err; err == nil {
+		started <- err
+		if err == nil {
 			p.err = p.cmd.Wait()
 			close(p.ended)
 		}
@@ -25,7 +26,8 @@ func (p *process) run() error {
 
 // findSocket gives the socket a short path, since the system allows only 107 bytes.
 func (s *Server) findSocket() (err error) {
-	if s.opened, err = os.Open(s.Dir); err == nil {
+	s.opened, err = os.Open(s.Dir)
+	if err == nil {
 		s.Socket = fmt.Sprintf("/proc/self/fd/%d/%s", s.opened.Fd(), SocketName)
 	}
 	return err

@@ -23,7 +23,8 @@ func (p *process) run() error {
 const maxSocketPath = 100
 
 func (s *Server) findSocket() error {
-	if s.Socket = filepath.Join(s.Dir, SocketName); len(s.Socket) > maxSocketPath {
+	s.Socket = filepath.Join(s.Dir, SocketName)
+	if len(s.Socket) > maxSocketPath {
 		return fmt.Errorf("the path %s is too long for a socket (%d bytes at most): set dir to a shorter one", s.Socket, maxSocketPath)
 	}
 	return nil

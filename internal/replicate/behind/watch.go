@@ -64,7 +64,8 @@ func (s *Server) Watch(w Watch) {
 			ended = p
 			s.noteEnd(p)
 		case <-ticks.C:
-			if silence += pause; s.answered.Swap(false) {
+			silence += pause
+			if s.answered.Swap(false) {
 				silence = 0
 			}
 			s.noteSilence(silence+pause >= w.Timeout, w.Timeout)

@@ -100,7 +100,10 @@ func startMemcached(ctx context.Context, r *Report) error {
 		c, err := memcached.Dial(address, benchTimeout)
 		return benchClient{
 			write: func() error { return c.Set("latency", benchValue) },
-			read:  func() error { _, err := c.Get("latency"); return err },
+			read: func() error {
+				_, err := c.Get("latency")
+				return err
+			},
 			batch: func() error { return c.SetAll(keys, benchValue) }, inBatch: benchBatch,
 		}, err
 	}
@@ -110,7 +113,10 @@ func startMemcached(ctx context.Context, r *Report) error {
 			c.Args = append(c.Args, "-u", "root") // it refuses to run as root otherwise
 		}
 		return c
-	}, func(address string) error { _, err := dial(address); return err })
+	}, func(address string) error {
+		_, err := dial(address)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -150,7 +150,10 @@ func MeasureFailovers(ctx context.Context, kills int) (all []*Failover, err erro
 			now, err := waitReady(ctx, c)
 			return func() { c.Kill(now.Leader) }, func() error { return c.Restart(now.Leader) }, err
 		},
-		whole: func(ctx context.Context) error { _, err := waitReady(ctx, c); return err },
+		whole: func(ctx context.Context) error {
+			_, err := waitReady(ctx, c)
+			return err
+		},
 	}, {
 		name: "redis with sentinels",
 		dial: func(at int, timeout time.Duration) (*redis.Client, error) {

@@ -47,7 +47,8 @@ type peer struct {
 func (r *Report) add(name, setup, address string, dial func(address string) (benchClient, error)) (err error) {
 	p := &peer{Name: name, setup: setup}
 	for i := range p.clients {
-		if p.clients[i], err = dial(address); err != nil {
+		p.clients[i], err = dial(address)
+		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -91,7 +92,8 @@ func (r *Report) startServer(command func(port string) *exec.Cmd, ready func(add
 	address = free[0]
 	_, port, _ := net.SplitHostPort(address)
 	c := command(port)
-	if c.Dir, err = os.MkdirTemp("", "replicate-bench-"); err != nil {
+	c.Dir, err = os.MkdirTemp("", "replicate-bench-")
+	if err != nil {
 		return "", err
 	}
 	r.stops = append(r.stops, func() { os.RemoveAll(c.Dir) })

@@ -99,7 +99,8 @@ func (c *Cluster) start() (err error) {
 }
 
 func (c *Cluster) makeDir() (err error) {
-	if c.dir = c.options.Dir; c.dir == "" {
+	c.dir = c.options.Dir
+	if c.dir == "" {
 		c.made = true
 		c.dir, err = os.MkdirTemp("", dirPrefix+c.options.Application+"-")
 		return err

@@ -249,7 +249,8 @@ func (c *Config) Replica() (replica.Config, error) {
 	// permission takes longer to change hands: 60 ns for each page.
 	r.Provider.Name, r.Provider.Window = c.Provider, logBytes
 	var err error
-	if r.HeartbeatInterval, err = c.heartbeat(); err != nil {
+	r.HeartbeatInterval, err = c.heartbeat()
+	if err != nil {
 		return r, err
 	}
 	r.Members, r.Join = c.Program("").Replicas(Listed(c.Members)), c.Join

@@ -134,7 +134,8 @@ func (c *Config) ClusterSettings(h *membership.Host) ([]byte, error) {
 	}
 	shared.Join, shared.Members, shared.Secret, shared.PreviousSecret = "", nil, "", ""
 	var err error
-	if shared.Dir, err = filepath.Abs(c.Dir); err != nil {
+	shared.Dir, err = filepath.Abs(c.Dir)
+	if err != nil {
 		return nil, err
 	}
 	own, err := toml.Marshal(&shared)

@@ -51,13 +51,15 @@ func passwordsIn(settings string, depth int) (all []string) {
 			found = []string{strings.Join(words[1:], " ")}
 		case len(words) > 2 && strings.EqualFold(words[0], "user") && words[1] == "default":
 			for _, rule := range words[2:] {
-				if rule = strings.Trim(rule, `"'`); strings.HasPrefix(rule, ">") || strings.HasPrefix(rule, "#") {
+				rule = strings.Trim(rule, `"'`)
+				if strings.HasPrefix(rule, ">") || strings.HasPrefix(rule, "#") {
 					found = append(found, rule[1:])
 				}
 			}
 		}
 		for _, password := range found {
-			if password = strings.Trim(password, `"'`); password != "" {
+			password = strings.Trim(password, `"'`)
+			if password != "" {
 				all = append(all, password)
 			}
 		}

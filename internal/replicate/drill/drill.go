@@ -110,7 +110,10 @@ func Run(ctx context.Context, s Scenario, o Options) (*Report, error) {
 	loading, stop := context.WithCancel(ctx)
 	defer stop()
 	loaded := make(chan struct{})
-	go func() { r.load.run(loading, o.Clients); close(loaded) }()
+	go func() {
+		r.load.run(loading, o.Clients)
+		close(loaded)
+	}()
 	for i := range o.Runs {
 		if err := r.strike(s); err != nil {
 			return nil, fmt.Errorf("run %d: %w", i+1, err)

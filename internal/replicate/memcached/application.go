@@ -87,7 +87,8 @@ func New(cfg Config) (*Application, error) {
 	}
 	a := &Application{id: cfg.ID, clientLog: sampledLog(cfg), feedLog: sampledLog(cfg)}
 	a.Service = replica.NewService(machine{a})
-	if a.behind, err = behind.Start(cfg.Dir, cfg.Log, nil, program, args...); err != nil {
+	a.behind, err = behind.Start(cfg.Dir, cfg.Log, nil, program, args...)
+	if err != nil {
 		return nil, err
 	}
 	if err := a.attachServer(); err != nil {
@@ -205,7 +206,8 @@ func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 		a.Replica().Do(func() { commands = a.commands.Load() })
 		return commands
 	}
-	if s.Offset = look(); !digest {
+	s.Offset = look()
+	if !digest {
 		return s, nil
 	}
 	for range 100 {
@@ -227,7 +229,8 @@ func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 		if err != nil {
 			return s, err
 		}
-		if s.Offset = look(); s.Offset == before {
+		s.Offset = look()
+		if s.Offset == before {
 			s.Digest, s.Keys = fmt.Sprintf("%016x", sum), fmt.Sprintf("%016x", keys)
 			return s, nil
 		}

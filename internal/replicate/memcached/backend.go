@@ -85,15 +85,19 @@ func (b *backend) receive(key string) (p present, err error) {
 		digits, ok := strings.CutPrefix(word, "ftcs"[i:i+1])
 		if word == "t-1" {
 			p.ttl = never
-		} else if numbers[i], err = strconv.ParseUint(digits, 10, 64); err != nil || !ok {
-			return p, unexpected(line)
+		} else {
+			numbers[i], err = strconv.ParseUint(digits, 10, 64)
+			if err != nil || !ok {
+				return p, unexpected(line)
+			}
 		}
 	}
 	if p.ttl != never {
 		p.ttl = int64(max(int32(numbers[1]), 0)) // it wraps if the item expires during the answer
 	}
 	p.key, p.flags, p.id, p.there = key, uint32(numbers[0]), numbers[2], true
-	if p.size = int(numbers[3]); words[0] == "VA" {
+	p.size = int(numbers[3])
+	if words[0] == "VA" {
 		p.value, err = b.readBlock(nil, numbers[3])
 	}
 	return p, err
@@ -116,12 +120,14 @@ func (b *backend) gets(keys []byte, each func(*present) error) error {
 		}
 		var numbers [3]uint64
 		for i, word := range words[2:] {
-			if numbers[i], err = strconv.ParseUint(word, 10, 64); err != nil {
+			numbers[i], err = strconv.ParseUint(word, 10, 64)
+			if err != nil {
 				return unexpected(line)
 			}
 		}
 		p.key, p.flags, p.id = words[1], uint32(numbers[0]), numbers[2]
-		if p.value, err = b.readBlock(p.value, numbers[1]); err != nil {
+		p.value, err = b.readBlock(p.value, numbers[1])
+		if err != nil {
 			return err
 		}
 		if err := each(&p); err != nil {

@@ -209,7 +209,8 @@ func (f *feed) write() *sync.WaitGroup {
 			_ = conn.CloseWrite() // the server then ends the connection, which the reader notices
 		}
 	}
-	if written.Add(1); len(f.request) > 2*maxBatch {
+	written.Add(1)
+	if len(f.request) > 2*maxBatch {
 		go send()
 	} else {
 		send()

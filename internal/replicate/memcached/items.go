@@ -67,7 +67,8 @@ func (s *server) items(each func(*item) error) error {
 		}
 		for _, i := range some {
 			p, err := b.receive(i.key)
-			if p.expiry = i.expiry; err == nil && p.there {
+			p.expiry = i.expiry
+			if err == nil && p.there {
 				err = each(&p.item)
 			}
 			if err != nil {
@@ -111,7 +112,8 @@ func (s *server) dump() (all []item, err error) {
 	for err == nil {
 		var line string
 		var words []string
-		switch line, words, err = b.readWords(); {
+		line, words, err = b.readWords()
+		switch {
 		case err != nil:
 		case line == "END":
 			return all, nil
@@ -121,7 +123,8 @@ func (s *server) dump() (all []item, err error) {
 			err = errBusy
 		default:
 			i, ok := parseListed(words)
-			if all = append(all, i); !ok {
+			all = append(all, i)
+			if !ok {
 				err = unexpected(line)
 			}
 		}

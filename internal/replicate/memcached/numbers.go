@@ -17,7 +17,8 @@ func parseDecimal(text string) (magnitude uint64, negative, ok bool) {
 	if end := strings.IndexAny(text, whiteSpace+"\x00"); end >= 0 {
 		text = text[:end]
 	}
-	if text, negative = strings.CutPrefix(text, "-"); !negative {
+	text, negative = strings.CutPrefix(text, "-")
+	if !negative {
 		text = strings.TrimPrefix(text, "+")
 	}
 	magnitude, err := strconv.ParseUint(text, 10, 64)

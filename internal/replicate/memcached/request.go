@@ -74,7 +74,8 @@ func readRequest(in *bufio.Reader) (request, error) {
 	}
 	words := make([]string, 0, 8)
 	for word := range wordsOf(line) {
-		if words = append(words, word); len(words) == maxWords {
+		words = append(words, word)
+		if len(words) == maxWords {
 			break
 		}
 	}
@@ -96,7 +97,8 @@ func readRequest(in *bufio.Reader) (request, error) {
 	case "flush_all":
 		r = parseFlush(words)
 	case "verbosity": // the servers' logs stay as they are
-		if r.line = "OK"; !isUnsigned(words[1]) {
+		r.line = "OK"
+		if !isUnsigned(words[1]) {
 			r.line = badFormat
 		}
 	default:
@@ -136,7 +138,8 @@ func readLongLine(in *bufio.Reader, beginning string) (string, error) {
 	parts, size := []string{beginning}, len(beginning)
 	for {
 		part, err := in.ReadSlice('\n')
-		if size += len(part); size <= maxRetrievalLine {
+		size += len(part)
+		if size <= maxRetrievalLine {
 			parts = append(parts, string(part))
 		}
 		switch {
@@ -242,7 +245,8 @@ func readValue(in *bufio.Reader, r request, size int, evict bool) (request, erro
 func parseDelete(words []string) request {
 	r := request{action: actionChange, change: change{mode: modeDelete, key: words[1]}}
 	options := words[2:]
-	if r.noreply = len(options) > 0 && endsInNoreply(options); r.noreply {
+	r.noreply = len(options) > 0 && endsInNoreply(options)
+	if r.noreply {
 		options = options[:len(options)-1]
 	}
 	switch {
@@ -263,14 +267,16 @@ func parseUpdate(words []string) request {
 	switch words[0] {
 	case "touch":
 		c.mode, c.expires = modeTouch, true
-		if c.exptime, ok = parseSigned(words[2]); !ok {
+		c.exptime, ok = parseSigned(words[2])
+		if !ok {
 			return answerWith(badExpiry)
 		}
 	case "decr":
 		c.mode = modeDecrement
 		fallthrough
 	default:
-		if c.delta, ok = parseUnsigned(words[2]); !ok {
+		c.delta, ok = parseUnsigned(words[2])
+		if !ok {
 			return answerWith("CLIENT_ERROR invalid numeric delta argument")
 		}
 	}

@@ -65,7 +65,8 @@ func parseMeta(name, key string, flags []string) request {
 		}
 	}
 	var ok bool
-	if c.mode, ok = metaMode(name, letter, m.has('C')); !ok {
+	c.mode, ok = metaMode(name, letter, m.has('C'))
+	if !ok {
 		return answerWith("CLIENT_ERROR invalid mode for " + name + " M token")
 	}
 	c.creates = m.has('N')
@@ -106,11 +107,13 @@ func parseMetaFlags(flags []string, c *change) (letter byte, fault string) {
 		case 'F':
 			var n uint64
 			n, ok = parseUnsigned(token)
-			if c.flags, why = uint32(n), fault; why == "" {
+			c.flags, why = uint32(n), fault
+			if why == "" {
 				why = badFormat
 			}
 		case 'M':
-			if ok, why = len(token) == 1, "CLIENT_ERROR incorrect length for M token"; ok {
+			ok, why = len(token) == 1, "CLIENT_ERROR incorrect length for M token"
+			if ok {
 				letter = token[0]
 			}
 		default:
@@ -141,7 +144,8 @@ func metaMode(name string, letter byte, hasID bool) (m mode, ok bool) {
 		m, ok = countModes[letter]
 		return m, ok
 	}
-	if m, ok = setModes[letter]; hasID && (m == modeSet || m == modeReplace) {
+	m, ok = setModes[letter]
+	if hasID && (m == modeSet || m == modeReplace) {
 		m = modeSwap
 	}
 	return m, ok

@@ -135,7 +135,8 @@ func (s *session) flush() error {
 		}
 	}
 	_, err := s.client.Write(s.out)
-	if s.out = s.out[:0]; cap(s.out) > 2*maxOutput {
+	s.out = s.out[:0]
+	if cap(s.out) > 2*maxOutput {
 		s.out = nil
 	}
 	return err

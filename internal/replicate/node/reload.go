@@ -33,8 +33,11 @@ func watchForLoss(server *behind.Server, cfg *cluster.Config, log zerolog.Logger
 	for surveys := 0; !r.Stopping(); time.Sleep(surveyPause) {
 		if server.Discarded() == nil || !allLost(cfg.Ask(false)) {
 			surveys = 0
-		} else if surveys++; surveys == reloadAfter {
-			reload(r, cfg, log)
+		} else {
+			surveys++
+			if surveys == reloadAfter {
+				reload(r, cfg, log)
+			}
 		}
 	}
 }

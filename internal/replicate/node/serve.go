@@ -109,7 +109,10 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 		ctx, stop := cli.UntilSignalled()
 		defer stop()
 		if leashed {
-			go func() { _, _ = io.Copy(io.Discard, os.Stdin); stop() }()
+			go func() {
+				_, _ = io.Copy(io.Discard, os.Stdin)
+				stop()
+			}()
 		}
 		<-ctx.Done()
 		asked.Store(true)

@@ -90,7 +90,8 @@ func New(cfg Config) (*Application, error) {
 	}
 	a.effects = newEffects(s.Wake)
 	a.feed.server, a.effects.worked = s.Server, s.Worked
-	if a.direct, err = newDirect(a); err == nil {
+	a.direct, err = newDirect(a)
+	if err == nil {
 		a.accepts, err = net.Listen("tcp", "127.0.0.1:0")
 	}
 	if err == nil {
@@ -154,7 +155,8 @@ func (a *Application) Apply(payload []byte) {
 		offset, a.partial = a.feed.add(nil), nil
 	default:
 		offset = a.feed.add(part)
-		if a.partial = a.partial[:0]; cap(a.partial) > maxEffects {
+		a.partial = a.partial[:0]
+		if cap(a.partial) > maxEffects {
 			a.partial = nil
 		}
 	}
@@ -299,7 +301,8 @@ func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 		if err != nil {
 			return s, err
 		}
-		if s.Offset, _, _, err = c.offset(); err != nil {
+		s.Offset, _, _, err = c.offset()
+		if err != nil {
 			return s, err
 		}
 		if s.Offset == before {

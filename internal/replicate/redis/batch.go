@@ -79,7 +79,8 @@ func (q *batches) take() (b batch, taken bool) {
 	}
 	b, q.all[q.first] = q.all[q.first], b
 	q.size -= b.size()
-	if q.first++; 2*q.first >= len(q.all) {
+	q.first++
+	if 2*q.first >= len(q.all) {
 		q.all, q.first = slices.Delete(q.all, 0, q.first), 0
 	}
 	if len(q.all) == 0 && cap(q.all) > keptBatches {

@@ -79,7 +79,8 @@ func (c *caller) screen(b []byte) []byte {
 			break
 		}
 		whole := complete && h.mistake == nil && h.count > 0 && len(h.words) == h.count
-		if c.asks = whole && isSentinels(h.words); c.asks {
+		c.asks = whole && isSentinels(h.words)
+		if c.asks {
 			break
 		}
 		if !whole || !isGreeting(h.words) || c.greeted == maxGreetings {
@@ -143,7 +144,8 @@ func (c *caller) Read(b []byte) (int, error) {
 			return 0, io.EOF
 		}
 		n, err := c.Conn.Read(b)
-		if c.unread = bytes.Clone(c.screen(b[:n])); n == 0 {
+		c.unread = bytes.Clone(c.screen(b[:n]))
+		if n == 0 {
 			return 0, err
 		}
 	}
@@ -174,7 +176,8 @@ func copyGreeting(w io.Writer, r io.Reader, to io.Writer, from io.Reader, over f
 		if n > 0 {
 			_, err = w.Write(b[:n])
 		}
-		if copied += int64(n); err == io.EOF {
+		copied += int64(n)
+		if err == io.EOF {
 			return copied, nil
 		} else if err != nil {
 			return copied, err

@@ -104,7 +104,8 @@ func (a *Application) askShared(words ...string) (answer any, err error) {
 	s.Lock()
 	defer s.Unlock()
 	if s.c == nil {
-		if s.c, err = a.server.connect(); err != nil {
+		s.c, err = a.server.connect()
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -163,7 +164,8 @@ func readReply(in *bufio.Reader) (any, error) {
 	case kind == '*':
 		all := make([]any, n)
 		for i := range all {
-			if all[i], err = readReply(in); err != nil {
+			all[i], err = readReply(in)
+			if err != nil {
 				return nil, err
 			}
 		}

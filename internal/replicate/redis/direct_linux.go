@@ -231,7 +231,8 @@ func (d *direct) answer(l *looped) bool {
 				return false
 			}
 			var r replies
-			if l.at, l.end = l.first.ends(&r, l.in.b); l.end == 0 || r.pushed {
+			l.at, l.end = l.first.ends(&r, l.in.b)
+			if l.end == 0 || r.pushed {
 				return !r.pushed
 			}
 			if l.first.waits(l.in.b[:l.end]) {
@@ -239,7 +240,8 @@ func (d *direct) answer(l *looped) bool {
 				if !known {
 					return false
 				}
-				if l.fence = d.a.effects.fenceAt(offset, l.first.seen); !l.fence.over {
+				l.fence = d.a.effects.fenceAt(offset, l.first.seen)
+				if !l.fence.over {
 					d.waiting = append(d.waiting, l)
 				}
 			}
@@ -251,7 +253,8 @@ func (d *direct) answer(l *looped) bool {
 		l.caller.noteAnswers(l.in.b[:l.at])
 		l.unwritten = write(l.client, append(l.unwritten, l.in.b[:l.at]...))
 		l.in.drop(l.end)
-		if l.fence, l.first = nil, (batch{}); len(l.unwritten) > 0 {
+		l.fence, l.first = nil, (batch{})
+		if len(l.unwritten) > 0 {
 			return false
 		}
 	}
@@ -270,7 +273,8 @@ func (b *batch) ends(r *replies, answers []byte) (at, end int) {
 		if !ended {
 			return 0, 0
 		}
-		if end += n; i < b.answers {
+		end += n
+		if i < b.answers {
 			at = end
 		}
 	}

@@ -121,7 +121,8 @@ func (f *feed) reached(offset uint64) bool {
 func (f *feed) leave(lead context.Context, offset uint64) (ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if ok = lead.Err() == nil && f.known && !f.stale && f.load == nil && offset == f.decided; ok {
+	ok = lead.Err() == nil && f.known && !f.stale && f.load == nil && offset == f.decided
+	if ok {
 		f.alone, f.known = true, false
 		f.turn++
 		f.more.Broadcast()
@@ -295,7 +296,8 @@ func (f *feed) place(next string, accepted uint64) (turn uint64, l *load, err er
 	if f.closed || f.alone || f.stale || f.turn != accepted {
 		return 0, nil, nil
 	}
-	if l = f.load; l != nil {
+	l = f.load
+	if l != nil {
 		f.load = nil
 		f.turn++
 		return f.turn, l, nil
@@ -310,7 +312,8 @@ func (f *feed) place(next string, accepted uint64) (turn uint64, l *load, err er
 		f.known = true
 		gone := min(max(has, f.from)-f.from, uint64(len(f.waiting)))
 		f.waiting, f.from = f.waiting[gone:], max(has, f.from)
-		if f.stale = has > f.began; f.stale {
+		f.stale = has > f.began
+		if f.stale {
 			f.server.Wake()
 			return 0, nil, nil
 		}

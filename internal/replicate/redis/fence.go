@@ -20,7 +20,8 @@ type fence struct {
 }
 
 func (w *fence) finish() {
-	if w.over = true; w.done != nil {
+	w.over = true
+	if w.done != nil {
 		close(w.done)
 	}
 }
@@ -141,11 +142,13 @@ func (e *effects) propose(d *defined, number uint64) {
 
 // put gives a fence its offset, and tells whether it waits for the loop. The lock is held.
 func (f *fences) put(w *fence, offset uint64) (waits bool) {
-	if w.offset = offset; offset <= w.seen {
+	w.offset = offset
+	if offset <= w.seen {
 		w.number = f.proposed + 1
 		f.asked = w.number
 	}
-	if waits = !w.passed(f); waits {
+	waits = !w.passed(f)
+	if waits {
 		f.placed = append(f.placed, w)
 	}
 	return waits
@@ -220,7 +223,8 @@ func (e *effects) release(offset, number uint64) {
 func (e *effects) count(some bool) (number uint64, needed bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if needed = e.open && (some || e.asked > e.proposed); needed {
+	needed = e.open && (some || e.asked > e.proposed)
+	if needed {
 		e.proposed++
 	}
 	return e.proposed, needed

@@ -47,7 +47,8 @@ func (p *peers) survey(own version) (older []int) {
 		if err != nil {
 			v = own // an earlier release of this program does not say
 		}
-		if p.versions[r.ID] = v; v.before(own) && r.Fit() {
+		p.versions[r.ID] = v
+		if v.before(own) && r.Fit() {
 			older = append(older, r.ID)
 		}
 	}

@@ -60,8 +60,11 @@ func (s *session) defineLater() bool {
 		}
 		if list, _ := answer.([]any); len(list) == 1 && list[0] == int64(1) {
 			has = append(has, a.script)
-		} else if a.tries--; a.tries > 0 {
-			again = append(again, a)
+		} else {
+			a.tries--
+			if a.tries > 0 {
+				again = append(again, a)
+			}
 		}
 	}
 	s.later.mu.Lock()

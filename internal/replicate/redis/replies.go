@@ -42,7 +42,8 @@ func (r *replies) next(b []byte) (n int, ended bool) {
 		line := bytes.TrimSuffix(b[n:n+end], []byte("\r"))
 		n += end + 1
 		kind := b[n-end-1]
-		if r.pushed = r.pushed || kind == push; r.values == 0 {
+		r.pushed = r.pushed || kind == push
+		if r.values == 0 {
 			r.kind = kind
 		} else if kind != push {
 			r.values--
@@ -61,7 +62,8 @@ func (r *replies) value(kind byte, rest []byte) {
 	size := 0
 	switch kind {
 	case '$', '=', '!', '*', '~', '>', '%', '|':
-		if size, _ = strconv.Atoi(string(rest)); size < 0 {
+		size, _ = strconv.Atoi(string(rest))
+		if size < 0 {
 			return // nil
 		}
 	}

@@ -19,7 +19,8 @@ func TestReplies(t *testing.T) {
 			for come := piece; !ended; come = min(come+piece, len(text)) {
 				n := 0
 				n, ended = r.next([]byte(text[at:come]))
-				if at += n; !ended && come == len(text) {
+				at += n
+				if !ended && come == len(text) {
 					break
 				}
 			}

@@ -81,7 +81,8 @@ func (r *requests) begin(dst, b []byte) (out []byte, n int) {
 		r.name, r.script = "", false
 		return r.ended(dst), h.size
 	}
-	if r.script = ofModule(h.words[0]); name != "" {
+	r.script = ofModule(h.words[0])
+	if name != "" {
 		r.note(name, h)
 	}
 	if h.inline {

@@ -106,7 +106,8 @@ func (c *sentinelClient) subscriptions() int { return len(c.channels) + len(c.pa
 func (c *sentinelClient) subscribe(set map[string]bool, command string, names []string) bool {
 	ends := strings.Contains(command, "unsub")
 	if ends && len(names) == 0 {
-		if names = slices.Sorted(maps.Keys(set)); len(names) == 0 {
+		names = slices.Sorted(maps.Keys(set))
+		if len(names) == 0 {
 			return c.send(message{command, nil, c.subscriptions()})
 		}
 	}
@@ -115,7 +116,8 @@ func (c *sentinelClient) subscribe(set map[string]bool, command string, names []
 		return c.send(errReply(fmt.Sprintf("ERR a Sentinel's connection takes 1 to %d short subscriptions", maxSubscriptions)))
 	}
 	for _, name := range names {
-		if set[name] = true; ends {
+		set[name] = true
+		if ends {
 			delete(set, name)
 		}
 		if !c.send(message{command, name, c.subscriptions()}) {
@@ -179,11 +181,13 @@ func (c *sentinelClient) appendAnswer(dst []byte, answer any) []byte {
 	case []any:
 		all = a
 	case fields:
-		if all = a; c.resp3 {
+		all = a
+		if c.resp3 {
 			kind, perElement = '%', 2
 		}
 	case message:
-		if all = a; c.resp3 {
+		all = a
+		if c.resp3 {
 			kind = push
 		}
 	}

@@ -42,14 +42,16 @@ func startServer(cfg *Config) (*server, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
+	cfg.Dir, err = filepath.Abs(cfg.Dir)
+	if err != nil {
 		return nil, err
 	}
 	if err := checkSettings(cfg.Settings); err != nil {
 		return nil, err
 	}
 	s := &server{secret: rand.Text(), log: cfg.Log}
-	if s.Server, err = behind.Start(cfg.Dir, cfg.Log, strings.NewReader(s.configuration(cfg)), program, "-"); err != nil {
+	s.Server, err = behind.Start(cfg.Dir, cfg.Log, strings.NewReader(s.configuration(cfg)), program, "-")
+	if err != nil {
 		return nil, err
 	}
 	if err := s.await(); err != nil {
@@ -84,7 +86,8 @@ func (s *server) await() error {
 	}
 	s.version.Store(&v)
 	most, _ := strconv.ParseInt(infoField(info, "maxclients"), 10, 64)
-	if s.room.Store(most - ownConnections); most <= ownConnections {
+	s.room.Store(most - ownConnections)
+	if most <= ownConnections {
 		return fmt.Errorf("settings: maxclients is %d, and the replica needs %d connections itself; "+
 			"raise it, or limit clients with max_clients", most, ownConnections)
 	}

@@ -62,14 +62,18 @@ func (a *Application) Serve(client net.Conn) {
 	}
 	s := &session{a: a, lead: a.admits.Load(), client: client, server: conn.(*net.UnixConn),
 		usual: true, in: incoming{b: make([]byte, 0, chunk)}}
-	if s.caller, _ = client.(*caller); s.caller != nil {
+	s.caller, _ = client.(*caller)
+	if s.caller != nil {
 		s.client = s.caller.Conn
 	}
 	defer s.close()
 	if !a.direct.serve(s) {
 		return
 	}
-	defer context.AfterFunc(s.lead, func() { s.client.Close(); s.server.Close() })()
+	defer context.AfterFunc(s.lead, func() {
+		s.client.Close()
+		s.server.Close()
+	})()
 	ended := make(chan struct{})
 	defer close(ended)
 	go s.requests(ended)
@@ -131,10 +135,12 @@ func (s *session) prepare(in []byte) (b batch, has bool) {
 	if r.scripted {
 		s.scripted.Store(true)
 	}
-	if has = s.usual && (r.whole > 0 || r.unusual); has {
+	has = s.usual && (r.whole > 0 || r.unusual)
+	if has {
 		b = batch{answers: r.whole, role: !r.transaction, seen: seen, data: r.data, scripted: r.scripted, defined: r.defined}
 		s.owed.Add(1)
-		if s.usual = !r.unusual; !s.usual {
+		s.usual = !r.unusual
+		if !s.usual {
 			b = batch{}
 		} else if b.role {
 			s.tail = append(s.tail[:0], s.out[r.end:]...)
@@ -187,7 +193,8 @@ func (s *session) unasked(in *incoming) bool {
 	var r replies
 	for at := 0; ; {
 		n, ended := r.next(in.b[at:])
-		if at += n; ended && (at == len(in.b) || in.b[at] != push) {
+		at += n
+		if ended && (at == len(in.b) || in.b[at] != push) {
 			return s.passDecided(in, at)
 		}
 		if !ended && !in.read() {
@@ -202,7 +209,8 @@ func (s *session) batch(in *incoming, b batch) bool {
 	at := 0
 	for answered := 0; answered < b.answers; {
 		n, ended := r.next(in.b[at:])
-		if at += n; ended {
+		at += n
+		if ended {
 			if r.kind == '-' {
 				b.failed(answered)
 			}
@@ -228,7 +236,8 @@ func (s *session) batch(in *incoming, b batch) bool {
 		if !ended && !in.read() {
 			return s.last(in, at)
 		}
-		if end += n; ended && r.kind == push {
+		end += n
+		if ended && r.kind == push {
 			at = end
 		}
 		done = ended && r.kind != push

@@ -71,7 +71,8 @@ func (s *state) Copy() (err error) {
 			s.close()
 		}
 	}()
-	if s.from, err = s.a.server.connect(); err != nil {
+	s.from, err = s.a.server.connect()
+	if err != nil {
 		return err
 	}
 	if s.lead == nil {
@@ -93,7 +94,8 @@ func (s *state) Copy() (err error) {
 	if len(words) != 3 || words[0] != "FULLRESYNC" {
 		return fmt.Errorf("redis-server does not save its state: %v", answer)
 	}
-	if s.has, err = strconv.ParseUint(words[2], 10, 64); err != nil {
+	s.has, err = strconv.ParseUint(words[2], 10, 64)
+	if err != nil {
 		return err
 	}
 	if s.has < s.decided || s.lead == nil && s.has != s.decided {
@@ -286,7 +288,8 @@ func (a *Application) load(l *load, decided uint64) error {
 	select {
 	case err = <-l.done:
 	case <-time.After(followPatience):
-		if err = errors.New("it does not connect"); a.feed.loading() {
+		err = errors.New("it does not connect")
+		if a.feed.loading() {
 			err = <-l.done
 		}
 	}

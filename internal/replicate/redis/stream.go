@@ -73,7 +73,8 @@ func (s *source) end(why error) {
 		return
 	}
 	_ = unix.Close(s.fd)
-	if s.fd = -1; why != nil {
+	s.fd = -1
+	if why != nil {
 		s.failed <- why
 	}
 }
@@ -83,7 +84,8 @@ func (s *source) look() {
 	if !s.reading.TryLock() {
 		return
 	}
-	if s.read(); s.fd >= 0 && len(s.buf) == cap(s.buf) {
+	s.read()
+	if s.fd >= 0 && len(s.buf) == cap(s.buf) {
 		go s.readLong()
 		return
 	}
@@ -182,7 +184,8 @@ func commandLength(b []byte) (length int, name []byte, err error) {
 		if begin == 0 || err != nil {
 			return 0, nil, err
 		}
-		if at = begin + size + 2; at > len(b) {
+		at = begin + size + 2
+		if at > len(b) {
 			return 0, nil, nil
 		}
 		if i == 0 {

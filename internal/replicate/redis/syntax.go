@@ -44,11 +44,13 @@ func (h *head) read(b []byte, wanted func(words [][]byte) bool) bool {
 			return false
 		}
 		end := at + next + size + 2
-		if ok = valid; !ok {
+		ok = valid
+		if !ok {
 			at += next
 			break
 		}
-		if h.long = end > maxHead || len(h.words) == maxHeadWords; h.long {
+		h.long = end > maxHead || len(h.words) == maxHeadWords
+		if h.long {
 			break
 		}
 		if end > len(b) {
@@ -56,7 +58,8 @@ func (h *head) read(b []byte, wanted func(words [][]byte) bool) bool {
 		}
 		h.words, at = append(h.words, b[at+next:end-2]), end
 	}
-	if h.size = at; !ok {
+	h.size = at
+	if !ok {
 		h.mistake = withoutNUL(b[:at])
 	}
 	return at > 0
@@ -118,7 +121,8 @@ func integer(b []byte) (int64, bool) {
 func splitLine(line []byte) (words [][]byte, balanced bool) {
 	line, _, _ = bytes.Cut(line, []byte{0})
 	for {
-		if line = bytes.TrimLeft(line, spaces); len(line) == 0 {
+		line = bytes.TrimLeft(line, spaces)
+		if len(line) == 0 {
 			return words, true
 		}
 		end := bytes.IndexAny(line, " \t\r\n\"'")
@@ -126,8 +130,10 @@ func splitLine(line []byte) (words [][]byte, balanced bool) {
 			end = len(line)
 		}
 		word := line[:end:end]
-		if line = line[end:]; len(line) > 0 && (line[0] == '"' || line[0] == '\'') {
-			if word, line, balanced = unquote(word, line[1:], line[0]); !balanced {
+		line = line[end:]
+		if len(line) > 0 && (line[0] == '"' || line[0] == '\'') {
+			word, line, balanced = unquote(word, line[1:], line[0])
+			if !balanced {
 				return nil, false
 			}
 		}

@@ -14,7 +14,8 @@ func (a *Application) Behind() *behind.Server { return a.server.Server }
 // server.
 func (a *Application) Probe() (err error) {
 	if a.probes == nil {
-		if a.probes, err = a.server.connect(); err != nil {
+		a.probes, err = a.server.connect()
+		if err != nil {
 			return err
 		}
 	}

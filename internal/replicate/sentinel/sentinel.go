@@ -55,10 +55,12 @@ func Start(ctx context.Context) (s *Group, err error) {
 			s.Stop()
 		}
 	}()
-	if s.program, err = redis.FindServer(""); err != nil {
+	s.program, err = redis.FindServer("")
+	if err != nil {
 		return s, err
 	}
-	if s.dir, err = os.MkdirTemp("", "replicate-sentinel-"); err != nil {
+	s.dir, err = os.MkdirTemp("", "replicate-sentinel-")
+	if err != nil {
 		return s, err
 	}
 	addresses, err := localcluster.FreeAddresses(2 * Count)

@@ -118,7 +118,8 @@ func (a *Application) Apply(payload []byte) {
 			continue
 		}
 		if to == nil || to.session != c.session {
-			if to = a.linkOf(c.session); to == nil {
+			to = a.linkOf(c.session)
+			if to == nil {
 				continue
 			}
 		}
@@ -187,7 +188,8 @@ func (a *Application) Rest() bool {
 func (a *Application) Status(digest bool) (s cluster.Application, err error) {
 	s = cluster.Application{Serving: a.serving.Load(), Clients: a.served.Load()}
 	ran := a.replica.Do(func() {
-		if s.Offset = a.table.commands; digest {
+		s.Offset = a.table.commands
+		if digest {
 			s.Digest = fmt.Sprintf("%016x", a.table.digest())
 		}
 	})

@@ -77,7 +77,8 @@ func (a *Application) Serve(conn net.Conn) {
 	}
 	added := false
 	a.replica.Do(func() {
-		if added = a.leads; added {
+		added = a.leads
+		if added {
 			a.links = append(slices.DeleteFunc(a.links, func(old *link) bool { return old.session == l.session }), l)
 			a.worked = 0
 		}
@@ -115,7 +116,8 @@ func (a *Application) place(hello kv.Hello) (p memory.Place, err error) {
 	if err = os.MkdirAll(a.cfg.Dir, 0o700); err != nil {
 		return p, err
 	}
-	if p.Dir, err = os.MkdirTemp(a.cfg.Dir, "client-"); err != nil {
+	p.Dir, err = os.MkdirTemp(a.cfg.Dir, "client-")
+	if err != nil {
 		return p, err
 	}
 	if p.Provider != "shm" {

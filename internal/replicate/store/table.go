@@ -84,7 +84,8 @@ func (t *table) execute(id, number uint64, kind byte, body []byte) (outcome byte
 
 func (t *table) change(k key, kind byte, value []byte) (outcome byte) {
 	old := t.values[k]
-	if outcome = kv.Found; old == nil {
+	outcome = kv.Found
+	if old == nil {
 		outcome = kv.Missing
 	}
 	switch {

@@ -61,7 +61,11 @@ func New(o Options) *Archive {
 func (a *Archive) Start() {
 	a.repeat(saveEvery, a.save)
 	a.repeat(fetchEvery, a.fetchOlder)
-	a.repeat(syncEvery, func() { a.sync(); a.forgetEnded(); a.makeRoom() })
+	a.repeat(syncEvery, func() {
+		a.sync()
+		a.forgetEnded()
+		a.makeRoom()
+	})
 }
 
 // Close ends that work.
@@ -134,7 +138,8 @@ func (a *Archive) forgetEnded() {
 func (a *Archive) makeRoom() {
 	all, total, largest := sizes(a.o.Dir), int64(0), ""
 	for name, size := range all {
-		if total += size; size > all[largest] {
+		total += size
+		if size > all[largest] {
 			largest = name
 		}
 	}

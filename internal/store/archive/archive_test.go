@@ -94,7 +94,10 @@ func TestSavingGivesWay(t *testing.T) {
 	m.next = 2*BlockMessages + 1
 	r := start(t, t.TempDir(), m)
 	s, asked := r.stream(m.name), 0
-	_, err := s.save(m, nil, r.o.GiveWay, func() bool { asked++; return asked == 2 })
+	_, err := s.save(m, nil, r.o.GiveWay, func() bool {
+		asked++
+		return asked == 2
+	})
 	if err != nil || asked != 2 || s.high.block != 0 {
 		t.Errorf("asked %d times, saved %d blocks, error %v", asked, s.high.block, err)
 	}
@@ -155,7 +158,8 @@ func TestBlocksOfAnotherHistoryAreNotRead(t *testing.T) {
 	size, reset := sizes(dir)["feed"], &memory{name: "feed", next: 1, forks: 1}
 	r.sources = []Source{reset}
 	grow(reset, 3000, r)
-	if r.has(reset, 1); sizes(dir)["feed"] >= size {
+	r.has(reset, 1)
+	if sizes(dir)["feed"] >= size {
 		t.Error("the blocks from before a reset still take space")
 	}
 }
@@ -228,7 +232,8 @@ func TestEndedStreamsMakeRoomFirst(t *testing.T) {
 	r.sources, r.room = []Source{large}, r.Bytes()-1
 	r.forgetEnded()
 	r.makeRoom()
-	if r.has(large, 1); len(sizes(r.o.Dir)) != 1 || r.stream(ended.name).source != nil {
+	r.has(large, 1)
+	if len(sizes(r.o.Dir)) != 1 || r.stream(ended.name).source != nil {
 		t.Errorf("the stream that has ended is still kept: %v", sizes(r.o.Dir))
 	}
 }

@@ -90,7 +90,8 @@ func (a *Archive) fetch(s *stream, to boundary, count uint64) bool {
 		return false
 	}
 	err := s.files.write(to.block-uint64(len(entries)), entries, data)
-	if s.unsynced.Store(true); err == nil {
+	s.unsynced.Store(true)
+	if err == nil {
 		err = s.linkOlder()
 	}
 	a.warn(err)

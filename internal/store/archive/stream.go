@@ -187,7 +187,8 @@ func (a *Archive) linked(source Source) (s *stream, low, high uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	linked, err := s.link(source)
-	if a.warn(err); !linked {
+	a.warn(err)
+	if !linked {
 		return s, 0, 0
 	}
 	return s, s.low.block, s.high.block
@@ -235,7 +236,8 @@ func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64)
 		data, err = s.files.read(nil, block, entries[0])
 	}
 	end := boundary{block + 1, cmp.Or(entries[0].after, entries[1].before)} // one may be damaged
-	if a.warn(err); err != nil && a.fetch(s, end, 1) {
+	a.warn(err)
+	if err != nil && a.fetch(s, end, 1) {
 		if entries, err = s.files.entries(block, block+1); err == nil {
 			data, _ = s.files.read(nil, block, entries[0])
 		}

@@ -150,7 +150,8 @@ func readIndex(file content, mark uint64) (*index, error) {
 	x := &index{mark: mark, ids: int(le.Uint64(footer[8:])), ends: make([]uint64, buckets), filter: make(filter, lines)}
 	from := uint64(len(magic))
 	for k := range x.ends {
-		if x.ends[k], b = le.Uint64(b), b[8:]; x.ends[k] > uint64(begins) || x.ends[k] < from+sumBytes {
+		x.ends[k], b = le.Uint64(b), b[8:]
+		if x.ends[k] > uint64(begins) || x.ends[k] < from+sumBytes {
 			return nil, errDamaged
 		}
 		from = x.ends[k]

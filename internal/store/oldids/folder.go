@@ -110,7 +110,8 @@ type syncedWriter struct {
 
 func (w *syncedWriter) Write(b []byte) (int, error) {
 	n, err := w.file.Write(b)
-	if w.written += int64(n); err == nil && w.written-w.synced >= syncBytes {
+	w.written += int64(n)
+	if err == nil && w.written-w.synced >= syncBytes {
 		w.synced, err = w.written, disk.Sync(w.file)
 		disk.DropCache(w.file)
 	}

@@ -176,7 +176,8 @@ func TestLookupIsRepeatedAfterASeal(t *testing.T) {
 	l.forget("second")
 	for answers := 0; answers < 2; l.doWork() {
 		if next := l.queue.Next(); next != nil {
-			if answers++; l.apply(next...)[0].Reason != book.DuplicateClientID {
+			answers++
+			if l.apply(next...)[0].Reason != book.DuplicateClientID {
 				t.Errorf("request %d is not refused as a duplicate", answers)
 			}
 		}
@@ -191,7 +192,8 @@ func TestQueueIsBoundedAndDropped(t *testing.T) {
 	}
 	l.queue.Look()
 	l.queue.Drop()
-	if l.doWork(); l.queue.Full() || l.queue.Ready() || l.delayed[1] {
+	l.doWork()
+	if l.queue.Full() || l.queue.Ready() || l.delayed[1] {
 		t.Error("something is left of a leadership that has ended")
 	}
 }

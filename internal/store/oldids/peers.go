@@ -80,7 +80,8 @@ func (s *Store) fetch(mark uint64) error {
 		if err == nil {
 			var x *index
 			x, err = copyFile(s.folder, mark, from, s.stopped)
-			if from.Close(); err == nil {
+			from.Close()
+			if err == nil {
 				s.add(x)
 				return nil
 			}

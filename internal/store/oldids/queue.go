@@ -80,7 +80,8 @@ func (q *Queue) Follow(m *book.Market) {
 	}
 	if len(past) != q.past || len(past) > 0 && past[0] != q.marks[0] ||
 		q.past+tables != len(q.marks) || tables > 0 && last != q.marks[q.past+tables-1] {
-		if q.marks, q.past = slices.Concat(past, marks), len(past); sealed != nil {
+		q.marks, q.past = slices.Concat(past, marks), len(past)
+		if sealed != nil {
 			q.marks = append(q.marks, last)
 			q.store.Keep(sealed)
 		}
@@ -147,7 +148,8 @@ func (q *Queue) Next() []book.Command {
 		}
 		next := k.commands[:n]
 		q.waiting--
-		if k.commands = k.commands[n:]; len(k.commands) == 0 {
+		k.commands = k.commands[n:]
+		if len(k.commands) == 0 {
 			l.lookup, q.lines = nil, slices.Delete(q.lines, i, i+1)
 			q.again(l)
 		}
@@ -196,7 +198,8 @@ func (q *Queue) begin(k *lookup) {
 		all, err := v.withRecalls(k.commands)
 		v.release()
 		q.reading.Add(-1)
-		if k.failed = err != nil; !k.failed {
+		k.failed = err != nil
+		if !k.failed {
 			k.commands = all
 		} else if q.store.paced {
 			q.o.Wake()

@@ -31,7 +31,8 @@ func TestATableThatIsAwaitedWaitsForNoTurn(t *testing.T) {
 		Fail: func(err error) { t.Error(err) }})
 	defer s.Close()
 	s.Hurry() // that was for an earlier table
-	if s.Keep(table); !s.waitsForTurn(table.Len(), time.Minute) {
+	s.Keep(table)
+	if !s.waitsForTurn(table.Len(), time.Minute) {
 		t.Error("it does not wait for its turn")
 	}
 	if err := s.Await([]uint64{table.Mark()}); err != nil || !s.Has(table.Mark()) {

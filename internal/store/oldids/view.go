@@ -153,7 +153,8 @@ func (r *reader) find(table int, key book.IDKey) (record book.IDRecord, found bo
 	}
 	if number := x.bucket(p); x != r.of || number != r.number {
 		r.of, r.number = x, number
-		if r.bucket, r.err = r.read(); r.err != nil {
+		r.bucket, r.err = r.read()
+		if r.err != nil {
 			return record, false
 		}
 	}

@@ -39,7 +39,8 @@ func (s *Store) Dropped() (all []archive.Source) {
 
 // Available is Kept with what the archive has. It may wait for the disk.
 func (s *Store) Available(session uint16) (first, next uint64) {
-	if first, next = s.Kept(session); first > 1 && s.archive != nil {
+	first, next = s.Kept(session)
+	if first > 1 && s.archive != nil {
 		first = s.archive.First(s.source(session))
 	}
 	return first, next
@@ -56,11 +57,13 @@ func (s *Store) ReadAvailable(session uint16, from uint64, dst []book.Event) (n 
 
 func (s *Store) readAvailable(of source, from uint64, dst []book.Event) (n int, first uint64) {
 	for {
-		if n, first = of.read(from, dst); first <= from || s.archive == nil {
+		n, first = of.read(from, dst)
+		if first <= from || s.archive == nil {
 			return n, first
 		}
 		s.archive.Fetch(of, from)
-		if from = max(from, s.archive.First(of)); from >= first {
+		from = max(from, s.archive.First(of))
+		if from >= first {
 			return n, first
 		}
 		block, begins := s.archive.Read(of, from)

@@ -37,7 +37,8 @@ func decodeBlock(block []byte, skip int, dst []book.Event) (n int, err error) {
 	}
 	for block = block[size:]; len(block) > 0 && n < len(dst); block, skip = block[size:], skip-1 {
 		block = unpackAdded(addedOf(&dst[n]), block)
-		if size = packedLen(block); size == 0 {
+		size = packedLen(block)
+		if size == 0 {
 			return 0, errBlock
 		}
 		if skip <= 0 {

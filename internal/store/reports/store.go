@@ -161,7 +161,8 @@ func (s *Store) Append(e *book.Event) {
 	if r.appended == 0 {
 		s.pending = append(s.pending, r)
 	}
-	if r.appended = e.OutSeq; !s.batch {
+	r.appended = e.OutSeq
+	if !s.batch {
 		s.Publish()
 	}
 }
@@ -326,7 +327,8 @@ func (s *Store) Follow(session uint16, generation, from uint64, dst []book.Event
 	d, last := r.now()
 	if d.generation != generation {
 		if e := d.ended; e != nil && e.generation == generation {
-			if n, first = e.read(e.last, from, dst); n > 0 {
+			n, first = e.read(e.last, from, dst)
+			if n > 0 {
 				return n, first, generation
 			}
 		}

@@ -156,7 +156,8 @@ func TestBatchesStoreTheSame(t *testing.T) {
 			if random.IntN(200) == 0 {
 				session ^= 1
 			}
-			if numbers[session]++; session == 1 && random.IntN(1000) == 0 {
+			numbers[session]++
+			if session == 1 && random.IntN(1000) == 0 {
 				numbers[session] = 1
 			}
 			single.Append(report(session, numbers[session]))
@@ -169,7 +170,8 @@ func TestBatchesStoreTheSame(t *testing.T) {
 				for _, in := range []uint64{generation, generation - 1} {
 					var want, got [chunkLen]book.Event
 					n, first, _ := single.Follow(session, in, from, want[:])
-					if batched.Follow(session, in, from, got[:]); got != want || n > 0 && got[0].OutSeq != first {
+					batched.Follow(session, in, from, got[:])
+					if got != want || n > 0 && got[0].OutSeq != first {
 						t.Fatalf("session %d has other reports from %d in generation %d", session, from, in)
 					}
 				}

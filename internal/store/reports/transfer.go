@@ -103,7 +103,8 @@ func (all Export) Encode(out io.Writer) error {
 		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, first), count)
 		for number := r.first; count > 0 && number <= r.last; number++ {
 			e := r.dir.at(number)
-			if b = e.AppendTo(b); len(b) < bytesAtOnce {
+			b = e.AppendTo(b)
+			if len(b) < bytesAtOnce {
 				continue
 			}
 			if _, err := out.Write(b); err != nil {
@@ -126,7 +127,8 @@ func (s *Store) Load(rest []byte) error {
 	var e book.Event
 	for session := range sessions + 1 {
 		if session == sessions {
-			if session = uint32(book.TradeLog); len(rest) == 0 {
+			session = uint32(book.TradeLog)
+			if len(rest) == 0 {
 				break
 			}
 		}

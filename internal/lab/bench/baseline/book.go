@@ -94,7 +94,8 @@ func (b *Book) enter(r *orderflow.Record, id uint64) {
 			break
 		}
 		delete(b.orders, rest.id)
-		if l.orders = l.orders[1:]; len(l.orders) == 0 {
+		l.orders = l.orders[1:]
+		if len(l.orders) == 0 {
 			other.levels = other.levels[:len(other.levels)-1]
 		}
 	}
@@ -120,7 +121,8 @@ func (b *Book) remove(o *order) {
 	at := s.find(o.side, o.price)
 	l := &s.levels[at]
 	i := slices.Index(l.orders, o)
-	if l.orders = slices.Delete(l.orders, i, i+1); len(l.orders) == 0 {
+	l.orders = slices.Delete(l.orders, i, i+1)
+	if len(l.orders) == 0 {
 		s.levels = slices.Delete(s.levels, at, at+1)
 	}
 	delete(b.orders, o.id)

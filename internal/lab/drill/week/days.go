@@ -165,7 +165,8 @@ func (w *week) midnight(ctx context.Context) error {
 	}
 	leader, err := w.awaitNextDay(ctx)
 	dawn()
-	if trading.Wait(); err == nil {
+	trading.Wait()
+	if err == nil {
 		w.dayBegan(leader)
 	}
 	return err
@@ -253,7 +254,8 @@ func (t *trader) leave(ctx context.Context) error {
 	}
 	if !t.dropCopy {
 		t.send(o)
-		if o.price = saturdayPrice; !t.ouch {
+		o.price = saturdayPrice
+		if !t.ouch {
 			o.timeInForce, o.goodDays = tillDate, 1
 		}
 		t.send(o)

@@ -62,7 +62,8 @@ func (s *subscribers) read(conn net.Conn, stream *soupbin.Client) (over bool) {
 			if used == 0 {
 				break
 			}
-			if in = in[used:]; e.Kind == soupbin.SequencedData {
+			in = in[used:]
+			if e.Kind == soupbin.SequencedData {
 				s.keep(e.Session.String(), e.Number, e.Message)
 			}
 		}
@@ -160,7 +161,8 @@ func (s *subscribers) replay(name string) (session feedSession, book map[level]i
 		if !known || o.shares < 0 {
 			s.w.incident(checkFeed, "message %d of session %s takes shares that order %d does not have", i+1, name, m.Ref)
 		}
-		if orders[m.Ref] = o; o.shares <= 0 {
+		orders[m.Ref] = o
+		if o.shares <= 0 {
 			delete(orders, m.Ref)
 		}
 	}

@@ -247,9 +247,11 @@ func (c *fixClient) afterReset(ctx context.Context, stubborn bool) (err error) {
 		return err
 	}
 	var in bool
-	if c.t.locked(func() { in = c.isIn() }); !in {
+	c.t.locked(func() { in = c.isIn() })
+	if !in {
 		c.disconnect()
-		if c.t.locked(func() { in = c.isIn() }); !in {
+		c.t.locked(func() { in = c.isIn() })
+		if !in {
 			return c.t.renumber(ctx)
 		}
 		if err := c.connect(); err != nil {

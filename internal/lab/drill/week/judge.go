@@ -301,7 +301,8 @@ func (j *judge) judgeFigures(f figures) {
 			volume, recent = volume+t.quantity, append(recent, t)
 		}
 	}
-	if recent = recent[:min(len(recent), recentTrades)]; len(recent) > 0 {
+	recent = recent[:min(len(recent), recentTrades)]
+	if len(recent) > 0 {
 		last = recent[0].price
 	}
 	where := fmt.Sprintf("%s at replica %d", f.symbol, f.replica)

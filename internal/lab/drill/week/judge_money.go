@@ -51,7 +51,8 @@ func (b *books) followRows() (balances map[account]int64, findings []string) {
 				r["id"]))
 		}
 		ids[r["id"]], opened[a] = true, true
-		if balances[a] += amount(r["amount"]); balances[a] != amount(r["balance"]) {
+		balances[a] += amount(r["amount"])
+		if balances[a] != amount(r["balance"]) {
 			findings = append(findings, fmt.Sprintf("row %q of %s has the balance %s, but the rows up to it give %s",
 				r["id"], day, r["balance"], price(balances[a])))
 		}

@@ -35,7 +35,8 @@ func TestTheJudgeOfMoneyFindsEachFault(t *testing.T) {
 		"and fees give 99.7999":     func(b *books) { b.trades[0]["aggressor"] = "sell" },
 	} {
 		b := agreedBooks()
-		if spoil(b); !strings.Contains(strings.Join(b.judge(), "\n"), want) {
+		spoil(b)
+		if !strings.Contains(strings.Join(b.judge(), "\n"), want) {
 			t.Errorf("no finding has %q: %q", want, b.judge())
 		}
 	}

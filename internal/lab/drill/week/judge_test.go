@@ -102,7 +102,8 @@ func TestTheJudgeAcceptsWhatIsAllowed(t *testing.T) {
 		},
 	} {
 		f := agreeing()
-		if change(f); len(f.verdict()) > 0 {
+		change(f)
+		if len(f.verdict()) > 0 {
 			t.Errorf("%s: %v", name, f.verdict())
 		}
 	}

@@ -194,7 +194,8 @@ func (w *week) audit(ctx context.Context) ([]Finding, error) {
 		b.shown[account{s.Participant, s.Currency}] = amount(s.Balance)
 	}
 	for command, rows := range map[string]*[]csvRow{"trades": &b.trades, "ledger": &b.ledger} {
-		if *rows, err = w.table(ctx, command); err != nil {
+		*rows, err = w.table(ctx, command)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -56,7 +56,8 @@ func (c *ouchClient) send(q *ouch.Request, note func(number uint32)) {
 
 func ouchRequest(kind ouch.RequestType, o *order, limit int64) *ouch.Request {
 	q := client.OUCHOrder(kind, o.id, uint32(o.quantity), uint64(limit))
-	if q.Symbol, q.Side = ouch.MakeSymbol(o.symbol), ouch.SideBuy; o.side == sell {
+	q.Symbol, q.Side = ouch.MakeSymbol(o.symbol), ouch.SideBuy
+	if o.side == sell {
 		q.Side = ouch.SideSell
 	}
 	if o.timeInForce == immediate {
@@ -101,7 +102,8 @@ func (c *ouchClient) received(_ *ouch.Initiator, number uint64, m *ouch.Report, 
 	t := c.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if c.carried = (c.carried || number == 1) && m.Type != ouch.SystemEvent; m.Type == ouch.SystemEvent {
+	c.carried = (c.carried || number == 1) && m.Type != ouch.SystemEvent
+	if m.Type == ouch.SystemEvent {
 		return
 	}
 	o := c.orders[m.UserRefNum]
@@ -124,17 +126,20 @@ func (o *ouchOrder) take(m *ouch.Report) report {
 	r := report{order: o.id, symbol: o.symbol, side: o.side}
 	switch m.Type {
 	case ouch.Accepted, ouch.Replaced:
-		if r.kind = execNew; m.Type == ouch.Replaced {
+		r.kind = execNew
+		if m.Type == ouch.Replaced {
 			r.kind = execReplaced
 		}
-		if o.price, o.open = int64(m.Price), o.quantity-o.filled; m.State == ouch.StateDead {
+		o.price, o.open = int64(m.Price), o.quantity-o.filled
+		if m.State == ouch.StateDead {
 			o.open = 0
 		}
 	case ouch.Executed:
 		r.kind, r.match, r.lastQty, r.lastPrice = execTrade, m.Match, int64(m.Quantity), int64(m.Price)
 		o.filled, o.open, o.matches[m.Match] = o.filled+r.lastQty, o.open-r.lastQty, true
 	case ouch.Canceled:
-		if r.kind, o.open = execCancelled, o.open-int64(m.Quantity); m.Reason == byte(ouch.CanceledClosed) {
+		r.kind, o.open = execCancelled, o.open-int64(m.Quantity)
+		if m.Reason == byte(ouch.CanceledClosed) {
 			r.kind = execExpired
 		}
 	default:

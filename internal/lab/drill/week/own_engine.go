@@ -68,7 +68,8 @@ func (e *ownEngine) newSession() {
 		if r.Duplicate {
 			return
 		}
-		if e.c.received(string(r.Raw)); r.Is("A") {
+		e.c.received(string(r.Raw))
+		if r.Is("A") {
 			e.c.accepted()
 		}
 	}

@@ -111,7 +111,8 @@ func (r *Report) judge(f *facts) {
 	r.Verdict, r.Checks = Passed, slices.Clone(checks)
 	for _, finding := range f.verdict() {
 		c := &r.Checks[slices.IndexFunc(r.Checks, func(c Check) bool { return c.Name == finding.Check })]
-		if c.Findings++; c.Findings <= findingsKept {
+		c.Findings++
+		if c.Findings <= findingsKept {
 			r.Verdict, r.Findings = Disagrees, append(r.Findings, finding)
 		}
 	}

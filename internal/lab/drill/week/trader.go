@@ -156,7 +156,8 @@ func (t *trader) trade(ctx context.Context) error {
 	}
 	t.changes = nil
 	for n := 1; n <= requests; n++ {
-		if t.request(); n%requestsAtOnce == 0 {
+		t.request()
+		if n%requestsAtOnce == 0 {
 			if err := t.answered(ctx); err != nil {
 				return err
 			}
@@ -200,7 +201,8 @@ func (t *trader) settle(ctx context.Context) error {
 	t.pings++
 	looks := 0
 	err := t.w.wait(ctx, "a logon and all its reports", func() (done bool) {
-		if t.locked(func() { done = t.pongs >= t.pings }); !done && t.line.up() {
+		t.locked(func() { done = t.pongs >= t.pings })
+		if !done && t.line.up() {
 			if looks%pingEvery == 0 {
 				t.line.ping(t.pings)
 			}

@@ -68,12 +68,14 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
 	o.Cluster.Market, o.Cluster.ClocksAhead = w.configure, time.Duration(w.ahead.Load())
 	o.Cluster.OwnAddresses = true
-	if w.cluster, err = cluster.Start(o.Cluster); err != nil {
+	w.cluster, err = cluster.Start(o.Cluster)
+	if err != nil {
 		return nil, err
 	}
 	defer w.cluster.Stop()
 	if len(o.Stock) > 0 {
-		if w.stores, err = os.MkdirTemp("", "fix-stores-"); err != nil {
+		w.stores, err = os.MkdirTemp("", "fix-stores-")
+		if err != nil {
 			return nil, cluster.StartError{Err: err}
 		}
 		defer os.RemoveAll(w.stores)
@@ -175,7 +177,8 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 			}
 		}
 		survey := cluster.Look(w.cluster.HTTP(), false)
-		if leader = survey.Status(survey.Leader); leader != nil && leader.Serving && ok(leader, survey) {
+		leader = survey.Status(survey.Leader)
+		if leader != nil && leader.Serving && ok(leader, survey) {
 			return true
 		}
 		wait.Sleep(ctx, surveyEvery)
