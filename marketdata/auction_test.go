@@ -78,7 +78,8 @@ func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 		}
 		for reader.Number() < v.store.Next() {
 			message, _ := reader.Next()
-			if seen[message[0]]++; message[0] == itch.ExecutedWithPrice || message[0] == itch.CrossTrade {
+			seen[message[0]]++
+			if message[0] == itch.ExecutedWithPrice || message[0] == itch.CrossTrade {
 				late = copyOf(t, early)
 			}
 			c, err := early.ApplyBytes(message)

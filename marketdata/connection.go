@@ -85,7 +85,8 @@ func (c *connection) Run() error {
 		c.awaitClose()
 	}
 	c.End(why)
-	if reading.Wait(); why == ErrEndOfSession {
+	reading.Wait()
+	if why == ErrEndOfSession {
 		return why
 	}
 	return c.why
@@ -147,7 +148,8 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 	defer c.wakeNow()
 	s := c.server
 	var refused error
-	if c.answer, refused = s.port.Check(c.answer, &c.core, l); refused != nil {
+	c.answer, refused = s.port.Check(c.answer, &c.core, l)
+	if refused != nil {
 		return
 	}
 	active := s.session.Load()

@@ -56,7 +56,8 @@ func TestPublishingToASlowReader(t *testing.T) {
 			continue
 		}
 		time.Sleep(20 * time.Millisecond)
-		if blocked = !c.sending.TryLock(); !blocked {
+		blocked = !c.sending.TryLock()
+		if !blocked {
 			c.sending.Unlock()
 		}
 	}
@@ -74,7 +75,10 @@ func TestPublishingToASlowReader(t *testing.T) {
 func TestThePublisherSendsABatchItself(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	raised := 0
-	store.PassOn(func() { raised++; store.Wake() })
+	store.PassOn(func() {
+		raised++
+		store.Wake()
+	})
 	s, address := serve(t, store, ServerConfig{})
 	core := soupbin.MakeClient(soupbin.Session{}, 1)
 	d := dial(t, address, &core, "ME")
@@ -95,10 +99,12 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 	// until the connection's writer waits for news, which it then goes on doing
 	for end, inTurn := time.Now().Add(time.Minute), 0; inTurn < 20; {
 		before := raised
-		if inTurn++; sent(1) != store.Next() || raised != before {
+		inTurn++
+		if sent(1) != store.Next() || raised != before {
 			inTurn = 0
 		}
-		if time.Sleep(time.Millisecond); time.Now().After(end) {
+		time.Sleep(time.Millisecond)
+		if time.Now().After(end) {
 			t.Fatal("the publisher sends nothing")
 		}
 	}
@@ -107,7 +113,8 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 	if n := sent(batch); n != store.Next() || raised != before {
 		t.Errorf("%d of %d messages left; woken %d times", batch-(store.Next()-n), batch, raised-before)
 	}
-	if sent(2 * batch); raised != before+1 {
+	sent(2 * batch)
+	if raised != before+1 {
 		t.Errorf("woken %d times for more than is sent at a time", raised-before)
 	}
 	d.wantMessages(1, store.Next()-1)

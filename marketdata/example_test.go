@@ -113,7 +113,11 @@ func aReplicaWithSnapshots() (address, snapshots string, stop func()) {
 		panic(err)
 	}
 	go server.Serve(l)
-	return address, l.Addr().String(), func() { server.Close(); keeper.Close(); stopFeed() }
+	return address, l.Addr().String(), func() {
+		server.Close()
+		keeper.Close()
+		stopFeed()
+	}
 }
 
 func publish(store *feed.Store, messages []itch.Message) {

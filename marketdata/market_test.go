@@ -121,7 +121,8 @@ func (f *flow) next() book.Command {
 }
 
 func (f *flow) keep(n named) {
-	if f.recent = append(f.recent, n); len(f.recent) > 200 {
+	f.recent = append(f.recent, n)
+	if len(f.recent) > 200 {
 		f.recent = f.recent[1:]
 	}
 }

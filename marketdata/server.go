@@ -70,7 +70,8 @@ func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 		MaxConnections: cmp.Or(max(config.MaxConnections, 0), defaultMaxConnections), ErrTooMany: ErrTooManyConnections,
 	}, s.newConnection)
 	var err error
-	if s.follower, err = store.FollowExpress(s.expressly, s.wakeAll); err != nil {
+	s.follower, err = store.FollowExpress(s.expressly, s.wakeAll)
+	if err != nil {
 		return nil, err
 	}
 	return s, nil

@@ -49,7 +49,12 @@ func TestASuspendedServerSendsItsClientsElsewhere(t *testing.T) {
 			refused.Add(1)
 		}
 	}}
-	go func() { ended <- soup.Run(ctx, func(n uint64, _ []byte) error { got.Store(n); return nil }) }()
+	go func() {
+		ended <- soup.Run(ctx, func(n uint64, _ []byte) error {
+			got.Store(n)
+			return nil
+		})
+	}()
 	until := func(what string, holds func() bool) {
 		t.Helper()
 		for ; !holds(); time.Sleep(time.Millisecond) {

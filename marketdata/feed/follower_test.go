@@ -27,7 +27,8 @@ func TestAWriterThatPassesTheWakingOn(t *testing.T) {
 		t.Error("woken by the writer")
 	default:
 	}
-	if s.Wake(); raised != 1 || len(f.C) != 1 {
+	s.Wake()
+	if raised != 1 || len(f.C) != 1 {
 		t.Errorf("raised %d times, woken %d times", raised, len(f.C))
 	}
 	<-f.C

@@ -30,7 +30,8 @@ func TestStoreIsTakenOverInPieces(t *testing.T) {
 			if err != nil || string(rest) != "rest" {
 				t.Fatalf("piece from %d: %v, %q is left", x.First(), err, rest)
 			}
-			if pieces++; pieces%5 == 0 {
+			pieces++
+			if pieces%5 == 0 {
 				to = to.Clone()
 			}
 		}

@@ -38,7 +38,10 @@ func filled(t *testing.T, maxBytes int64, messages uint64) *Store {
 // hashOf is the rolling hash from its definition, byte by byte.
 func hashOf(messages uint64) uint64 {
 	h := uint64(14695981039346656037)
-	step := func(x uint64) { h = (h ^ x) * 0x9E3779B97F4A7C15; h ^= h >> 32 }
+	step := func(x uint64) {
+		h = (h ^ x) * 0x9E3779B97F4A7C15
+		h ^= h >> 32
+	}
 	for n := uint64(1); n <= messages; n++ {
 		m := messageOf(n)
 		for at := 0; at < len(m); at += 8 {

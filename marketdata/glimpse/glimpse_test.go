@@ -159,7 +159,8 @@ func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
 	publish(store, newDay(1, 3000), 20_000)
 	asked, stretches := make(chan struct{}), 0
 	address, keeper, _ := port(t, store, glimpse.KeeperConfig{GiveWay: func() bool {
-		if stretches++; stretches == 3 {
+		stretches++
+		if stretches == 3 {
 			close(asked)
 		}
 		return stretches > 1 // in the middle of a window
@@ -197,13 +198,17 @@ func TestLateJoinersWhileTheFeedGoesOn(t *testing.T) {
 		go func() {
 			defer wg.Done()
 			var err error
-			if taken[i], err = (&client.Snapshot{Addresses: []string{address}, GiveUpAfter: time.Nanosecond}).Take(ctx); err != nil {
+			taken[i], err = (&client.Snapshot{Addresses: []string{address}, GiveUpAfter: time.Nanosecond}).Take(ctx)
+			if err != nil {
 				t.Error(err)
 			}
 		}()
 	}
 	joined := make(chan struct{})
-	go func() { wg.Wait(); close(joined) }()
+	go func() {
+		wg.Wait()
+		close(joined)
+	}()
 	for going.Load() {
 		publish(store, d, 50)
 		select {
@@ -478,7 +483,8 @@ func TestSnapshotsAfterEveryFateOfAnOrder(t *testing.T) {
 		for range 1 << round {
 			m := itch.Message{Type: "AAFFDDDXECU"[d.random.IntN(11)], Locate: 1, Stock: abc, Timestamp: store.Next(),
 				Side: 'B', Shares: 1, Price: 1 + d.random.Uint32N(5), Printable: 'Y'}
-			if d.ref++; len(d.refs) == 0 {
+			d.ref++
+			if len(d.refs) == 0 {
 				m.Type = 'A'
 			}
 			i := d.random.IntN(max(len(d.refs), 1))

@@ -36,7 +36,8 @@ func (k *Keeper) seed() bool {
 		}
 		select {
 		case <-k.seeding.done:
-			if k.takeSeed(); k.books != nil {
+			k.takeSeed()
+			if k.books != nil {
 				return true
 			}
 			select {

@@ -235,7 +235,8 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 		if k.books == nil && !k.seed() {
 			break
 		}
-		if k.takeSeed(); k.reader.Number() >= to {
+		k.takeSeed()
+		if k.reader.Number() >= to {
 			k.endSeeding()
 			break
 		}

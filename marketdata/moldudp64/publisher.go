@@ -116,7 +116,8 @@ func NewPublisher(store *feed.Store, config PublisherConfig) (*Publisher, error)
 	p.reader = store.NewReader(config.From)
 	p.next.Store(p.reader.Number())
 	p.buf = make([]byte, 0, HeaderLen+BlockLen+feed.MaxMessage+config.MaxPacket)
-	if p.follower, err = store.FollowExpress(p.expressly, nil); err != nil {
+	p.follower, err = store.FollowExpress(p.expressly, nil)
+	if err != nil {
 		sender.close()
 		return nil, err
 	}
@@ -316,7 +317,8 @@ func (p *Publisher) pause() time.Duration {
 func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	for sent := 1; ; sent++ {
 		p.sending.Lock()
-		if pause = p.pause(); pause > 0 || p.reader.Number() >= next {
+		pause = p.pause()
+		if pause > 0 || p.reader.Number() >= next {
 			p.sending.Unlock()
 			return pause
 		}

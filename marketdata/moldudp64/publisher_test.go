@@ -64,7 +64,8 @@ func TestALineOverSockets(t *testing.T) {
 		conn.SetReadDeadline(time.Now().Add(5 * time.Millisecond))
 		n, _, err := conn.ReadFromUDPAddrPort(buf)
 		if err == nil {
-			if packets++; packets%3 != 0 {
+			packets++
+			if packets%3 != 0 {
 				if err := r.Receive(buf[:n], now); err != nil {
 					t.Fatal(err)
 				}
@@ -163,7 +164,10 @@ func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	raised := 0
-	store.PassOn(func() { raised++; store.Wake() })
+	store.PassOn(func() {
+		raised++
+		store.Wake()
+	})
 	conn, address := listen(t)
 	line, err := NewPublisher(store, PublisherConfig{Session: day, Destinations: []netip.AddrPort{address}, From: 1, MaxPacket: 300, Heartbeat: time.Hour})
 	if err != nil {
@@ -180,23 +184,27 @@ func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	}
 	// until the goroutine waits for news, which it then goes on doing
 	for end, inTurn := time.Now().Add(patience), 0; inTurn < 20; {
-		if publish(1); line.Status().Next == next {
+		publish(1)
+		if line.Status().Next == next {
 			inTurn++
 		} else {
 			inTurn = 0
 		}
-		if time.Sleep(time.Millisecond); time.Now().After(end) {
+		time.Sleep(time.Millisecond)
+		if time.Now().After(end) {
 			t.Fatalf("the writer sends nothing: %+v", line.Status())
 		}
 	}
 	before, raisedBefore := line.Status().Packets, raised
-	if publish(expressMessages); line.Status().Next != next || raised != raisedBefore {
+	publish(expressMessages)
+	if line.Status().Next != next || raised != raisedBefore {
 		t.Errorf("%d messages published, sent up to %d when Publish returned; woken %d times", next-1, line.Status().Next-1, raised-raisedBefore)
 	}
 	if packets := line.Status().Packets - before; packets < 2 {
 		t.Errorf("%d messages took %d packets of 300 bytes", expressMessages, packets)
 	}
-	if publish(expressMessages + 1); raised != raisedBefore+1 {
+	publish(expressMessages + 1)
+	if raised != raisedBefore+1 {
 		t.Errorf("woken %d times for %d messages", raised-raisedBefore, expressMessages+1)
 	}
 	buf := make([]byte, 2048)

@@ -193,7 +193,8 @@ func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 func (r *Receiver) give(number uint64) {
 	if slot := &r.window[number%uint64(len(r.window))]; slot.number == number {
 		slot.number = 0
-		if r.kept--; r.kept == 0 && len(r.window) > largestIdle {
+		r.kept--
+		if r.kept == 0 && len(r.window) > largestIdle {
 			r.window = make([]early, firstWindow) // what was needed to catch up is given back
 		}
 	}

@@ -104,7 +104,8 @@ func (r *Receiver) Request(now int64) (q Request, ok bool) {
 		return q, false
 	default:
 		end := min(a.ripe, r.next+uint64(r.config.Window))
-		if f.from = r.missingFrom(max(a.askedTo, r.next), end); f.from >= end {
+		f.from = r.missingFrom(max(a.askedTo, r.next), end)
+		if f.from >= end {
 			a.askedTo = max(a.askedTo, min(f.from, end))
 			return q, false
 		}

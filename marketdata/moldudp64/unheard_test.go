@@ -56,7 +56,10 @@ func unheardLine(t *testing.T, store *feed.Store) (*Publisher, netip.AddrPort) {
 func TestALineThatNobodyHearsIsPassedOver(t *testing.T) {
 	store := feed.NewStore(1 << 30)
 	raised := 0
-	store.PassOn(func() { raised++; store.Wake() })
+	store.PassOn(func() {
+		raised++
+		store.Wake()
+	})
 	line, address := unheardLine(t, store)
 	const messages = 20_000
 	start := time.Now()
@@ -204,7 +207,8 @@ func TestWhatIsPublishedDuringAnAttemptIsKept(t *testing.T) {
 	p.sender.send([]byte("a packet"))
 	store.Append(11, messageOf(11))
 	store.Publish()
-	if p.told(before); p.reader.Number() != 11 || p.Status().Next != 11 || p.Status().Unheard != 8 || p.pause() == 0 {
+	p.told(before)
+	if p.reader.Number() != 11 || p.Status().Next != 11 || p.Status().Unheard != 8 || p.pause() == 0 {
 		t.Errorf("it goes on with message %d: %+v", p.reader.Number(), p.Status())
 	}
 }

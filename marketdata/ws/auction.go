@@ -70,7 +70,8 @@ func (m *Market) auctionFields(o *object, p *Product) {
 		in, _ = p.book.Indication()
 	}
 	o.text("phase", m.phaseName(p))
-	if o.text("auction_state", state); state == "none" {
+	o.text("auction_state", state)
+	if state == "none" {
 		return
 	}
 	o.priceOrNull("open_price", in.Price, p.format)

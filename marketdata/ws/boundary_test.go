@@ -103,7 +103,8 @@ func TestCutAtEveryMessage(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, text := range contents(t, frames) {
-				if messages--; messages < 0 {
+				messages--
+				if messages < 0 {
 					return false
 				}
 				m := read(t, text)

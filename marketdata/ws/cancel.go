@@ -142,7 +142,8 @@ func (h *history) workOut(c *tradeCancel, trades iter.Seq[Trade]) {
 
 // without gives the candle less a size. That is remade, if remade has all the other trades.
 func (c Candle) without(size uint64, remade Candle) Candle {
-	if c.Volume -= min(size, c.Volume); remade.Start == c.Start && remade.Volume == c.Volume {
+	c.Volume -= min(size, c.Volume)
+	if remade.Start == c.Start && remade.Volume == c.Volume {
 		return remade
 	}
 	return c
@@ -207,7 +208,8 @@ func (f *Figures) WriteCancels(w io.Writer) error {
 	}
 	b := pieces.rows.appendTo(cancels.rows.appendTo(nil))
 	for i := range f.log.pieces {
-		if b = f.log.rowsOf(i).appendTo(b); len(b) >= writeAtOnce {
+		b = f.log.rowsOf(i).appendTo(b)
+		if len(b) >= writeAtOnce {
 			if _, err := w.Write(b); err != nil {
 				return err
 			}
@@ -226,7 +228,10 @@ func (f *Figures) ReadCancels(b []byte) (rest []byte, err error) {
 		if list, b, err = readRows(b); err != nil {
 			return nil, err
 		}
-		if !list.each(func(r row) bool { lists[i] = append(lists[i], r); return true }) {
+		if !list.each(func(r row) bool {
+			lists[i] = append(lists[i], r)
+			return true
+		}) {
 			return nil, errFiguresCut
 		}
 	}
@@ -241,7 +246,8 @@ func (f *Figures) ReadCancels(b []byte) (rest []byte, err error) {
 	f.log = new(tradeLog)
 	for _, r := range lists[1] {
 		p := logPiece{minute: r[0], first: uint64(r[1])}
-		if p.rows, b, err = readRows(b); err != nil || !f.log.restore(p) {
+		p.rows, b, err = readRows(b)
+		if err != nil || !f.log.restore(p) {
 			return nil, errFiguresCut
 		}
 	}

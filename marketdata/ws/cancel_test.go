@@ -108,7 +108,11 @@ func TestACorrectionKeepsThePlaceOfItsTrade(t *testing.T) {
 		{book.TradeCancel{Match: 4, Qty: 1}, 130_000}, {book.TradeCancel{Match: 5}, 110_000}, {book.TradeCancel{Match: 2}, 90_000}} {
 		v.record(t, step.TradeCancel)
 		v.pump(t, m)
-		p, stored := m.Products()[0], reloaded(t, func() *Figures { f := v.figures.Clone(); f.LogTrades(); return f }())
+		p, stored := m.Products()[0], reloaded(t, func() *Figures {
+			f := v.figures.Clone()
+			f.LogTrades()
+			return f
+		}())
 		got := []uint32{p.trade.Price, p.Candles(nil, 60, 0, 1<<40)[0].Close, stored.own(1).lastTrade().Price}
 		if slices.Min(got) != step.last || slices.Max(got) != step.last {
 			t.Errorf("%+v: the ticker, the close and the stored price are %v", step, got)

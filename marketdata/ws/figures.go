@@ -75,7 +75,8 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	default:
 		return
 	}
-	if f.own(locate).add(t); f.log != nil {
+	f.own(locate).add(t)
+	if f.log != nil {
 		f.log.add(locate, &t)
 	}
 }
@@ -150,7 +151,8 @@ func (f *Figures) Earlier() *EarlierFigures { return f.earlier }
 // NextSession ends the present session. It takes no time: see EarlierFigures.Pack.
 func (f *Figures) NextSession() {
 	earlier, ended := f.earlier, f.present
-	if f.present, f.cancels = nil, nil; f.log != nil {
+	f.present, f.cancels = nil, nil
+	if f.log != nil {
 		f.log = &tradeLog{writer: rowWriter{rows: f.log.writer.rows[:0]}}
 	}
 	f.earlier = &EarlierFigures{sync.OnceValue(func() []*packedHistory {
@@ -201,11 +203,13 @@ func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 		if h := element(f.present, locate); h != nil {
 			present = h.pack()
 		}
-		if b = present.appendTo(element(earlier, locate).appendTo(b)); len(b) < writeAtOnce && locate < locates-1 {
+		b = present.appendTo(element(earlier, locate).appendTo(b))
+		if len(b) < writeAtOnce && locate < locates-1 {
 			continue
 		}
 		n, err := w.Write(b)
-		if written, b = written+int64(n), b[:0]; err != nil {
+		written, b = written+int64(n), b[:0]
+		if err != nil {
 			return written, err
 		}
 	}
@@ -223,7 +227,8 @@ func ReadFigures(b []byte) (f *Figures, rest []byte, err error) {
 	b = b[4:]
 	for locate := range earlier {
 		var present *packedHistory
-		if earlier[locate], b, err = readPacked(b); err == nil {
+		earlier[locate], b, err = readPacked(b)
+		if err == nil {
 			present, b, err = readPacked(b)
 		}
 		if err != nil {

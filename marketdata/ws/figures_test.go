@@ -35,7 +35,8 @@ func TestFiguresOfEventsEqualThoseOfTheFeed(t *testing.T) {
 			}
 		}
 		m := v.newMarket(1)
-		if v.pump(t, m); !bytes.Equal(encoded(t, m.Figures()), encoded(t, &v.figures)) {
+		v.pump(t, m)
+		if !bytes.Equal(encoded(t, m.Figures()), encoded(t, &v.figures)) {
 			t.Fatalf("seed %d: the figures differ", seed)
 		}
 	}
@@ -81,14 +82,16 @@ func TestFiguresSpanSessions(t *testing.T) {
 		}
 		if random.IntN(2) == 0 {
 			loaded, rest, err := ReadFigures(append(encoded(t, f.Clone()), "rest"...))
-			if f = loaded; err != nil || string(rest) != "rest" {
+			f = loaded
+			if err != nil || string(rest) != "rest" {
 				t.Fatalf("%q is left: %v", rest, err)
 			}
 		}
 		h := *f.own(1)
 		h.earlier = f.earlier.of(1)
 		want := slices.Clone(all[max(0, len(all)-TradesKept):])
-		if slices.Reverse(want); !slices.Equal(slices.Collect(h.newestTrades), want) {
+		slices.Reverse(want)
+		if !slices.Equal(slices.Collect(h.newestTrades), want) {
 			t.Fatalf("round %d: the trades differ", round)
 		}
 		for i, seconds := range Granularities {
@@ -108,7 +111,8 @@ func TestFiguresSpanSessions(t *testing.T) {
 		}
 		for _, at := range []int64{now, now + 1439*nanosPerMinute, now + nanosPerDay, now + 30*nanosPerDay} {
 			day, want := h.day(at), candleOf(all, (at/nanosPerMinute-1439)*60)
-			if day.Start = 0; day != want && (day != Candle{} || want.Volume != 0) {
+			day.Start = 0
+			if day != want && (day != Candle{} || want.Volume != 0) {
 				t.Fatalf("round %d: the 24 hours have %+v, want %+v", round, day, want)
 			}
 			if got, want := h.month(at), candleOf(all, (at/nanosPerDay-29)*86400).Volume; got != want {
@@ -136,7 +140,8 @@ func TestACloneOfFiguresDoesNotChange(t *testing.T) {
 	before := encoded(t, clone)
 	trade(6000)
 	f.NextSession()
-	if f.Earlier().Pack(); !bytes.Equal(before, encoded(t, clone)) {
+	f.Earlier().Pack()
+	if !bytes.Equal(before, encoded(t, clone)) {
 		t.Error("the clone has changed")
 	}
 	for cut := range 200 {

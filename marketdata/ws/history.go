@@ -153,7 +153,8 @@ func (h *history) newestTrades(yield func(Trade) bool) {
 	}
 	left := TradesKept - len(h.trades)
 	for t := range h.earlier.newestTrades {
-		if left--; left < 0 || !yield(t) {
+		left--
+		if left < 0 || !yield(t) {
 			return
 		}
 	}
@@ -167,8 +168,11 @@ func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 		take := func(c Candle) (more bool) {
 			if newer.Volume == 0 || c.Start == newer.Start {
 				c.add(&newer)
-			} else if left--; !yield(newer) || left == 0 {
-				return false
+			} else {
+				left--
+				if !yield(newer) || left == 0 {
+					return false
+				}
 			}
 			newer = c
 			return true

@@ -266,7 +266,8 @@ func (m *Market) name(p *Product) {
 		p.delivered, p.paid = url.PathEscape(base), url.PathEscape(quote)
 	}
 	plain := p.ID == plainID && p.delivered == p.Base && p.paid == p.Quote && p.book.Decimals == 0
-	if p.symbol = cmp.Or(names.Symbol, symbol); p.symbol == symbol && plain {
+	p.symbol = cmp.Or(names.Symbol, symbol)
+	if p.symbol == symbol && plain {
 		p.symbol = ""
 	}
 }

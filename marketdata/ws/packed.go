@@ -152,7 +152,8 @@ var errFiguresCut = errors.New("the trades and candles are cut short or damaged"
 func readPacked(b []byte) (p *packedHistory, rest []byte, err error) {
 	p = new(packedHistory)
 	for i := range p {
-		if p[i], b, err = readRows(b); err != nil || !p[i].each(func(row) bool { return true }) {
+		p[i], b, err = readRows(b)
+		if err != nil || !p[i].each(func(row) bool { return true }) {
 			return nil, nil, errFiguresCut
 		}
 	}

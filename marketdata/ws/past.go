@@ -79,7 +79,8 @@ func (b *past) apply(r *record, times int64) {
 		*levels = slices.Insert(*levels, i, depth.Level{Price: l.price})
 	}
 	at := &(*levels)[i]
-	if at.Shares = uint64(int64(at.Shares) + times*shares); at.Shares == 0 {
+	at.Shares = uint64(int64(at.Shares) + times*shares)
+	if at.Shares == 0 {
 		*levels = slices.Delete(*levels, i, i+1)
 	}
 }

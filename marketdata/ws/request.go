@@ -64,7 +64,8 @@ func ParseRequest(message []byte) (q Request, err error) {
 	default:
 		return q, fmt.Errorf("type %q: use subscribe or unsubscribe", clip(w.Type))
 	}
-	if q.Session = w.Session; w.FromSequence != nil {
+	q.Session = w.Session
+	if w.FromSequence != nil {
 		q.Resume, q.After = true, *w.FromSequence
 	}
 	if len(w.Channels) == 0 && q.Subscribe {
@@ -86,7 +87,8 @@ func ParseRequest(message []byte) (q Request, err error) {
 	}
 	for _, raw := range w.Channels {
 		item := wireChannel{ProductIDs: w.ProductIDs}
-		if raw = bytes.TrimSpace(raw); len(raw) > 0 && raw[0] == '"' {
+		raw = bytes.TrimSpace(raw)
+		if len(raw) > 0 && raw[0] == '"' {
 			err = json.Unmarshal(raw, &item.Name)
 		} else {
 			err = json.Unmarshal(raw, &item)

@@ -77,7 +77,8 @@ func (m *Market) behind(p *Product, after uint64) (uint64, error) {
 			return 0, fmt.Errorf("%w: events of %s are kept from sequence %d on, %d was requested; take a snapshot",
 				ErrTooOld, p.ID, oldest, after+1)
 		}
-		if oldest = r.sequence; oldest == after+1 {
+		oldest = r.sequence
+		if oldest == after+1 {
 			return n, nil
 		}
 		n = r.prev
@@ -117,7 +118,8 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 			continue
 		}
 		if r.begins {
-			if end(); len(dst) >= limit {
+			end()
+			if len(dst) >= limit {
 				return dst, false, nil
 			}
 		}

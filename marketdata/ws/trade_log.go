@@ -91,7 +91,8 @@ func (l *tradeLog) trades(locate uint16, id, below uint64) iter.Seq[Trade] {
 		}
 		for ; more && i < len(l.pieces); i++ {
 			l.rowsOf(i).each(func(r row) bool {
-				if more = uint64(r[0]) < below; more && r[1] == int64(locate) {
+				more = uint64(r[0]) < below
+				if more && r[1] == int64(locate) {
 					more = yield(tradeOfRow(row{r[0], l.pieces[i].minute * nanosPerSecond, r[2], r[3], r[4], r[5]}))
 				}
 				return more
@@ -117,7 +118,8 @@ func (l *tradeLog) restore(p logPiece) (whole bool) {
 		last, p.trades = r, p.trades+1
 		return true
 	})
-	if l.logged += p.trades; l.logged == 0 {
+	l.logged += p.trades
+	if l.logged == 0 {
 		l.oldest++
 	}
 	l.pieces, l.writer = append(l.pieces, p), rowWriter{slices.Clone(p.rows), last}

@@ -42,11 +42,13 @@ func (m *Market) translate() {
 		case itch.Imbalance, itch.AuctionCollar:
 			p.auction.changed = true
 		case itch.CrossTrade:
-			if m.finish(&t); !m.followsBroken(i, itch.CrossTrade) {
+			m.finish(&t)
+			if !m.followsBroken(i, itch.CrossTrade) {
 				m.crossed(p, c)
 			}
 		case itch.BrokenTrade:
-			if m.finish(&t); !m.followsBroken(i+1, itch.CrossTrade) {
+			m.finish(&t)
+			if !m.followsBroken(i+1, itch.CrossTrade) {
 				m.broken(p, i)
 			}
 		case itch.AddOrder, itch.AddOrderMPID:
@@ -147,7 +149,8 @@ func (m *Market) filledInAuction(p *Product, c *depth.Change) {
 
 // crossed is the end of an auction's fills.
 func (m *Market) crossed(p *Product, c *depth.Change) {
-	if p.auction.changed, p.auction.cross = true, c; c.Traded() {
+	p.auction.changed, p.auction.cross = true, c
+	if c.Traded() {
 		m.match(p, record{kind: matched, order: c.Match, orderKind: noOrder, taker: c.Match, takerKind: noOrder,
 			trade: c.Match, size: c.Shares, price: c.Price, side: 'B', auction: true})
 	}
@@ -173,7 +176,8 @@ func (m *Market) broken(p *Product, i int) {
 			Sequence: p.sequence, first: p.history.placeOf(&c)})
 	}
 	p.traded, p.trade = true, p.history.lastTrade()
-	if p.trade.Sequence = p.sequence; p.trade.first != 0 {
+	p.trade.Sequence = p.sequence
+	if p.trade.first != 0 {
 		p.lastMatch = p.last
 	}
 	for r := m.ring.at(p.lastMatch); r != nil && (r.kind != matched || r.trade > p.trade.ID); r = m.ring.at(p.lastMatch) {
