@@ -67,7 +67,8 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 			defer cancel()
 			late := time.AfterFunc(archiveTimeout, cancel)
 			body, err := client.Download(ctx, cfg.Inner(m), path)
-			if late.Stop(); err != nil {
+			late.Stop()
+			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
 			defer body.Close()

@@ -197,7 +197,8 @@ func TestOrdersWithAttribution(t *testing.T) {
 		t.Fatal(err)
 	}
 	for entered, end := uint64(0), time.Now().Add(time.Minute); entered < 4; time.Sleep(time.Millisecond) {
-		if r.do(func() { entered = r.market.Orders() }); time.Now().After(end) {
+		r.do(func() { entered = r.market.Orders() })
+		if time.Now().After(end) {
 			t.Fatalf("%d of 4 orders were entered", entered)
 		}
 	}

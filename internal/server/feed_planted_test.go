@@ -28,7 +28,8 @@ func TestPlantedFeedBugsAreFound(t *testing.T) {
 		t.Run(bug, func(t *testing.T) {
 			planted.Plant(bug)
 			found := &findings{TB: t}
-			if test(found); len(found.all) == 0 {
+			test(found)
+			if len(found.all) == 0 {
 				t.Fatal("not found")
 			}
 			t.Log(found.all[0])

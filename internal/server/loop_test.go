@@ -32,7 +32,10 @@ func (l *testLoop) Stopping() bool { return l.stopping.Load() }
 func (l *testLoop) Do(f func()) bool {
 	done := make(chan struct{})
 	select {
-	case l.requests <- func() { f(); close(done) }:
+	case l.requests <- func() {
+		f()
+		close(done)
+	}:
 	case <-l.stopped:
 		return false
 	}

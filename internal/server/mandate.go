@@ -35,7 +35,10 @@ func (m *mandate) holds() bool { return m.begun || !m.r.leader.Revokes(m.login) 
 // begin returns leader.ErrRevoked unless the request may take effect from now on.
 func (m *mandate) begin() error {
 	holds := false
-	switch running := m.r.do(func() { holds = m.holds(); m.begun = holds }); {
+	switch running := m.r.do(func() {
+		holds = m.holds()
+		m.begun = holds
+	}); {
 	case !running:
 		return admin.ErrStopping
 	case !holds:

@@ -106,7 +106,8 @@ func (s *scheduled) turns() {
 
 func (s *scheduled) expect(session string) {
 	s.t.Helper()
-	if s.turns(); s.r.market.FeedSession() != session {
+	s.turns()
+	if s.r.market.FeedSession() != session {
 		s.t.Fatalf("at %v the session is %s, want %s", time.Unix(0, s.wall).UTC(), s.r.market.FeedSession(), session)
 	}
 }
@@ -130,10 +131,12 @@ func TestNoOrderIsSequencedIntoADayThatIsOver(t *testing.T) {
 	s := newScheduled(t, scheduledConfig("17:00"))
 	s.at("01 17:00")
 	s.r.entry.Submit(&book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
-	if s.propose(); s.r.market.Session(1).NextIn != 1 {
+	s.propose()
+	if s.r.market.Session(1).NextIn != 1 {
 		t.Fatal("a client's command is sequenced before the day that is due")
 	}
-	if s.expect("DAY0000002"); s.r.market.Session(1).NextIn != 2 {
+	s.expect("DAY0000002")
+	if s.r.market.Session(1).NextIn != 2 {
 		t.Error("the command is not sequenced in the new day")
 	}
 }
@@ -203,7 +206,8 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 			s.r.entry.Submit(&book.Command{Kind: book.Logon, Session: session, InSeq: s.r.market.Session(session).NextIn, Seconds: 30})
 		}
 		s.turns()
-		if s.at(c.when); c.byHand {
+		s.at(c.when)
+		if c.byHand {
 			queue(t, s.r, admin.ScheduledDay("BYHAND"))
 		}
 		s.turns()
@@ -223,7 +227,10 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 // heldOutput is a replica whose output waits for the disks, so that its feed is behind its market.
 type heldOutput struct{ operated }
 
-func (h heldOutput) Read(f func(*book.Market, bool)) error { f(h.r.market, true); return nil }
+func (h heldOutput) Read(f func(*book.Market, bool)) error {
+	f(h.r.market, true)
+	return nil
+}
 
 func (h heldOutput) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	commands, err := f(h.r.market)

@@ -15,7 +15,12 @@ func TestNoTableOfIDsIsMadeWhileServing(t *testing.T) {
 	cfg := transferConfig()
 	cfg.Durability, cfg.Dir, cfg.Journal.IDsInMemory = "memory", t.TempDir(), idsInMemory
 	slowWork := 0
-	r := bareReplica(cfg, func(h *host) { h.ids.Go = func(work func()) { slowWork++; work() } })
+	r := bareReplica(cfg, func(h *host) {
+		h.ids.Go = func(work func()) {
+			slowWork++
+			work()
+		}
+	})
 	r.makeSpares()
 	m := r.market
 	var events []book.Event

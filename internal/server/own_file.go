@@ -118,14 +118,16 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 			compared, revision, rested, said = f.done(file), s.Reference.Revision, time.Now().Add(rest), false
 			continue
 		}
-		if pause = min(max(rest, fileRetry), time.Second); errors.Is(err, errTryAgain) {
+		pause = min(max(rest, fileRetry), time.Second)
+		if errors.Is(err, errTryAgain) {
 			continue
 		}
 		if !said {
 			r.log.Warn().Err(err).Msg("the changes in this replica's file are not in effect yet; the " +
 				"replica keeps trying")
 		}
-		if said = true; s.Leader == r.cfg.ID {
+		said = true
+		if s.Leader == r.cfg.ID {
 			f.followed.Store(true) // the market opens without these changes
 		}
 	}

@@ -10,7 +10,8 @@ import (
 
 func TestPlantedBugsOfJoiningAreFound(t *testing.T) {
 	defer planted.Plant("")
-	if planted.Plant("a lost member holds back the rules of a host that joins"); checkRulesAfterAChange(t) == nil {
+	planted.Plant("a lost member holds back the rules of a host that joins")
+	if checkRulesAfterAChange(t) == nil {
 		t.Error("not found")
 	}
 }

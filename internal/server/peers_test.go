@@ -33,7 +33,8 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 	if known := r.peers.KnownByAll(); known != int(book.KnownBehaviour()) {
 		t.Fatalf("all know version %d", known)
 	}
-	if r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2}); r.peers.KnownByAll() != 0 {
+	r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2})
+	if r.peers.KnownByAll() != 0 {
 		t.Errorf("version %d may come into effect", r.peers.KnownByAll())
 	}
 }
@@ -49,7 +50,8 @@ func checkRulesAfterAChange(t *testing.T) error {
 	s := peers.New(r.forPeers())
 	s.Learn(2, answerOf(r, r.cfg), time.Now())
 	before := s.KnownByAll()
-	if r.members.status.Store(&replicaapi.MemberStatus{Version: 1}); before != 0 || s.KnownByAll() != book.ReferenceBehaviour {
+	r.members.status.Store(&replicaapi.MemberStatus{Version: 1})
+	if before != 0 || s.KnownByAll() != book.ReferenceBehaviour {
 		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.KnownByAll())
 	}
 	return nil

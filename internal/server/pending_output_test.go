@@ -41,7 +41,10 @@ func TestOutputWaitsUntilItIsReleased(t *testing.T) {
 		at := holding(held)
 		at.applied = first
 		var released uint64
-		release := func(index uint64) { released = index; held.r.Released(index) }
+		release := func(index uint64) {
+			released = index
+			held.r.Released(index)
+		}
 		release(first)
 		check := func(r *Replica, released uint64) {
 			t.Helper()

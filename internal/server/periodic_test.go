@@ -98,7 +98,8 @@ func openDefaultDay(t *testing.T) *defaultDay {
 func (d *defaultDay) turn() {
 	for entry := []byte{0}; len(entry) > 0; {
 		d.r.Turn(d.r.host.monotonic())
-		if entry = d.r.Propose(d.r.host.monotonic(), entry[:0], 1<<16); len(entry) > 0 {
+		entry = d.r.Propose(d.r.host.monotonic(), entry[:0], 1<<16)
+		if len(entry) > 0 {
 			d.r.Apply(entry)
 		}
 	}
@@ -113,7 +114,8 @@ func (d *defaultDay) pass(duration time.Duration) {
 
 // logOn is needed again and again: the leader ends a session that has no connection.
 func (d *defaultDay) logOn() {
-	if d.turn(); !d.r.market.Session(1).Connected {
+	d.turn()
+	if !d.r.market.Session(1).Connected {
 		d.submit(book.Command{Kind: book.Logon, Seconds: 30})
 		d.turn()
 	}
@@ -122,7 +124,8 @@ func (d *defaultDay) logOn() {
 
 func (d *defaultDay) submit(c book.Command) {
 	c.Session, c.Epoch, c.InSeq = 1, d.epoch, d.inSeq
-	if d.inSeq++; !d.r.entry.Submit(&c) {
+	d.inSeq++
+	if !d.r.entry.Submit(&c) {
 		d.Fatal("the inbox is full")
 	}
 }
@@ -134,7 +137,8 @@ func (d *defaultDay) trade(orders int) {
 			d.logOn()
 		}
 		d.submit(numberedOrder(d.orders))
-		if d.orders++; d.orders%2500 == 0 { // a firm's share of the inbox is 4,096
+		d.orders++
+		if d.orders%2500 == 0 { // a firm's share of the inbox is 4,096
 			d.pass(5 * time.Millisecond)
 		}
 	}
@@ -212,7 +216,8 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		if gaps, stored := d.gaps(); len(gaps) > 0 || len(stored.Archived()) != 3 || len(stored.IDFiles()) != 1 { // with the log of trades
 			t.Errorf("a snapshot needs %d streams and %d files of ids; gaps: %+v", len(stored.Archived()), len(stored.IDFiles()), gaps)
 		}
-		if d.pass(11 * time.Minute); len(oldids.Marks(ids)) != 1 || d.log.String() != "" {
+		d.pass(11 * time.Minute)
+		if len(oldids.Marks(ids)) != 1 || d.log.String() != "" {
 			t.Fatalf("files of ids: %x\n%s", oldids.Marks(ids), &d.log)
 		}
 
@@ -223,24 +228,28 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		}
 
 		queue(t, r, admin.NewDay("DAY0000002", false))
-		if d.pass(11 * time.Minute); len(oldids.Marks(ids)) != 1 {
+		d.pass(11 * time.Minute)
+		if len(oldids.Marks(ids)) != 1 {
 			t.Error("yesterday's ids are removed while status requests need them")
 		}
 		for day := '3'; day <= '9'; day++ {
 			queue(t, r, admin.NewDay("DAY000000"+string(day), false))
 			d.pass(time.Second)
 		}
-		if d.pass(9 * time.Minute); len(oldids.Marks(ids)) != 1 {
+		d.pass(9 * time.Minute)
+		if len(oldids.Marks(ids)) != 1 {
 			t.Error("the ids of the last day are removed while a power cut may undo its end")
 		}
-		if d.pass(2 * time.Minute); len(oldids.Marks(ids)) != 0 {
+		d.pass(2 * time.Minute)
+		if len(oldids.Marks(ids)) != 0 {
 			t.Error("the ids of the last day stay")
 		}
 		if e := d.answer(0); e.Kind != book.Accepted {
 			t.Errorf("an id of the last day: %v, %v", e.Kind, e.Reason)
 		}
 		before := d.log.String()
-		if d.overfill("feed"); d.log.String() != before {
+		d.overfill("feed")
+		if d.log.String() != before {
 			t.Errorf("the feed of the last day is not removed first:\n%s", &d.log)
 		}
 	})

@@ -95,7 +95,8 @@ func TestOneClockDoesNotCloseAnInstrument(t *testing.T) {
 	s.order(book.Buy, 1000)
 	s.at("01 17:00")
 	s.clocksDiffer = true
-	if s.order(book.Sell, 1000); s.r.market.Trades() != 0 || s.r.market.Resting() != 1 {
+	s.order(book.Sell, 1000)
+	if s.r.market.Trades() != 0 || s.r.market.Resting() != 1 {
 		t.Fatalf("%d trades and %d open orders while the close waits for clocks", s.r.market.Trades(), s.r.market.Resting())
 	}
 	s.clocksDiffer = false

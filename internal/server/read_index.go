@@ -21,7 +21,8 @@ type condition struct {
 func (r *Replica) awaitOnLoop(timeout time.Duration, holds func() bool) bool {
 	c, met := condition{holds, r.host.monotonic() + int64(timeout), make(chan struct{})}, false
 	running := r.do(func() {
-		if met = holds(); !met {
+		met = holds()
+		if !met {
 			r.serving.conditions = append(r.serving.conditions, c)
 		}
 	})

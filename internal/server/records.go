@@ -89,18 +89,26 @@ func (r *Replica) watchRecords() (stop func()) {
 			}
 		}
 	}
-	go every(trimmed, nil, func() time.Duration { k.Trim(); return trimEvery })
+	go every(trimmed, nil, func() time.Duration {
+		k.Trim()
+		return trimEvery
+	})
 	pause := trimEvery
 	go every(filled, r.records.wanted, func() time.Duration {
 		err := k.Fill(ctx, recordsPeers(r.cfg), r.recordsFilled)
-		if pause = min(2*pause, fillAtLatest); err == nil {
+		pause = min(2*pause, fillAtLatest)
+		if err == nil {
 			pause = trimEvery
 		} else {
 			r.log.Debug().Err(err).Msg("a gap in the daily records is not filled yet")
 		}
 		return pause
 	})
-	return func() { cancel(); <-trimmed; <-filled }
+	return func() {
+		cancel()
+		<-trimmed
+		<-filled
+	}
 }
 
 func (r *Replica) recordsFilled(session string, first, last uint64) {
@@ -162,7 +170,8 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 	}
 	result, err := reader.Replay(context.Background(), records.Span{Session: session},
 		records.Visitor{Step: func(s *records.Step) error {
-			if visit(s.Market, s.Events); o.r.loop.Stopping() {
+			visit(s.Market, s.Events)
+			if o.r.loop.Stopping() {
 				return admin.ErrStopping
 			}
 			return nil

@@ -189,14 +189,16 @@ func (r *Replica) openPorts() (err error) {
 	}
 	r.outbox.WakeFeed = r.entry.WakeFeed
 	r.outbox.Feed.PassOn(r.outbox.WakeFeed)
-	if r.feed, err = publish.Open(r.forFeed(), r.servedFeed()); err != nil {
+	r.feed, err = publish.Open(r.forFeed(), r.servedFeed())
+	if err != nil {
 		return err
 	}
 	r.outbox.FeedBegun = func() { r.feed.Begin(r.servedFeed()) }
 	r.members.mu.Lock() // membersChanged uses peers
 	r.peers = peers.New(r.forPeers())
 	r.members.mu.Unlock()
-	if r.http, err = httpapi.Listen(r.forHTTP()); err != nil {
+	r.http, err = httpapi.Listen(r.forHTTP())
+	if err != nil {
 		return err
 	}
 	r.peers.OpenSecret()
@@ -283,7 +285,8 @@ func (r *Replica) read(f func()) bool {
 	seen, out := uint64(0), true
 	running := r.do(func() {
 		f()
-		if out = r.outbox.HeldEntries() == 0; !out {
+		out = r.outbox.HeldEntries() == 0
+		if !out {
 			seen = r.loop.Progress().Applied.Index
 		}
 	})

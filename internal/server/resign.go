@@ -60,7 +60,8 @@ func (r *Replica) handOver() (s consensus.Status, err error) {
 	s.Role = consensus.Follower
 	r.do(func() {
 		n := r.loop.Node()
-		if s = n.Status(); s.Role == consensus.Leader && s.Successor == 0 {
+		s = n.Status()
+		if s.Role == consensus.Leader && s.Successor == 0 {
 			err = n.HandOver(0)
 		}
 	})

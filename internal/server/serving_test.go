@@ -41,7 +41,10 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 	if c.leader() != 1 {
 		c.handOver(1)
 	}
-	trade(func() bool { c.stopped[1] = c.all[1].Waiting() > 0; return c.stopped[1] })
+	trade(func() bool {
+		c.stopped[1] = c.all[1].Waiting() > 0
+		return c.stopped[1]
+	})
 	c.await("another replica leads", func() bool { return c.leader() != 0 })
 	c.stopped[1] = false
 	for _, p := range clients {
@@ -73,7 +76,8 @@ func TestOnlyTheClientsOfADeadLeaderMove(t *testing.T) {
 	a, b := c.logOn(1, "A", 1), c.logOn(2, "B", 1)
 	for n := 1; n <= 40; n++ {
 		b.order(strconv.Itoa(n))
-		if c.step(); n == 20 {
+		c.step()
+		if n == 20 {
 			c.crash(1)
 			a = c.dialFIX(3, "A", a.next)
 		}
@@ -94,7 +98,8 @@ func TestALivingFIXConnectionKeepsItsSession(t *testing.T) {
 			owner := c.logOn(2, "A", 1)
 			owner.order("1")
 			wrong := c.dialFIX(3, "A", 3, "553=other")
-			if c.run(10 * time.Millisecond); !wrong.closed || len(wrong.got) > 0 || owner.count("35=1") > 0 {
+			c.run(10 * time.Millisecond)
+			if !wrong.closed || len(wrong.got) > 0 || owner.count("35=1") > 0 {
 				t.Fatalf("wrong credentials got %q, and the owner\n%s", wrong.got, owner)
 			}
 			rival := c.dialFIX(3, "A", logon.number, logon.fields)
@@ -148,7 +153,8 @@ func TestAClientLeavesAStalledReplicaAtOnce(t *testing.T) {
 	c.stopped[2] = false
 	fresh.order("1")
 	fresh.await("150=0", 1)
-	if c.run(20 * time.Millisecond); !old.closed || len(old.values("35")) != 1 || c.market().Orders() != 1 {
+	c.run(20 * time.Millisecond)
+	if !old.closed || len(old.values("35")) != 1 || c.market().Orders() != 1 {
 		t.Errorf("%d orders; the old connection is closed: %v\n%s", c.market().Orders(), old.closed, old)
 	}
 }
@@ -156,7 +162,8 @@ func TestAClientLeavesAStalledReplicaAtOnce(t *testing.T) {
 func TestOneOfTwoLogonsAtOnceIsAccepted(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	both := []*fixPeer{c.dialFIX(2, "A", 1), c.dialFIX(3, "A", 1)}
-	if c.run(20 * time.Millisecond); both[0].count("35=A")+both[1].count("35=A") != 1 {
+	c.run(20 * time.Millisecond)
+	if both[0].count("35=A")+both[1].count("35=A") != 1 {
 		t.Errorf("the connections got\n%s\nand\n%s", both[0], both[1])
 	}
 }
@@ -175,7 +182,8 @@ func TestTheLaterOUCHLoginWins(t *testing.T) {
 	c.await("the old connection is closed", func() bool { return old.closed })
 	c.run(20 * time.Millisecond)
 	fresh.order(2)
-	if fresh.undisturbed(2); c.market().Orders() != 2 {
+	fresh.undisturbed(2)
+	if c.market().Orders() != 2 {
 		t.Errorf("%d orders", c.market().Orders())
 	}
 }
@@ -192,7 +200,8 @@ func TestAReplicaThatLagsAcceptsARightOUCHLogin(t *testing.T) {
 	c.all[3].Hold(false)
 	moved.accepted()
 	wrong := c.dialOUCH(2, next+1)
-	if c.await("a wrong login is closed", func() bool { return wrong.closed }); !bytes.HasSuffix(wrong.got, []byte("JS")) ||
+	c.await("a wrong login is closed", func() bool { return wrong.closed })
+	if !bytes.HasSuffix(wrong.got, []byte("JS")) ||
 		moved.closed {
 		t.Errorf("a number that nobody has sent got %q; the account's connection is closed: %v", wrong.got, moved.closed)
 	}
@@ -209,7 +218,8 @@ func TestADeposedLeaderRefusesNoRightOUCHLogin(t *testing.T) {
 	late := c.dialOUCH(1, c.all[2].LastReport(ouchSession)+1)
 	late.serve()
 	c.stopped[1] = false
-	if c.await("the connection is closed", func() bool { return late.closed }); len(late.got) > 0 {
+	c.await("the connection is closed", func() bool { return late.closed })
+	if len(late.got) > 0 {
 		t.Errorf("the login got %q", late.got)
 	}
 }
@@ -260,7 +270,10 @@ func TestALogonThatIsCheckedAtAFollowerIsNoAbsence(t *testing.T) {
 	a.venue.Hangup()
 	c.run(virtualGrace - 200*time.Millisecond)
 	wrong := c.dialFIX(2, "A", a.next, "553=other")
-	c.check = func() { c.run(time.Second); c.check = func() {} }
+	c.check = func() {
+		c.run(time.Second)
+		c.check = func() {}
+	}
 	c.await("the wrong Logon is refused", func() bool { return wrong.closed })
 	if took := c.await("the order is cancelled", func() bool { return c.market().Resting() == 0 }); took > 100*time.Millisecond {
 		t.Errorf("cancelled %v after the check", took)
@@ -281,7 +294,8 @@ func TestAReplicaThatIsCutOffSendsItsClientsAway(t *testing.T) {
 	}
 	c.net.HealAll()
 	c.await("it serves again", c.all[3].Serving)
-	if c.logOn(3, "A", 2); c.market().Orders() != 0 {
+	c.logOn(3, "A", 2)
+	if c.market().Orders() != 0 {
 		t.Error("an order of the closed connection was taken")
 	}
 }
@@ -308,7 +322,8 @@ func TestAReplicaThatNeedsAStateClosesItsConnections(t *testing.T) {
 	c.await("the Heartbeats are decided", func() bool { return c.market().Session(2).NextIn == uint64(b.next) })
 	c.stopped[3] = false
 	c.await("it wants a state", c.all[3].WantsState)
-	if c.run(time.Millisecond); !a.closed || c.all[3].Serving() {
+	c.run(time.Millisecond)
+	if !a.closed || c.all[3].Serving() {
 		t.Fatalf("the connection is closed: %v; the replica serves: %v", a.closed, c.all[3].Serving())
 	}
 	var state bytes.Buffer
@@ -333,7 +348,8 @@ func TestALeaderKeepsItsClientsWhenTheRulesAreRaised(t *testing.T) {
 	for n := 1; n <= 200; n++ {
 		a.order(strconv.Itoa(n))
 		o.order(n)
-		switch c.step(); n {
+		c.step()
+		switch n {
 		case 20:
 			c.propose(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()})
 		case 150:
@@ -342,7 +358,8 @@ func TestALeaderKeepsItsClientsWhenTheRulesAreRaised(t *testing.T) {
 	}
 	c.run(2*virtualGrace + time.Second)
 	a.undisturbed(200)
-	if o.undisturbed(200); c.market().GatewayOf(1) != 1 || !c.all[3].Serving() {
+	o.undisturbed(200)
+	if c.market().GatewayOf(1) != 1 || !c.all[3].Serving() {
 		t.Errorf("the session is at gateway %d; replica 3 serves: %v", c.market().GatewayOf(1), c.all[3].Serving())
 	}
 }
@@ -394,7 +411,8 @@ func TestAnOldIDIsRefusedAtAFollower(t *testing.T) {
 			a.order("new")
 			c.run(10 * time.Millisecond)
 			c.all[3].Hold(false)
-			if a.await("11=new", 1); a.count("103=6") != 1 || a.count("150=0") != 2 {
+			a.await("11=new", 1)
+			if a.count("103=6") != 1 || a.count("150=0") != 2 {
 				t.Errorf("the used id is to be rejected, and the new one accepted:\n%s", a)
 			}
 		})
@@ -412,7 +430,8 @@ func TestOrdersThatMeetTheNewDayAreLookedUpInIt(t *testing.T) {
 	c.run(10 * time.Millisecond)
 	c.all[1].Hold(false)
 	c.all[3].Hold(false)
-	if a.await("11=used", 4); strings.Join(a.values("150"), "") != "04I0" {
+	a.await("11=used", 4)
+	if strings.Join(a.values("150"), "") != "04I0" {
 		t.Errorf("yesterday's order is to be reported when it is resent, and its id is free today:\n%s", a)
 	}
 }
@@ -431,7 +450,8 @@ func TestTheExchangeEndsConnectionsAtAFollower(t *testing.T) {
 	c.logOn(3, "B", 1).order("1")
 	o = c.logIn(3, 1)
 	o.order(1)
-	if o.undisturbed(1); c.market().Resting() != 2 {
+	o.undisturbed(1)
+	if c.market().Resting() != 2 {
 		t.Errorf("%d orders rest on the new day", c.market().Resting())
 	}
 }
@@ -443,7 +463,8 @@ func TestAReaderOfAFollowersStateGivesWayToItsClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	elsewhere.order("1")
-	if elsewhere.undisturbed(1); loop.Needed() {
+	elsewhere.undisturbed(1)
+	if loop.Needed() {
 		t.Error("the reader has to give up for another replica's client")
 	}
 	here.order("1")
@@ -466,7 +487,8 @@ func TestAFollowerAnswersAllKindsOfRequests(t *testing.T) {
 	a.await("35=X", 1)
 	copies.await("150=F", 2)
 	a.send("2", "7=2|16=2")
-	if a.await("11=1", 4); a.count("43=Y") != 1 || a.closed || copies.closed {
+	a.await("11=1", 4)
+	if a.count("43=Y") != 1 || a.closed || copies.closed {
 		t.Errorf("one report is to be resent:\n%s", a)
 	}
 }
@@ -490,7 +512,8 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 			c.run(10 * time.Millisecond)
 			a = c.dialFIX(3, "A", 1, "141=Y|553=user")
 			a.await("35=A", 1)
-			if c.run(10 * time.Millisecond); a.count("150=4") != again {
+			c.run(10 * time.Millisecond)
+			if a.count("150=4") != again {
 				t.Errorf("the cancel is to come %d times after the reset:\n%s", again, a)
 			}
 		})
@@ -511,7 +534,8 @@ func TestALogonThatWasGivenUpDoesNotDisturbTheNextOne(t *testing.T) {
 	c.run(2 * time.Second)
 	second.order("1")
 	second.await("150=0", 1)
-	if second.undisturbed(1); second.count("35=1") != 0 || len(first.got) != 0 {
+	second.undisturbed(1)
+	if second.count("35=1") != 0 || len(first.got) != 0 {
 		t.Errorf("the first connection got %s, the second %s", first, second)
 	}
 }

@@ -164,7 +164,8 @@ func (s *source) check(t *testing.T, took *staged) {
 		for number := first; number <= end; number++ {
 			var a, b [1]book.Event
 			took.Outbox.Reports.Read(session, number, a[:])
-			if s.r.outbox.Reports.Read(session, number, b[:]); b[0].OutSeq == number {
+			s.r.outbox.Reports.Read(session, number, b[:])
+			if b[0].OutSeq == number {
 				compared++
 				if a != b {
 					t.Fatalf("session %d: report %d is %+v, the source's is %+v", session, number, a, b)

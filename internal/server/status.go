@@ -39,7 +39,8 @@ func (r *Replica) publishStatus(now int64) {
 		if m.SessionRetired(uint16(i)) || m.Session(uint16(i)).Protocol == book.Web {
 			continue
 		}
-		if sessions++; m.Session(uint16(i)).Connected {
+		sessions++
+		if m.Session(uint16(i)).Connected {
 			connected++
 		}
 	}
@@ -76,7 +77,8 @@ func (r *Replica) publishStatus(now int64) {
 		s.Unbacked = append(s.Unbacked, replicaapi.Unbacked{Currency: u.Currency,
 			Amount: book.Amount{}.Sub(u.Unfunded).String()})
 	}
-	if r.standby.Note(on.Applied.Index, now); kept.Current {
+	r.standby.Note(on.Applied.Index, now)
+	if kept.Current {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
 	s.Card, s.CardProblems = r.loop.Card()

@@ -28,10 +28,12 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 		case in.State == book.StateHalted:
 			counts[len(counts)-1]++
 		default:
-			if counts[s.Phase]++; !s.NeedsOperator {
+			counts[s.Phase]++
+			if !s.NeedsOperator {
 				continue
 			}
-			if c.NeedOperator++; len(c.First) < differencesNamed {
+			c.NeedOperator++
+			if len(c.First) < differencesNamed {
 				c.First = append(c.First, m.InstrumentEntry(number).Name)
 			}
 		}

@@ -25,7 +25,8 @@ func TestFreshStatus(t *testing.T) {
 	if s := r.freshStatus(); s.Resting != 1 {
 		t.Error("the status is from before the question")
 	}
-	if stands = true; r.freshStatus().Resting != 1 {
+	stands = true
+	if r.freshStatus().Resting != 1 {
 		t.Error("a loop that stands still has lost its last status")
 	}
 }

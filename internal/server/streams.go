@@ -90,8 +90,11 @@ func (r *Replica) sendRequests() {
 		var commands []book.Command
 		if len(s.queue) > 0 {
 			commands, s.queue = s.queue[:1], s.queue[1:]
-		} else if commands = r.takeRequest(longestRequest()); len(commands) == 0 {
-			break
+		} else {
+			commands = r.takeRequest(longestRequest())
+			if len(commands) == 0 {
+				break
+			}
 		}
 		s.record = binary.LittleEndian.AppendUint64(append(s.record[:0], recordVersion), r.ids.queue.Mark())
 		for i := range commands {
@@ -211,7 +214,8 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	mark := t.decode(record)
 	commands := t.commands
 	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted.Bug("old ids are not looked for again") {
-		if commands = r.lookAgain(record, commands[len(commands)-1:]); commands == nil {
+		commands = r.lookAgain(record, commands[len(commands)-1:])
+		if commands == nil {
 			return nil
 		}
 	}
@@ -252,7 +256,8 @@ func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []bo
 		return nil
 	}
 	commands := q.Next()
-	if q.Look(); commands != nil {
+	q.Look()
+	if commands != nil {
 		t.gateway = 0
 	}
 	return commands

@@ -78,16 +78,21 @@ func TestMarketDataOverTLS(t *testing.T) {
 	free := func() string { return testnet.Address(t, "127.0.0.1") }
 	*m = config.Member{ID: 1, FIX: m.FIX, ITCH: free(), ITCHTLS: free(), Glimpse: free(), GlimpseTLS: free(), HTTP: free(), HTTPTLS: free()}
 	var err error
-	if d.r.feed, err = publish.Open(d.r.forFeed(), d.r.servedFeed()); err != nil {
+	d.r.feed, err = publish.Open(d.r.forFeed(), d.r.servedFeed())
+	if err != nil {
 		t.Fatal(err)
 	}
 	d.r.loop, d.r.peers = waitingLoop{}, peers.New(d.r.forPeers())
-	if d.r.http, err = httpapi.Listen(d.r.forHTTP()); err != nil {
+	d.r.http, err = httpapi.Listen(d.r.forHTTP())
+	if err != nil {
 		t.Fatal(err)
 	}
 	d.r.feed.Serve()
 	d.r.http.Serve(d.r.loop)
-	t.Cleanup(func() { d.r.http.Close(); d.r.feed.Close() })
+	t.Cleanup(func() {
+		d.r.http.Close()
+		d.r.feed.Close()
+	})
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
 	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.Feed.Next() - 1, Time: time.Now().UnixNano()})
@@ -98,7 +103,10 @@ func TestMarketDataOverTLS(t *testing.T) {
 	next := d.r.outbox.Feed.Next()
 	last := uint64(0)
 	soup := client.Soup{Addresses: []string{m.ITCHTLS}, TLS: trusting}
-	if err := soup.Run(ctx, func(number uint64, _ []byte) error { last = number; return nil }); err != nil || last+1 != next {
+	if err := soup.Run(ctx, func(number uint64, _ []byte) error {
+		last = number
+		return nil
+	}); err != nil || last+1 != next {
 		t.Errorf("the feed over TLS: up to message %d of %d: %v", last, next-1, err)
 	}
 	snapshot := client.Snapshot{Addresses: []string{m.GlimpseTLS}, TLS: trusting}

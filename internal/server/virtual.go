@@ -111,7 +111,8 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	if c.Executes != nil {
 		app = journaled{r, c.Executes}
 	}
-	if v.loop, err = replica.Embed(on, app, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true }); err != nil {
+	v.loop, err = replica.Embed(on, app, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true })
+	if err != nil {
 		return nil, err
 	}
 	r.loop, r.streams = v.loop, v.loop.Streams()
@@ -302,7 +303,10 @@ func (o calledReplica) NewRequest() uint64 {
 }
 
 func (o calledReplica) Edit() (admin.Editor, error) {
-	e, err := o.r.leader.Edit(func(f func()) bool { f(); return true }, o.NewRequest)
+	e, err := o.r.leader.Edit(func(f func()) bool {
+		f()
+		return true
+	}, o.NewRequest)
 	return calledEditor{e}, err
 }
 

@@ -65,13 +65,17 @@ func newVirtualCluster(t *testing.T, serve [3]string, change ...func(*VirtualCon
 		vc := VirtualConfig{
 			Config: cfg, Provider: c.net.Provider(rdmaio.NodeID(id), 1), Incarnation: 1, Newest: true, Log: zerolog.Nop(),
 			Limits:    book.Limits{Orders: 1 << 12, ClientIDs: 1 << 14, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 8},
-			Monotonic: c.net.Now, Wall: c.wall, Check: func() bool { c.check(); return true },
+			Monotonic: c.net.Now, Wall: c.wall, Check: func() bool {
+				c.check()
+				return true
+			},
 		}
 		for _, f := range change {
 			f(&vc)
 		}
 		var err error
-		if c.all[id], err = OpenVirtual(vc); err != nil {
+		c.all[id], err = OpenVirtual(vc)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -172,15 +176,22 @@ type connection struct {
 func (c *virtualCluster) connect(at int, protocol book.Protocol) *connection {
 	c.t.Helper()
 	p := &connection{at: at}
-	if p.venue = c.all[at].Connect(protocol, p); p.venue == nil {
+	p.venue = c.all[at].Connect(protocol, p)
+	if p.venue == nil {
 		c.t.Fatalf("replica %d refuses the connection", at)
 	}
 	c.peers = append(c.peers, p)
 	return p
 }
 
-func (p *connection) Write(b []byte) (int, error)      { p.got = append(p.got, b...); return len(b), nil }
-func (p *connection) Close() error                     { p.closed = true; return nil }
+func (p *connection) Write(b []byte) (int, error) {
+	p.got = append(p.got, b...)
+	return len(b), nil
+}
+func (p *connection) Close() error {
+	p.closed = true
+	return nil
+}
 func (p *connection) HungUp() bool                     { return p.hungUp }
 func (p *connection) RemoteAddr() net.Addr             { return nil }
 func (p *connection) LocalAddr() net.Addr              { return nil }
@@ -308,7 +319,8 @@ func (c *virtualCluster) logIn(at int, number uint64) *ouchPeer {
 
 func (p *ouchPeer) accepted() {
 	p.c.t.Helper()
-	if p.c.await("the login is answered", func() bool { return len(p.got) > 2 || p.closed }); p.closed ||
+	p.c.await("the login is answered", func() bool { return len(p.got) > 2 || p.closed })
+	if p.closed ||
 		p.got[2] != byte(soupbin.LoginAccepted) {
 		p.c.t.Fatalf("the login at replica %d got %q", p.at, p.got)
 	}
@@ -326,7 +338,8 @@ func (p *ouchPeer) orders() (all []string) {
 	for rest := p.got; len(rest) > 0; {
 		packet, n, _ := soupbin.Next(rest, math.MaxUint16)
 		var r ouch.Report
-		if rest = rest[n:]; packet.Type == soupbin.Sequenced && r.Parse(packet.Payload) == nil && r.Type == ouch.Accepted {
+		rest = rest[n:]
+		if packet.Type == soupbin.Sequenced && r.Parse(packet.Payload) == nil && r.Type == ouch.Accepted {
 			all = append(all, fmt.Sprint(r.UserRefNum))
 		}
 	}

@@ -179,13 +179,15 @@ func (s *contest) play() {
 		}
 		session, _ := s.market().SessionByName(from.name + ">EX")
 		for s.market().Session(session).NextIn < uint64(from.next) && s.fault == "" {
-			if s.turn(); from.closed {
+			s.turn()
+			if from.closed {
 				s.t.Fatalf("%v: %s is disconnected", s.plan, from.name)
 			}
 		}
 	}
 	for until, turns := s.applied.pieces+300, 0; s.fault == "" && s.applied.pieces < until; turns++ {
-		if s.turn(); turns > 20 && s.market().Unfinished() == 0 {
+		s.turn()
+		if turns > 20 && s.market().Unfinished() == 0 {
 			return
 		}
 	}
@@ -213,7 +215,8 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 			plan.bursts[r.IntN(len(plan.bursts))] = randomBurst()
 		}
 		s := newContest(t, plan)
-		if s.play(); s.fault != "" {
+		s.play()
+		if s.fault != "" {
 			return fmt.Errorf("plan %d, %v: %s", n, plan, s.fault)
 		}
 		for i, figure := range [2]int{s.most["ABC"].pieces, s.most["DEF"].commands} {

@@ -130,7 +130,8 @@ func (a *access) member(from netip.Addr) bool {
 	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
 	// A known member waits only for its own name: that of a member which is away may take long.
 	if i := slices.IndexFunc(members, has); i >= 0 {
-		if names.Refresh(members[i : i+1]); has(members[i]) {
+		names.Refresh(members[i : i+1])
+		if has(members[i]) {
 			return true
 		}
 	}

@@ -119,7 +119,8 @@ func TestAccessTable(t *testing.T) {
 			want("a hash for a member", status(h.handle, asked("GET", "/v1/hash?index=99999", "192.0.2.1", member)), 404)
 			for from, told := range map[string]bool{stranger: false, member: true} {
 				c := asked("GET", "/page/replica", "192.0.2.1", from)
-				if h.handle(c); strings.Contains(string(c.Response.Body()), "role") != told {
+				h.handle(c)
+				if strings.Contains(string(c.Response.Body()), "role") != told {
 					t.Errorf("the page of %s gets %s", from, c.Response.Body())
 				}
 			}
@@ -127,7 +128,8 @@ func TestAccessTable(t *testing.T) {
 		"http_public": func(t *testing.T) {
 			// its routes: TestAdministrationClosedOnHTTP of cmd/exchange
 			c := asked("GET", "/page/replica", "127.0.0.1", "127.0.0.1")
-			if h.public(ports.PublicPage)(c); strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
+			h.public(ports.PublicPage)(c)
+			if strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
 				t.Errorf("the page gets %s", c.Response.Body())
 			}
 			if plain(func(c *config.Config) { c.Members[0].HTTPPublic = away }) {
@@ -137,7 +139,8 @@ func TestAccessTable(t *testing.T) {
 		"/orders": func(t *testing.T) {
 			// keys and their rights: TestRefusedRequests of internal/gateway/web
 			c := asked("GET", "/orders", "192.0.2.1", "198.51.100.7")
-			if h.handle(c); !strings.Contains(string(c.Response.Body()), "TLS is required") {
+			h.handle(c)
+			if !strings.Contains(string(c.Response.Body()), "TLS is required") {
 				t.Errorf("another host gets %s", c.Response.Body())
 			}
 		},
@@ -164,7 +167,8 @@ func TestAccessTable(t *testing.T) {
 				if err := c.Check(); err == nil || !strings.Contains(err.Error(), "take a replica's place") {
 					t.Errorf("without TLS on the network: %v", err)
 				}
-				if set(true)(&c); c.Check() != nil {
+				set(true)(&c)
+				if c.Check() != nil {
 					t.Error("allow_plain allows it")
 				}
 			}
@@ -261,7 +265,8 @@ func TestProfilerRefusesAProxy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer.Body.Close(); answer.StatusCode != want {
+		answer.Body.Close()
+		if answer.StatusCode != want {
 			t.Errorf("with %s: %s", header, answer.Status)
 		}
 	}

@@ -65,7 +65,8 @@ func TestTheServerKeepsToItsDescription(t *testing.T) {
 		post, changes := methods["post"]
 		if !changes {
 			c := asked("GET", path, "localhost", "127.0.0.1")
-			if h.handle(c); c.Response.StatusCode() != 200 || string(roleFor([]byte(path))) != methods["get"].Role {
+			h.handle(c)
+			if c.Response.StatusCode() != 200 || string(roleFor([]byte(path))) != methods["get"].Role {
 				t.Errorf("GET %s: %d", path, c.Response.StatusCode())
 			}
 			continue

@@ -33,7 +33,8 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 	case healthPath:
 		problem, fine = h.r.stuck(replica.Now()), "ok"
 	case readyPath:
-		if problem, fine = h.r.ready(role == "leader"); role == "gateway" {
+		problem, fine = h.r.ready(role == "leader")
+		if role == "gateway" {
 			problem, fine = h.r.takesConnections(problem), "takes FIX and OUCH connections"
 		} else if !roles {
 			fine = "ready"

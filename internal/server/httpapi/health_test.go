@@ -21,7 +21,8 @@ func TestThePublicPortDoesNotSayWhyAReplicaIsNotReady(t *testing.T) {
 	h.r.loop = inMajority{}
 	for port, want := range map[*ports.Page]string{&ports.PlainPage: "starting\n", &ports.PublicPage: "not ready\n"} {
 		c := asked("GET", readyPath, "venue.example", "127.0.0.1")
-		if h.public(*port)(c); c.Response.StatusCode() != 503 || string(c.Response.Body()) != want {
+		h.public(*port)(c)
+		if c.Response.StatusCode() != 503 || string(c.Response.Body()) != want {
 			t.Errorf("%d %q, want %q", c.Response.StatusCode(), c.Response.Body(), want)
 		}
 	}

@@ -47,13 +47,15 @@ func checkRequestsOfHosts(t *testing.T) (wrong error) {
 		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&proof=right", closed: true, status: 403},
 	} {
 		q := asked("GET", c.uri, "192.0.2.1", c.from)
-		if q.Request.Header.Set(replica.ClusterHeader, c.meant); c.proxy != "" {
+		q.Request.Header.Set(replica.ClusterHeader, c.meant)
+		if c.proxy != "" {
 			q.Request.Header.Set("X-Forwarded-For", c.proxy)
 		}
 		if c.closed {
 			r.Config.Access.HTTPAdministration = config.AdministrationNone
 		}
-		if h.forCluster("http", h.handle)(q); q.Response.StatusCode() != c.status {
+		h.forCluster("http", h.handle)(q)
+		if q.Response.StatusCode() != c.status {
 			wrong = errors.Join(wrong, fmt.Errorf("%+v: status %d", c, q.Response.StatusCode()))
 		}
 		q.Response.Body() // the answer's writer ends

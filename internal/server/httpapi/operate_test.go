@@ -14,7 +14,8 @@ func TestWhatOperatorsMistype(t *testing.T) {
 	h := startingServer()
 	for _, path := range []string{"/v1/switchover?to=two", "/v1/switchover?to=-1", "/v1/switchover?to=9", "/v1/switchover?to=257", "/v1/new-day?reset=perhaps", "/v1/new-day?reset"} {
 		c := asked("POST", path, "localhost", "127.0.0.1")
-		if h.handle(c); c.Response.StatusCode() != fasthttp.StatusBadRequest {
+		h.handle(c)
+		if c.Response.StatusCode() != fasthttp.StatusBadRequest {
 			t.Errorf("%s: %d %s", path, c.Response.StatusCode(), c.Response.Body())
 		}
 	}

@@ -25,7 +25,10 @@ import (
 // atOnce is a loop that runs each function in the caller's goroutine.
 type atOnce struct{ Loop }
 
-func (atOnce) Do(f func()) bool { f(); return true }
+func (atOnce) Do(f func()) bool {
+	f()
+	return true
+}
 
 // calendarMarket is a market with the instrument ABC, which is led through its calendar.
 type calendarMarket struct {
@@ -108,7 +111,8 @@ func TestTheEndOfACallPhase(t *testing.T) {
 		h := startingServer()
 		m := newCalendarMarket(t, h, c.calendar)
 		m.tick(moment(c.now), true)
-		if m.apply(c.then...); c.asked != "" {
+		m.apply(c.then...)
+		if c.asked != "" {
 			m.tick(moment(c.asked), false)
 		}
 		end := moment(c.want)
@@ -116,7 +120,8 @@ func TestTheEndOfACallPhase(t *testing.T) {
 			t.Errorf("%s: %+v ends at %v; want %v", c.name, got, time.UnixMilli(got.Earliest).UTC(), end)
 		}
 		for now := moment(c.now); !now.After(end); now = now.Add(10 * time.Second) {
-			if m.tick(now, true); m.PhaseStatus(1).Phase.IsCall() != now.Before(end) {
+			m.tick(now, true)
+			if m.PhaseStatus(1).Phase.IsCall() != now.Before(end) {
 				t.Fatalf("%s: at %v the phase is %v", c.name, now, m.PhaseStatus(1).Phase)
 			}
 		}
@@ -124,7 +129,8 @@ func TestTheEndOfACallPhase(t *testing.T) {
 			t.Errorf("%s: after the auction: %+v", c.name, got)
 		}
 		unknown := asked("GET", "/page/call?symbol=NONE", "localhost", "127.0.0.1")
-		if h.handle(unknown); unknown.Response.StatusCode() != fasthttp.StatusNotFound {
+		h.handle(unknown)
+		if unknown.Response.StatusCode() != fasthttp.StatusNotFound {
 			t.Errorf("an unknown symbol: %s", unknown.Response.Body())
 		}
 	}

@@ -10,7 +10,8 @@ import (
 
 func TestPlantedBugsOfIdentityAreFound(t *testing.T) {
 	defer planted.Plant("")
-	if planted.Plant("a command for another cluster is carried out"); checkRequestsOfHosts(t) == nil {
+	planted.Plant("a command for another cluster is carried out")
+	if checkRequestsOfHosts(t) == nil {
 		t.Error("not found")
 	}
 }

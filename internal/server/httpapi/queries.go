@@ -72,7 +72,8 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 	pause := queryPause
 	for until := time.Now().Add(queryTimeout); ; pause *= 2 {
 		whole, lasting := false, false
-		if whole, lasting, err = q.tryRead(first, f); whole || lasting {
+		whole, lasting, err = q.tryRead(first, f)
+		if whole || lasting {
 			return err
 		}
 		if time.Now().Add(pause).After(until) {

@@ -67,7 +67,8 @@ func (e *Editor) Close() { e.l.editing.Unlock() }
 func (e *Editor) Look(f func(*book.Market)) (err error) {
 	err = admin.ErrStopping
 	e.do(func() {
-		if err = admin.ErrUndecided; e.l.editor == e {
+		err = admin.ErrUndecided
+		if e.l.editor == e {
 			err = nil
 			f(e.l.r.Market())
 		}

@@ -42,7 +42,8 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	}
 	l.r.Peers().AssumeNewest()
 	if lacksCover && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
-		if l.warnOfCover("the market stays closed"); now-f.askedAt >= askEvery {
+		l.warnOfCover("the market stays closed")
+		if now-f.askedAt >= askEvery {
 			f.answered = nil
 		}
 		return true

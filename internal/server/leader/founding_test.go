@@ -27,7 +27,8 @@ func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
 	a.r.NewestRules, a.r.Peers = false, func() *peers.Monitor { return monitor }
 	for leadership := range 2 {
 		for a.Begin(); !a.founding.warned; time.Sleep(time.Millisecond) {
-			if a.turn(); a.Ready() {
+			a.turn()
+			if a.Ready() {
 				t.Fatalf("leader %d opens the market under the rules %d", leadership, a.market.Behaviour())
 			}
 		}

@@ -225,7 +225,8 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 			l.outage.cancels = nil // the gateways time the graces
 		}
 	case book.NewDay:
-		if l.changesDay = false; l.active {
+		l.changesDay = false
+		if l.active {
 			l.FollowSchedule()
 		}
 	case book.RecordPart, book.ListInstrument:

@@ -65,7 +65,8 @@ func (a *alone) turn() (c book.Command, proposed bool) {
 func (a *alone) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	for turns := 0; !done(); turns++ {
-		if a.turn(); turns == 900 { // less than the second after which a Tick comes anyway
+		a.turn()
+		if turns == 900 { // less than the second after which a Tick comes anyway
 			t.Fatalf("waited in vain until %s", what)
 		}
 	}

@@ -49,7 +49,8 @@ type calendarSource struct {
 // update follows the market's schedule and its day.
 func (c *calendar) update(l *Leader) (changed bool) {
 	of := calendarSource{began: l.r.Market().DayBegan()}
-	if of.Schedule, of.since, of.decided = l.r.Market().Schedule(); !of.decided {
+	of.Schedule, of.since, of.decided = l.r.Market().Schedule()
+	if !of.decided {
 		plan, _ := l.planOfMajority()
 		of.Schedule = plan.Schedule
 	}

@@ -62,7 +62,8 @@ func (l *Leader) returnFromOutage() bool {
 	}
 	slices.SortStableFunc(o.cancels, func(a, b dueCommand) int { return cmp.Compare(a.at, b.at) })
 	o.checked = true
-	if l.queueDueCancels(l.r.Wall()); o.happened {
+	l.queueDueCancels(l.r.Wall())
+	if o.happened {
 		l.holdCalls(min(hold, longestHold))
 	} else {
 		o.cancels = nil // a logon that is being checked may have come in time

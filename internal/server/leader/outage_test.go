@@ -72,10 +72,12 @@ func TestAnOverdueAuctionWaitsForClients(t *testing.T) {
 	a.now = int64(30 * time.Second)
 	a.Begin()
 	waits := int64((a.r.Config.Gateway.ReconnectGrace.D() + cancelGrace) / time.Second)
-	if a.runUntil(30 + waits); a.market.Trades() != 0 {
+	a.runUntil(30 + waits)
+	if a.market.Trades() != 0 {
 		t.Error("the auction has not waited for both graces")
 	}
-	if a.runUntil(32 + waits); a.market.Trades() != 1 {
+	a.runUntil(32 + waits)
+	if a.market.Trades() != 1 {
 		t.Errorf("there is no auction: %+v", a.market.PhaseStatus(1))
 	}
 }
@@ -84,7 +86,8 @@ func TestAChangeOfLeaderDoesNotHoldAnAuction(t *testing.T) {
 	a := inCall(t, opensAt20)
 	a.runUntil(19)
 	a.Begin()
-	if a.runUntil(21); a.market.Trades() != 1 {
+	a.runUntil(21)
+	if a.market.Trades() != 1 {
 		t.Errorf("there is no auction: %+v", a.market.PhaseStatus(1))
 	}
 }
@@ -94,7 +97,8 @@ func TestAnOverdueCancelComesBeforeTheFirstOrder(t *testing.T) {
 	a.apply(book.Command{Kind: book.Disconnect, Session: 1, Epoch: a.market.Session(1).Epoch})
 	a.now += int64(cancelGrace)
 	a.Begin()
-	if a.await(t, "the market opens", a.Ready); a.market.Session(1).OpenOrders != 0 {
+	a.await(t, "the market opens", a.Ready)
+	if a.market.Session(1).OpenOrders != 0 {
 		t.Error("the absent session's order is open")
 	}
 }
@@ -104,7 +108,10 @@ func TestALogonInTimeKeepsItsOrdersAfterAnOutage(t *testing.T) {
 		a := inCall(t, opensAt20)
 		a.apply(book.Command{Kind: book.Disconnect, Session: 1, Epoch: a.market.Session(1).Epoch})
 		due, askedFor := a.now+int64(cancelGrace), int64(0)
-		a.r.TakeOverCancel = func(_ *book.Command, at int64) bool { askedFor = at; return checked }
+		a.r.TakeOverCancel = func(_ *book.Command, at int64) bool {
+			askedFor = at
+			return checked
+		}
 		a.started = a.now + 1 // all replicas have started again
 		a.Begin()
 		a.runUntil(10)

@@ -35,7 +35,8 @@ func (l *Leader) watchPhases(wall int64) {
 	if !l.ready || m.Behaviour() < book.VenueBehaviour {
 		return
 	}
-	if l.FollowSchedule(); l.DayIsChanging() || l.day.holdsOrders(l.r.Wall) {
+	l.FollowSchedule()
+	if l.DayIsChanging() || l.day.holdsOrders(l.r.Wall) {
 		return // the phases that are due belong to the next day
 	}
 	p.looked = wall / phasesEvery
@@ -89,7 +90,8 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 		if awaitsAuctions(m) {
 			return false
 		}
-		switch c.done++; {
+		c.done++
+		switch {
 		case c.done == 1 && late:
 			l.holdCalls(shortestHold)
 		case c.done == 1:

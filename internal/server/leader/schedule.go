@@ -31,7 +31,8 @@ func (l *Leader) watchPlan() {
 		}
 		l.day.plan, fresh = plan.Hash, len(changes) > 0
 	}
-	if l.queue = append(l.queue, changes...); fresh {
+	l.queue = append(l.queue, changes...)
+	if fresh {
 		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority takes effect")
 	}
@@ -51,7 +52,8 @@ func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	if !schedule.IsLocal(wanted.TimeZone) {
 		return record
 	}
-	switch wanted.TimeZone = m.Note(localZoneNote); {
+	wanted.TimeZone = m.Note(localZoneNote)
+	switch {
 	case wanted.TimeZone == "" && schedule.LocalName() == "":
 		return record
 	case wanted.TimeZone == "":

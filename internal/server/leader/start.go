@@ -66,14 +66,18 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 // awaitsFile reports whether the market must stay closed until the leader's own file is followed.
 func (l *Leader) awaitsFile() bool {
 	m := l.r.Market()
-	if l.takesFile = m.Behaviour() >= book.ReferenceBehaviour && !l.r.FileFollowed.Load(); !l.takesFile {
+	l.takesFile = m.Behaviour() >= book.ReferenceBehaviour && !l.r.FileFollowed.Load()
+	if !l.takesFile {
 		return false
 	}
 	file := l.r.UnwatchedFile()
 	if file == nil {
 		return true
 	}
-	state, err := reference.Read(func(f func(*book.Market)) error { f(m); return nil }, l.r.Config.Web.Quote, file.Data)
+	state, err := reference.Read(func(f func(*book.Market)) error {
+		f(m)
+		return nil
+	}, l.r.Config.Web.Quote, file.Data)
 	if err != nil {
 		l.r.Fail(err)
 		return true

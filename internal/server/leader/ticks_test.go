@@ -89,10 +89,12 @@ func TestThePauseIsAsLongAsThePiece(t *testing.T) {
 		p := pieceWatch{stage: proposed, began: 1000}
 		p.tickApplied()
 		p.watch(1000+took, true, false)
-		if p.watch(1000+took+pause-1, true, false); p.stage != pausing {
+		p.watch(1000+took+pause-1, true, false)
+		if p.stage != pausing {
 			t.Errorf("after a piece of %d ns the next one comes before %d ns", took, pause)
 		}
-		if p.watch(1000+took+pause, true, false); p.stage != due {
+		p.watch(1000+took+pause, true, false)
+		if p.stage != due {
 			t.Errorf("after a piece of %d ns the next one is not due after %d ns", took, pause)
 		}
 	}

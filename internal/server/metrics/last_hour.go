@@ -133,7 +133,8 @@ func (c *latencyCounts) percentile(percent uint64) float64 {
 		total += n
 	}
 	for class, n := range c {
-		if below += n; n > 0 && 100*below >= percent*total {
+		below += n
+		if n > 0 && 100*below >= percent*total {
 			return time.Duration(orderBounds[min(class, len(orderBounds)-1)]).Seconds()
 		}
 	}

@@ -36,7 +36,8 @@ func flag(name, means string, is bool, labels ...string) metric {
 func histogram(name, means string, bounds []int64, counts []uint64, sum int64) metric {
 	m := metric{name: name, means: means, value: float64(sum) / 1e9, buckets: map[float64]uint64{}}
 	for class, n := range counts {
-		if m.count += n; class < len(bounds) {
+		m.count += n
+		if class < len(bounds) {
 			m.buckets[float64(bounds[class])/1e9] = m.count
 		}
 	}

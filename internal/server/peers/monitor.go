@@ -173,7 +173,8 @@ func (s *Monitor) compare() {
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if s.answers[m.ID] = ok; ok {
+			s.answers[m.ID] = ok
+			if ok {
 				hashes[m.ID] = h
 			}
 		})

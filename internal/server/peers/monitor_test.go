@@ -112,10 +112,12 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
 	s := monitorOf(&cfg, nil)
-	if s.knows(2, newest); s.KnownByAll() != newest {
+	s.knows(2, newest)
+	if s.KnownByAll() != newest {
 		t.Fatalf("all know version %d, want %d", s.KnownByAll(), newest)
 	}
-	if s.compare(); s.KnownByAll() != 0 {
+	s.compare()
+	if s.KnownByAll() != 0 {
 		t.Errorf("version %d may come into effect", s.KnownByAll())
 	}
 }
@@ -146,11 +148,13 @@ func TestUnknownClocksAreNoAlarm(t *testing.T) {
 	s := monitorOf(&cfg, nil)
 	s.log, s.r.Clock = zerolog.New(&log), NewClock(0)
 	s.r.Clock.set(OwnClock(&cfg), agreed)
-	if s.followClocks(); log.Len() > 0 {
+	s.followClocks()
+	if log.Len() > 0 {
 		t.Errorf("without a clock of a voter: %s", &log)
 	}
 	s.ahead[2] = OwnClock(&cfg) + 10*clocksAgree
-	if s.followClocks(); !strings.Contains(log.String(), "clock differs") {
+	s.followClocks()
+	if !strings.Contains(log.String(), "clock differs") {
 		t.Errorf("with a voter's clock that is 10 s ahead: %s", &log)
 	}
 }

@@ -39,7 +39,8 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 		t.Errorf("all know behaviour %d", known)
 	}
 	s.known[2], s.known[3] = int(book.KnownBehaviour()), int(book.KnownBehaviour())
-	if s.AssumeNewest(); s.KnownByAll() != int(book.KnownBehaviour()) {
+	s.AssumeNewest()
+	if s.KnownByAll() != int(book.KnownBehaviour()) {
 		t.Errorf("a new cluster begins with behaviour %d", s.KnownByAll())
 	}
 }

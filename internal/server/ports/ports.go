@@ -66,7 +66,8 @@ func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 		if strings.HasPrefix(port.Setting, "itch") || strings.HasPrefix(port.Setting, "glimpse") {
 			l = p.Opening.Hold(l) // the HTTP ports hold single requests, because operators use them too
 		}
-		if l = p.limit(port, p.behindProxies(port.Setting, l)); port.TLS != nil {
+		l = p.limit(port, p.behindProxies(port.Setting, l))
+		if port.TLS != nil {
 			l = tls.NewListener(l, port.TLS)
 		}
 		all = append(all, l)

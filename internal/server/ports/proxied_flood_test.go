@@ -65,7 +65,8 @@ func TestIdleClientsGiveWayOverTLSBehindAProxy(t *testing.T) {
 		early := connect()
 		ask(early, "?right")
 		for i := range 3 * most {
-			if connect(); ask(connect(), "") != http.StatusUnauthorized {
+			connect()
+			if ask(connect(), "") != http.StatusUnauthorized {
 				t.Fatalf("%d addresses: client %d gets no answer", addresses, i)
 			}
 		}

@@ -59,7 +59,10 @@ func (t *comparison) start() {
 			asking.Go(func() { t.compare(m) })
 		}
 		asked := make(chan struct{})
-		go func() { asking.Wait(); close(asked) }()
+		go func() {
+			asking.Wait()
+			close(asked)
+		}()
 		select {
 		case <-asked:
 		case <-t.ticker.Stopping(): // the next session does not wait for a lost host
@@ -92,7 +95,8 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Unlock()
 	is, ours := was, uint64(0)
 	if theirs.Session != t.session {
-		if is.strange++; is.strange > strangeAtMost {
+		is.strange++
+		if is.strange > strangeAtMost {
 			is.differs = true
 		}
 	} else {

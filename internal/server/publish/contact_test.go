@@ -29,7 +29,8 @@ func TestContactWithAMajority(t *testing.T) {
 		{"just now", &replicaapi.Status{DecidedAt: 99 * second}, false},
 		{"some time ago", &replicaapi.Status{DecidedAt: 90 * second}, true},
 	} {
-		if status = step.status; (c.lost() != nil) != step.lost {
+		status = step.status
+		if (c.lost() != nil) != step.lost {
 			t.Errorf("%s: %v", step.what, c.lost())
 		}
 	}

@@ -106,7 +106,8 @@ func Open(of Replica, s Session) (*Feed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.requests, err = listenRequests(r.Config, served); err != nil {
+	f.requests, err = listenRequests(r.Config, served)
+	if err != nil {
 		served.close()
 		return nil, err
 	}
@@ -134,7 +135,8 @@ func (f *Feed) Serve() { f.now().serve() }
 func (f *Feed) Start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.started = true; f.closed {
+	f.started = true
+	if f.closed {
 		return nil
 	}
 	return f.now().start()
@@ -144,7 +146,8 @@ func (f *Feed) Start() error {
 func (f *Feed) Begin(s Session) {
 	f.next.Store(&s)
 	f.queueing.Lock()
-	if f.waiting = append(f.waiting, s); len(f.waiting) > sessionsAtMost {
+	f.waiting = append(f.waiting, s)
+	if len(f.waiting) > sessionsAtMost {
 		f.waiting = slices.Delete(f.waiting, 0, 1)
 	}
 	f.queueing.Unlock()
@@ -197,7 +200,8 @@ func (f *Feed) change() {
 	served.requests, served.line.fromFirst = f.requests, complete
 	f.present.Store(served)
 	f.nameSessions()
-	if served.serve(); f.started {
+	served.serve()
+	if f.started {
 		if err := served.start(); err != nil {
 			f.r.Fail(err)
 			return

@@ -52,7 +52,8 @@ func serveDays(t testing.TB, linger time.Duration) *servedDays {
 	}
 	t.Cleanup(days.Close)
 	days.linger = linger
-	if days.Serve(); days.Start() != nil {
+	days.Serve()
+	if days.Start() != nil {
 		t.Fatal("the line does not start")
 	}
 	return &servedDays{Feed: days, t: t, line: cfg.Members[0].Mold, store: days.Store(), day: 1}
@@ -128,7 +129,10 @@ func (d *servedDays) soup(day int, from uint64) (codes string, err error) {
 		NotServedAfter: time.Nanosecond}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	err = s.Run(ctx, func(_ uint64, m []byte) error { codes += string(m[len(m)-1]); return nil })
+	err = s.Run(ctx, func(_ uint64, m []byte) error {
+		codes += string(m[len(m)-1])
+		return nil
+	})
 	return codes, err
 }
 
@@ -149,14 +153,16 @@ func endedSessionsAreServed(t testing.TB) {
 		if p.Session == dayID(2) && ends[dayID(1)] == 0 || p.Session == dayID(3) && ends[dayID(2)] == 0 {
 			t.Fatalf("%s comes before the end of the session before it", p.Session)
 		}
-		if next[p.Session] += uint64(p.Count); p.End {
+		next[p.Session] += uint64(p.Count)
+		if p.End {
 			ends[p.Session]++
 		}
 	}
 	if next[dayID(1)] != 7 || next[dayID(2)] != 2*lineOverlap+4 || ends[dayID(3)] > 0 {
 		t.Errorf("the sessions have come to %v, with the ends %v", next, ends)
 	}
-	if d.awaitDay(); fmt.Sprint(d.answered()) != "[1 2 3]" {
+	d.awaitDay()
+	if fmt.Sprint(d.answered()) != "[1 2 3]" {
 		t.Errorf("requests are answered for the days %v", d.answered())
 	}
 	if codes, err := d.soup(1, 4); codes != "MEC" || err != nil {
@@ -220,7 +226,8 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 		return lost
 	}
 	collect := func(_ uint64, m []byte) error {
-		if codes += string(m[len(m)-1]); strings.HasSuffix(codes, "X") {
+		codes += string(m[len(m)-1])
+		if strings.HasSuffix(codes, "X") {
 			cancel()
 		}
 		return nil

@@ -53,11 +53,13 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 		Heartbeat: cfg.Feed.Heartbeat.D(), AllowNoDestination: true,
 	}}
 	if m.Mold != "" {
-		if l.receivers, err = moldReceivers(m.Mold); err != nil {
+		l.receivers, err = moldReceivers(m.Mold)
+		if err != nil {
 			return nil, fmt.Errorf("member %d: %w", m.ID, err)
 		}
 		l.lookUpReceivers() // start must not wait: the loop calls it
-		if l.place, err = openLinePlace(cfg.Path("line"), name); err != nil {
+		l.place, err = openLinePlace(cfg.Path("line"), name)
+		if err != nil {
 			return nil, err
 		}
 	}

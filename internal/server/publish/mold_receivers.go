@@ -61,7 +61,8 @@ func (l *moldLine) followReceivers(p *moldudp64.Publisher) {
 		if len(away) > 0 && !slices.Equal(away, reported) {
 			l.log.Warn().Strs("names", away).Msg("mold: receivers get no packets until their names resolve")
 		}
-		if reported = away; slices.Equal(now, sendsTo) {
+		reported = away
+		if slices.Equal(now, sendsTo) {
 			continue
 		}
 		if err := p.SetDestinations(now); err != nil {

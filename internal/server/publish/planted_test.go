@@ -20,7 +20,8 @@ func TestPlantedBugsOfSessionsAreFound(t *testing.T) {
 	defer planted.Plant("")
 	planted.Plant("an ended session is not served")
 	found := &failures{TB: t}
-	if endedSessionsAreServed(found); found.count == 0 {
+	endedSessionsAreServed(found)
+	if found.count == 0 {
 		t.Error("not found")
 	}
 }

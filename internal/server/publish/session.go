@@ -71,16 +71,19 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.listeners, err = r.Ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
-		ports.Port{Setting: "itch_tls", Address: m.ITCHTLS, TLS: secure}); err != nil {
+	s.listeners, err = r.Ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
+		ports.Port{Setting: "itch_tls", Address: m.ITCHTLS, TLS: secure})
+	if err != nil {
 		return nil, err
 	}
-	if s.server, err = marketdata.NewServer(store,
-		marketdata.ServerConfig{MaxConnections: cfg.Feed.MaxConnection}); err != nil {
+	s.server, err = marketdata.NewServer(store,
+		marketdata.ServerConfig{MaxConnections: cfg.Feed.MaxConnection})
+	if err != nil {
 		return nil, err
 	}
 	s.server.SetSession(session)
-	if s.line, err = openMoldLine(cfg, m, name, store, r.Log); err != nil {
+	s.line, err = openMoldLine(cfg, m, name, store, r.Log)
+	if err != nil {
 		return nil, err
 	}
 	s.glimpseListeners, err = r.Ports.Listen(ports.Port{Setting: "glimpse", Address: m.Glimpse},

@@ -43,7 +43,8 @@ func (t *Ticker) StartWhile(every time.Duration, f func() bool) {
 
 // Stop waits until the function has returned. It is called once.
 func (t *Ticker) Stop() {
-	if t.begun.Do(func() {}); t.done != nil {
+	t.begun.Do(func() {})
+	if t.done != nil {
 		close(t.done)
 		t.running.Wait()
 	}
