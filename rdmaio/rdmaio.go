@@ -2,21 +2,22 @@ package rdmaio
 
 import "errors"
 
-// NodeID names one process of the group, 1..MaxNodes. Zero names nobody.
+// NodeID identifies a process of the cluster. Valid ids are 1 to MaxNodes, and 0 means no process.
 type NodeID uint8
 
-// MaxNodes bounds the group.
+// MaxNodes is the highest NodeID, and so the largest number of processes in a cluster.
 const MaxNodes = 16
 
-// PD numbers a protection domain. A provider holds at most one remotely reachable region in each,
-// and a queue pair belongs to exactly one: through it the peer reaches that region of ours and no
-// other.
+// PD identifies a protection domain. A Provider has at most one region in each domain. A queue pair
+// belongs to exactly one domain, and through that pair the peer can access only the region of that
+// domain.
 type PD uint8
 
-// MaxPDs bounds the protection domains of one provider.
+// MaxPDs is the number of protection domains that a Provider can have.
 const MaxPDs = 4
 
-// Access says what the PEER of a queue pair may do to OUR region through that pair.
+// Access is the set of permissions that the peer of a queue pair has for this process's region. It
+// does not say what this process may do to the peer's region.
 type Access uint8
 
 const (
@@ -26,7 +27,7 @@ const (
 	RemoteWrite
 )
 
-// Opcode is what a work request asks for.
+// Opcode is the operation of a work request: Write or Read.
 type Opcode uint8
 
 const (
@@ -36,49 +37,53 @@ const (
 	Read
 )
 
-// WorkRequest is one one-sided operation. The zero Flags ask for a completion; see Unsignaled.
+// WorkRequest is one WRITE or READ of a peer's region.
 type WorkRequest struct {
-	// ID comes back in the completion. The provider gives it no meaning.
+	// ID is chosen by the caller, and is returned in the completion. The transport does not
+	// interpret it.
 	ID uint64
 	// Opcode is Write or Read.
 	Opcode Opcode
-	// Flags is zero or Unsignaled.
+	// Flags is 0, which asks for a completion, or Unsignaled.
 	Flags SendFlags
-	// RemoteOffset is the first byte in the peer's region.
+	// RemoteOffset is the offset in the peer's region at which the WRITE or READ begins.
 	RemoteOffset uint64
-	// Local is the source of a Write or the destination of a Read. It must lie in memory that this
-	// provider gave out (MemoryRegion.Bytes or AllocLocal), or, for a Write, be no longer than
-	// MaxInline. It belongs to the provider from PostSend until the completion; an inline Write is
-	// copied before PostSend returns.
+	// Local is the source of a Write or the destination of a Read. It must lie in memory from this
+	// Provider (MemoryRegion.Bytes or AllocLocal), and the caller must not use it from PostSend
+	// until the completion. As an exception, a Write of at most MaxInline bytes may come from any
+	// other memory. Such an inline Write is copied before PostSend returns.
 	Local []byte
 }
 
 // SendFlags modify a work request.
 type SendFlags uint8
 
-// Unsignaled asks for no completion on success. A failure is always completed. Unsignaled requests
-// still occupy a place in the send queue until a later signaled one of the same pair completes.
+// Unsignaled asks for no completion if the request succeeds. A request that fails always gets a
+// completion. An unsignaled request keeps its slot in the send queue until a later signaled request
+// of the same pair completes.
 const Unsignaled SendFlags = 1
 
-// MaxInline is how long a Write may be, in bytes, when Local does not lie in the provider's memory.
+// MaxInline is the maximum length in bytes of a Write whose Local does not lie in memory from the
+// Provider.
 const MaxInline = 64
 
-// Status is the outcome of a work request, in the verbs' words.
+// Status is the outcome of a work request. The names follow libibverbs.
 type Status uint8
 
 const (
-	// Success: a Write has been placed in the peer's memory in full, a Read has filled Local in
-	// full.
+	// Success means that all bytes of a Write are in the peer's memory, or that a Read has filled
+	// all of Local.
 	Success Status = iota
-	// RemoteAccessError: the peer's owner does not allow it (no such right, or outside the region).
-	// The pair is in StateError. Nothing of the request was placed after the revocation returned at
-	// the owner.
+	// RemoteAccessError means that the peer refused the request, because the permission is missing
+	// or the range is outside the region. The pair is then in StateError. If the peer revoked the
+	// permission, no byte of the request was written after its ModifyAccess returned.
 	RemoteAccessError
-	// RetryExceeded: the peer is dead or cannot be reached. Whether the request took effect is
-	// unknown.
+	// RetryExceeded means that the peer is dead or cannot be reached. It is unknown whether the
+	// request took effect.
 	RetryExceeded
-	// Flushed: the pair was in StateError already, or went there before this request was tried. No
-	// effect, or, if it was in flight when the pair failed, unknown.
+	// Flushed means that the request was dropped because the pair failed or was reset. A request
+	// that had not been sent had no effect. For a request that was in flight, the effect is
+	// unknown.
 	Flushed
 )
 
@@ -95,13 +100,13 @@ type Completion struct {
 type QPState uint8
 
 const (
-	// StateInit: created or Reset, the peer's end has not been met yet. PostSend returns
-	// ErrNotReady.
+	// StateInit means that the pair is new or was reset, and is not yet connected to the peer's
+	// end. PostSend returns ErrNotReady.
 	StateInit QPState = iota
-	// StateReady: ready to send (the verbs' RTS).
+	// StateReady means that requests can be posted. libibverbs calls this state RTS.
 	StateReady
-	// StateError: a request failed, or the peer died. Everything posted is flushed. Reset is the
-	// only way out.
+	// StateError means that a request or the connection failed, or that the peer died. All
+	// outstanding requests are flushed. Only Reset leaves this state.
 	StateError
 )
 
@@ -109,116 +114,124 @@ const (
 type EventKind uint8
 
 const (
-	// PeerUp: the peer's process, with a new incarnation, can be reached. Pairs in StateInit to it
-	// become ready by themselves; pairs in StateError need a Reset first.
+	// PeerUp means that a new incarnation of the peer can be reached. Pairs to the peer that are in
+	// StateInit become ready by themselves. Pairs in StateError need a Reset first.
 	PeerUp EventKind = 1 + iota
-	// PeerDown: the peer's process is KNOWN to be dead (told by the operating system), so it will
-	// never write again. All pairs to it are in StateError. A peer that merely does not answer
-	// raises no event.
+	// PeerDown means that the peer's process is known to be dead, for example from the operating
+	// system, so it will never write again. The pairs that were connected to it are in StateError.
+	// A peer that only stops answering causes no event.
 	PeerDown
 )
 
-// AsyncEvent tells of a peer, apart from any work request.
+// AsyncEvent reports the start or the death of a peer. It does not belong to any work request.
 type AsyncEvent struct {
 	Kind        EventKind
 	Peer        NodeID
 	Incarnation uint64
 }
 
-// Errors of the calls below. Outcomes of work requests are Statuses, not errors.
+// The methods of the interfaces below return these errors. The outcome of a posted work request is
+// a Status, not an error.
 var (
-	// ErrNotReady: the queue pair is not in StateReady.
+	// ErrNotReady means that the queue pair is not in StateReady, or that ModifyAccess has no live
+	// peer to grant a permission to.
 	ErrNotReady = errors.New("rdmaio: queue pair not ready")
-	// ErrQueueFull: the send queue or the completion queue has no room; poll completions and post
-	// again.
+	// ErrQueueFull means that the send queue or the completion queue has no room. Poll for
+	// completions, and then post again.
 	ErrQueueFull = errors.New("rdmaio: queue full")
-	// ErrBadRequest: opcode, length or local memory is not allowed by the contract. A programmer's
-	// error.
+	// ErrBadRequest means that the contract does not allow the request's opcode, flags, length or
+	// local memory. It indicates a bug in the caller.
 	ErrBadRequest = errors.New("rdmaio: bad work request")
-	// ErrNotFenced: ModifyAccess could not make sure that the peer's writes have stopped. Nothing
-	// may be granted.
+	// ErrNotFenced means that ModifyAccess could not make sure that the peer's writes have stopped.
+	// The caller must not grant write permission to another peer.
 	ErrNotFenced = errors.New("rdmaio: access not revoked")
-	// ErrClosed: the provider was closed.
+	// ErrClosed means that the Provider was closed.
 	ErrClosed = errors.New("rdmaio: provider closed")
 )
 
-// Provider is one process's end of the fabric. Except where a method says otherwise, all methods of
-// a provider and of what it gave out are called by ONE goroutine, the owner loop; the provider may
-// run goroutines of its own behind them. No method blocks for the network.
+// Provider is one process's instance of a transport. One goroutine, the owner loop, must make all
+// calls to a Provider and to its regions, pairs and queues, unless a method says otherwise. The
+// Provider may run background goroutines of its own. No method waits for the network.
 type Provider interface {
-	// Name is "shm", "tcp", "verbs" or "sim".
+	// Name returns "shm", "tcp", "verbs" or "sim".
 	Name() string
-	// Local is this process's id.
+	// Local returns this process's id.
 	Local() NodeID
-	// Register makes the one region of the protection domain, size bytes of zeroed, page-aligned
-	// memory. It is called once per PD, before the first Connect for that PD. No peer may do
-	// anything to it until ModifyAccess says so.
+	// Register creates the protection domain's region, with size bytes of zeroed, page-aligned
+	// memory. Call it once for each domain, before the first Connect in that domain. No peer can
+	// access the region until ModifyAccess grants a permission.
 	Register(pd PD, size int) (MemoryRegion, error)
-	// AllocLocal gives size bytes that work requests may use as Local and no peer can reach.
+	// AllocLocal returns size bytes that work requests may use as Local. No peer can access them.
 	AllocLocal(size int) ([]byte, error)
-	// CreateCQ makes a completion queue with room for depth completions.
+	// CreateCQ creates a completion queue with room for depth completions.
 	CreateCQ(depth int) (CompletionQueue, error)
-	// Connect makes our end of the pair to the peer in the protection domain, with no rights for
-	// the peer, in StateInit. It becomes ready by itself once the peer has registered the same PD
-	// and made its end. The peer may not exist yet.
+	// Connect creates this process's end of the pair to the peer in the protection domain. The pair
+	// starts in StateInit, and the peer has no permissions. The pair becomes ready by itself when
+	// the peer has registered the same domain and created its own end. The peer need not be running
+	// yet.
 	Connect(peer NodeID, pd PD, cq CompletionQueue) (QueuePair, error)
-	// PollAsync fills dst with events not yet handed out, oldest first, and returns how many.
+	// PollAsync moves waiting events into dst, oldest first, and returns their count.
 	PollAsync(dst []AsyncEvent) int
-	// Close ends the provider and takes away everything it left in the system. It may be called by
-	// any goroutine once the owner loop has stopped.
+	// Close stops the Provider and releases all its system resources. Any goroutine may call it
+	// after the owner loop has stopped.
 	Close() error
 }
 
-// MemoryRegion is memory of ours that peers reach through queue pairs of its protection domain.
+// MemoryRegion is memory of this process that peers access through the queue pairs of its
+// protection domain.
 type MemoryRegion interface {
-	// Bytes is the owner's view; valid until the provider is closed. Peers write to it at any time:
-	// read aligned 8-byte words of it with sync/atomic, and check everything longer (see the memory
-	// model in the package doc).
+	// Bytes returns the region's memory, which is valid until the Provider is closed. Peers may
+	// write to it at any time. So read aligned 8-byte words with sync/atomic, and check longer data
+	// for torn writes: see the memory model in the package comment.
 	Bytes() []byte
-	// PD is the region's protection domain.
+	// PD returns the region's protection domain.
 	PD() PD
 }
 
-// QueuePair is our end of a reliable connection to one peer in one protection domain. It stands for
-// both directions: what we post reaches the peer's region; what the peer may do to ours is the
-// Access that WE set.
+// QueuePair is this process's end of a reliable connection to one peer in one protection domain. It
+// serves both directions: PostSend accesses the peer's region, and ModifyAccess controls the peer's
+// access to this process's region.
 type QueuePair interface {
-	// Peer and PD name the pair.
+	// Peer and PD return the peer and the protection domain, which together identify the pair.
 	Peer() NodeID
 	PD() PD
-	// State is the pair's state now.
+	// State returns the pair's current state.
 	State() QPState
-	// PeerIncarnation is the incarnation of the peer that the pair is (or was last) connected to; 0
-	// if none yet.
+	// PeerIncarnation returns the incarnation of the peer that the pair is connected to, or was
+	// last connected to. It returns 0 before the first connection.
 	PeerIncarnation() uint64
-	// RemoteSize is the size of the peer's region in bytes; 0 until ready.
+	// RemoteSize returns the size of the peer's region in bytes, or 0 if the pair is not ready.
 	RemoteSize() uint64
-	// PostSend starts the request. nil means that a completion will come (or, Unsignaled, may
-	// come); an error means that nothing was started: ErrNotReady, ErrQueueFull, ErrBadRequest.
-	// Requests of one pair take effect in the order they were posted. Neither wr nor anything but
-	// wr.Local is kept.
+	// PostSend starts the request. If it returns nil, a completion will follow, unless the request
+	// is Unsignaled and succeeds. If it returns an error (ErrNotReady, ErrQueueFull, ErrBadRequest
+	// or ErrClosed), nothing was started. The requests of one pair take effect in the order in
+	// which they were posted. The transport keeps using the memory of wr.Local, but not wr itself.
 	PostSend(wr *WorkRequest) error
-	// ModifyAccess sets what the peer may do to our region through this pair. When a call that
-	// takes RemoteWrite away has returned nil, no byte of any write of that peer, posted before or
-	// after, will be placed any more, whatever state the peer's process is in (running, stopped,
-	// dead). When the right is given again, that holds on for what was posted before it was taken:
-	// a write belongs to its grant. Revoking from a dead or unknown peer succeeds. ErrNotFenced: it
-	// cannot be known; nothing may be granted to another. Rights survive a Reset at the peer's end,
-	// but not its death: a new incarnation starts with none. A right can be given only to an
-	// incarnation that the pair has met and that is not known to be dead; otherwise ErrNotReady.
+	// ModifyAccess sets the peer's permissions for this process's region.
+	//
+	// If a call revokes RemoteWrite and returns nil, the peer can write no further byte. This holds
+	// for WRITEs posted before and after the call, and whether the peer is running, stopped or
+	// dead. WRITEs posted before the revocation stay blocked even if the permission is granted
+	// again. Revoking from a dead or unknown peer succeeds. ErrNotFenced means that the peer may
+	// still be able to write, so the caller must not grant write permission to another peer.
+	//
+	// Permissions survive a Reset at the peer's end, but not the peer's death: a new incarnation
+	// starts without permissions. A permission can be granted only to an incarnation that the pair
+	// has connected to, and that is not known to be dead. Otherwise ModifyAccess returns
+	// ErrNotReady.
 	ModifyAccess(a Access) error
-	// Access is what ModifyAccess set last, for the present incarnation.
+	// Access returns the permissions that ModifyAccess last set for the peer's current incarnation.
 	Access() Access
-	// Reset takes the pair out of StateError (or StateReady) into StateInit, dropping what was
-	// posted; outstanding requests are completed as Flushed first. It becomes ready again by itself
-	// once the peer can be reached.
+	// Reset moves the pair from StateError or StateReady to StateInit. It first completes all
+	// outstanding requests as Flushed. The pair becomes ready again by itself when the peer can be
+	// reached.
 	Reset() error
 }
 
-// CompletionQueue collects completions of the pairs that were connected with it.
+// CompletionQueue collects the completions of the pairs for which it was passed to Connect.
 type CompletionQueue interface {
-	// Poll moves completions into dst and returns how many; it never blocks. Completions of one
-	// pair come in the order of posting. To wait for one takes nothing but Poll, also from a peer
-	// that is silent or dead.
+	// Poll moves completions into dst and returns their count. It never blocks. The completions of
+	// one pair come in the order of posting. Calling Poll is enough to get a completion in the end,
+	// even if the peer is silent or dead. PollAsync is not needed for that.
 	Poll(dst []Completion) int
 }

@@ -1,20 +1,24 @@
 package rdmaio
 
-// A WRITE does not involve its target's processor, so an owner that sleeps does not notice it. A
-// provider may offer one of two ways to wake the owner. With neither, the owner has to poll.
+// A WRITE does not involve the processor of the region's owner, so a sleeping owner does not notice
+// it. A transport may offer one of two ways to wake the owner: Notifier or Ringer. If it offers
+// neither, the owner has to poll.
 
-// Notifier is a Provider whose own goroutines place the WRITEs of peers.
+// Notifier is a Provider that executes the peers' WRITEs in its own goroutines, and so can wake the
+// owner.
 type Notifier interface {
-	// NotifyWrites has wake called after WRITEs to the registered region of the protection domain
-	// were placed. Any goroutine may call wake, which must not block.
+	// NotifyWrites registers wake, which the transport calls after peers have written to the
+	// protection domain's region. The region must be registered. wake may be called from any
+	// goroutine, and must not block.
 	NotifyWrites(pd PD, wake func())
 }
 
-// Ringer is a QueuePair to a process of the same host. A bell is an aligned 8-byte word of a region
-// that its owner sets to 1 before it sleeps on it, as on a futex that processes share.
+// Ringer is a QueuePair that can wake a peer on the same host through a bell. A bell is an aligned
+// 8-byte word in the peer's region that serves as a shared futex. The peer sets the bell to 1
+// before it sleeps on it.
 type Ringer interface {
-	// Ring looks at the bell at the offset of the peer's region, after the WRITEs that this pair
-	// has placed. If the bell is set, Ring clears it and wakes the owner. It needs RemoteWrite,
-	// gives no completion, and does nothing if the pair is not ready.
+	// Ring reads the bell at the offset in the peer's region, after the WRITEs that this pair has
+	// already executed. If the bell is set, Ring clears it and wakes the peer. Ring needs
+	// RemoteWrite and produces no completion. It does nothing if the pair is not ready.
 	Ring(offset uint64)
 }

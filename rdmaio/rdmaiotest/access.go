@@ -14,7 +14,8 @@ import (
 func noRightAtFirst(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	for pd, op := range []rdmaio.Opcode{rdmaio.Write, rdmaio.Read} {
-		if s := hosts[1].do(2, rdmaio.PD(pd), rdmaio.WorkRequest{Opcode: op, Local: hosts[1].local[:8]}); s != rdmaio.RemoteAccessError {
+		s := hosts[1].do(2, rdmaio.PD(pd), rdmaio.WorkRequest{Opcode: op, Local: hosts[1].local[:8]})
+		if s != rdmaio.RemoteAccessError {
 			t.Errorf("opcode %d without right: status %d", op, s)
 		}
 	}
@@ -42,7 +43,8 @@ func separateRights(t *testing.T, f *Fabric) {
 	expect(t, "write with RemoteRead only", h.do(2, 0, writeOf(0, []byte("x"))), rdmaio.RemoteAccessError)
 	expect(t, "write with RemoteWrite", h.do(2, 1, writeOf(0, []byte("x"))), rdmaio.Success)
 	copy(hosts[2].mem[1], "secret")
-	if s := h.do(2, 1, rdmaio.WorkRequest{Opcode: rdmaio.Read, Local: h.local[:8]}); s != rdmaio.RemoteAccessError || h.local[0] == 's' {
+	s := h.do(2, 1, rdmaio.WorkRequest{Opcode: rdmaio.Read, Local: h.local[:8]})
+	if s != rdmaio.RemoteAccessError || h.local[0] == 's' {
 		t.Errorf("read with RemoteWrite only: status %d, brought %q", s, h.local[:8])
 	}
 	if hosts[2].mem[0][0] != 0 {
@@ -57,7 +59,8 @@ func bounds(t *testing.T, f *Fabric) {
 		for _, offset := range []uint64{regionSize - 7, regionSize, regionSize + 1<<20, 1<<64 - 4, 1 << 63} {
 			hosts[2].grant(1, 0, both)
 			copy(h.local, "overhang")
-			if s := h.do(2, 0, rdmaio.WorkRequest{Opcode: op, RemoteOffset: offset, Local: h.local[:8]}); s != rdmaio.RemoteAccessError {
+			s := h.do(2, 0, rdmaio.WorkRequest{Opcode: op, RemoteOffset: offset, Local: h.local[:8]})
+			if s != rdmaio.RemoteAccessError {
 				t.Errorf("opcode %d at %d: status %d", op, offset, s)
 			}
 			if h.pairs[2][0].State() != rdmaio.StateError {
@@ -147,8 +150,10 @@ func revokeFromNobody(t *testing.T, f *Fabric) {
 	expectError(t, "revoking from the dead", h.pairs[2][0].ModifyAccess(0), nil)
 }
 
-// postBurst posts count writes to process 2, one behind the other, each of length bytes with the
-// value round+1. The round decides how far they get on their way. It returns how many were posted.
+// postBurst posts count WRITEs to consecutive ranges in the region of process 2. Each WRITE has
+// length bytes with the value round+1. postBurst then advances the fabric by a number of steps that
+// depends on round, so that the WRITEs get further in some rounds than in others. It returns the
+// number of WRITEs posted.
 func (h *host) postBurst(round, count, length int) (posted int) {
 	for i := range count {
 		src := h.local[i*length:][:length]
@@ -158,7 +163,7 @@ func (h *host) postBurst(round, count, length int) (posted int) {
 			posted++
 		}
 	}
-	moments := 40 // of the writes' way in virtual time; in real time they have arrived
+	moments := 40 // steps in virtual time; in real time, the WRITEs arrive within a few steps
 	if h.f.Concurrent {
 		moments = 3
 	}
@@ -168,8 +173,8 @@ func (h *host) postBurst(round, count, length int) (posted int) {
 	return posted
 }
 
-// revocation has many writes on their way when the right goes: what is in memory when ModifyAccess
-// returns stays.
+// revocation revokes the permission while many WRITEs are in flight. The memory must not change
+// after ModifyAccess has returned.
 func revocation(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
@@ -204,11 +209,11 @@ func revocation(t *testing.T, f *Fabric) {
 	}
 }
 
-// racingWriter writes as fast as it can, from a goroutine of its own, while the owner revokes and
-// grants.
+// racingWriter lets a goroutine write as fast as it can, while the owner grants and revokes the
+// permission. No word may change after a revocation has returned.
 func racingWriter(t *testing.T, f *Fabric) {
 	if !f.Concurrent {
-		return // there is no race in one goroutine: see revocation
+		return // one goroutine cannot race; the test revocation covers this transport
 	}
 	rounds := f.rounds(1000)
 	hosts := startHosts(t, f, 2)
@@ -216,15 +221,16 @@ func racingWriter(t *testing.T, f *Fabric) {
 	var stop atomic.Bool
 	var writer sync.WaitGroup
 	refusals, failures := 0, 0
-	writer.Go(func() { // its owner loop
+	writer.Go(func() { // this goroutine is the writer's owner loop
 		qp := w.pairs[2][0]
 		var b [8]byte
 		var c [1]rdmaio.Completion
 		for i := uint64(1); !stop.Load(); i++ {
 			putWord(b[:], i)
-			if err := qp.PostSend(&rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, RemoteOffset: 8 * (i % 64), Local: b[:]}); err != nil {
+			err := qp.PostSend(&rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, RemoteOffset: 8 * (i % 64), Local: b[:]})
+			if err != nil {
 				qp.State()
-				runtime.Gosched() // the owner may have to share this processor
+				runtime.Gosched() // the region's owner may need this processor
 				continue
 			}
 			for w.cq.Poll(c[:]) == 0 {
@@ -255,7 +261,7 @@ func racingWriter(t *testing.T, f *Fabric) {
 					late++
 				}
 			}
-			if f.Slowness > 1 { // otherwise the right is back before the writer has missed it
+			if f.Slowness > 1 { // A slow writer needs time to be refused before the next grant.
 				f.advance()
 			}
 		}

@@ -1,9 +1,9 @@
-// Package rdmaiotest has the contract of package rdmaio as tests, which every provider must pass.
+// Package rdmaiotest has the contract of package rdmaio as tests, which every transport must pass.
 //
-// A provider's test describes its environment as a Fabric and calls Run. The suite uses one
-// goroutine. Only where the Fabric says that its processes run concurrently do writers really race
-// with revocations and readers.
+// A transport's test describes its environment in a Fabric, and calls Run. The suite normally uses
+// one goroutine. If Fabric.Concurrent is set, it uses more, so that writers really race with
+// revocations and readers.
 //
-// One address space cannot show a real process that is stopped, killed and restarted. The tests of
-// the providers with real processes cover that.
+// All simulated processes share one address space, so the suite cannot stop, kill or restart a real
+// process. The transports' own tests cover those cases.
 package rdmaiotest

@@ -11,31 +11,34 @@ import (
 	"exchange/rdmaio"
 )
 
-// Fabric is one provider's world, made new for each test.
+// Fabric is the test environment of one transport. Each test gets a new Fabric.
 type Fabric struct {
-	// Start starts the process id. All ids are 1 to 3. An earlier incarnation has been killed.
+	// Start starts the process with the given id, from 1 to 3. The suite kills any earlier
+	// incarnation before it calls Start.
 	Start func(t testing.TB, id rdmaio.NodeID, incarnation uint64) rdmaio.Provider
-	// Kill ends a process without letting it finish anything, so that the others are told.
+	// Kill ends a process without letting it finish its work. The other processes must then get
+	// PeerDown.
 	Kill func(rdmaio.Provider)
-	// Advance lets the fabric go on a little: an event of virtual time, or a short sleep.
+	// Advance lets a little time pass: it runs one event in virtual time, or sleeps briefly.
 	Advance func()
-	// Patience is how many times the suite calls Advance before it calls something hung. It is
-	// generous: only a test that fails uses it up.
+	// Patience is the timeout of a wait, as a number of calls to Advance. It should be generous,
+	// because only a failing test waits that long.
 	Patience int
-	// Settle is how many times Advance is called to be sure that what must not happen does not.
+	// Settle is the number of calls to Advance after which the suite concludes that an unwanted
+	// event has not happened.
 	Settle int
-	// Concurrent says that different processes may be driven by different goroutines.
+	// Concurrent is true if the suite may call different processes from different goroutines.
 	Concurrent bool
-	// Slowness divides the rounds of the longest tests: for processors that are emulated, and where
-	// a round trip takes many microseconds. 0 is 1.
+	// Slowness divides the number of rounds in the longest tests. Set it for emulated processors,
+	// or if a round trip takes many microseconds. 0 means 1.
 	Slowness int
-	// Addresses are those of the processes, for an rdmaio.Directory that needs them.
+	// Addresses has the address of each process, if the transport's SetPeer needs one.
 	Addresses map[rdmaio.NodeID]string
 
-	watch func() // looks on after every Advance; see alongside
+	watch func() // if not nil, it is called after every Advance; alongside sets it
 }
 
-// rounds is how often a long test does what it does.
+// rounds returns n divided by Slowness, as the number of rounds for a long test.
 func (f *Fabric) rounds(n int) int { return n / max(1, f.Slowness) }
 
 func (f *Fabric) advance() {
@@ -45,7 +48,8 @@ func (f *Fabric) advance() {
 	}
 }
 
-// Sizes of the world of a test.
+// These constants give the sizes of each test process's memory and queue, and the full set of
+// permissions.
 const (
 	regionSize = 64 << 10
 	localSize  = 64 << 10
@@ -53,7 +57,8 @@ const (
 	both       = rdmaio.RemoteRead | rdmaio.RemoteWrite
 )
 
-// host is a process with regions in two protection domains and pairs to all others in both.
+// host is a test process. It has regions in two protection domains, and in each domain a pair to
+// each peer.
 type host struct {
 	rdmaio.Provider
 	t      testing.TB
@@ -97,7 +102,7 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// expect ends the test unless a request has completed with the status.
+// expect fails the test if the status of a request is not the wanted status.
 func expect(t testing.TB, what string, got, want rdmaio.Status) {
 	t.Helper()
 	if got != want {
@@ -154,7 +159,8 @@ func reconnect(t testing.TB, f *Fabric, hosts []*host) {
 	waitReady(t, f, hosts[1:]...)
 }
 
-// until advances the fabric, collecting the hosts' events, until the condition holds.
+// until advances the fabric and collects the hosts' events until the condition is true. It fails
+// the test after Patience steps.
 func (f *Fabric) until(t testing.TB, what string, hosts []*host, condition func() bool) {
 	t.Helper()
 	for range f.Patience {
@@ -171,7 +177,8 @@ func (f *Fabric) until(t testing.TB, what string, hosts []*host, condition func(
 		for peer, pds := range h.pairs {
 			for pd, qp := range pds {
 				if qp != nil {
-					t.Logf("process %d to %d in domain %d: state %d, incarnation %d", h.Local(), peer, pd, qp.State(), qp.PeerIncarnation())
+					t.Logf("process %d to %d in domain %d: state %d, incarnation %d",
+						h.Local(), peer, pd, qp.State(), qp.PeerIncarnation())
 				}
 			}
 		}
@@ -179,7 +186,7 @@ func (f *Fabric) until(t testing.TB, what string, hosts []*host, condition func(
 	t.Fatalf("waited in vain until %s", what)
 }
 
-// settle advances the fabric long enough for what is under way to happen.
+// settle advances the fabric long enough for all operations in progress to finish.
 func (f *Fabric) settle(hosts ...*host) {
 	for range f.Settle {
 		for _, h := range hosts {
@@ -214,11 +221,12 @@ func (h *host) post(peer rdmaio.NodeID, pd rdmaio.PD, wr rdmaio.WorkRequest) {
 func (h *host) next() rdmaio.Completion {
 	h.t.Helper()
 	var c [1]rdmaio.Completion
-	h.f.until(h.t, fmt.Sprintf("process %d finds a completion", h.Local()), []*host{h}, func() bool { return h.cq.Poll(c[:]) == 1 })
+	what := fmt.Sprintf("process %d finds a completion", h.Local())
+	h.f.until(h.t, what, []*host{h}, func() bool { return h.cq.Poll(c[:]) == 1 })
 	return c[0]
 }
 
-// succeed waits for count completions, which must be successes.
+// succeed waits for count completions, and fails the test unless all are successful.
 func (h *host) succeed(count int) {
 	h.t.Helper()
 	for range count {
@@ -250,7 +258,7 @@ func readOf(offset uint64, dst []byte) rdmaio.WorkRequest {
 	return rdmaio.WorkRequest{ID: offset, Opcode: rdmaio.Read, RemoteOffset: offset, Local: dst}
 }
 
-// oneByte is a request whose place and content do not matter.
+// oneByte returns a WRITE of one byte, for tests in which its offset and content do not matter.
 func oneByte() *rdmaio.WorkRequest { return new(writeOf(0, []byte{1})) }
 
 func fill(b []byte, value byte) {
@@ -259,12 +267,13 @@ func fill(b []byte, value byte) {
 	}
 }
 
-// word reads an aligned 8-byte word as the memory model asks for.
+// word reads an aligned 8-byte word atomically, as the memory model requires.
 func word(mem []byte, offset int) uint64 {
 	return atomic.LoadUint64((*uint64)(unsafe.Pointer(&mem[offset])))
 }
 
-// putSharedWord stores an aligned 8-byte word as its owner does.
+// putSharedWord stores an aligned 8-byte word atomically, so that a peer may READ it at the same
+// time.
 func putSharedWord(mem []byte, offset int, v uint64) {
 	atomic.StoreUint64((*uint64)(unsafe.Pointer(&mem[offset])), v)
 }

@@ -7,9 +7,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// grantOfAWrite takes the right while writes are on their way and gives it again at once: what the
-// owner found in memory in between stays, since none of them belongs to the new grant. What is
-// posted under that one is placed.
+// grantOfAWrite revokes the permission while WRITEs are in flight, and grants it again at once.
+// Those WRITEs belong to the old grant, so they must not change the memory after the revocation. A
+// WRITE that is posted under the new grant must succeed.
 func grantOfAWrite(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
@@ -27,7 +27,7 @@ func grantOfAWrite(t *testing.T, f *Fabric) {
 				t.Fatalf("round %d: write %d succeeded with %d of %d bytes placed under its grant", round, c.ID, placed, length)
 			}
 		}
-		for range 5 { // what is still on its way arrives
+		for range 5 { // let any WRITEs that are still in flight arrive
 			f.advance()
 		}
 		if !bytes.Equal(then, o.mem[0]) {

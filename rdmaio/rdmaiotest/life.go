@@ -34,7 +34,8 @@ func death(t *testing.T, f *Fabric) {
 	for _, h := range left {
 		other := 4 - h.Local()
 		want := []rdmaio.AsyncEvent{{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 1}, down}
-		if got := slices.DeleteFunc(slices.Clone(h.events), func(e rdmaio.AsyncEvent) bool { return e.Peer != 2 }); !slices.Equal(got, want) {
+		got := slices.DeleteFunc(slices.Clone(h.events), func(e rdmaio.AsyncEvent) bool { return e.Peer != 2 })
+		if !slices.Equal(got, want) {
 			t.Errorf("process %d was told %v of the dead", h.Local(), got)
 		}
 		if h.pairs[other][0].State() != rdmaio.StateReady {
@@ -78,7 +79,11 @@ func newIncarnation(t *testing.T, f *Fabric) {
 	again := startHost(t, f, 2, 2, 1)
 	up := rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 2}
 	f.until(t, "the new incarnation is told", hosts[1:2], func() bool { return h.told(up) })
-	want := []rdmaio.AsyncEvent{{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 1}, {Kind: rdmaio.PeerDown, Peer: 2, Incarnation: 1}, up}
+	want := []rdmaio.AsyncEvent{
+		{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 1},
+		{Kind: rdmaio.PeerDown, Peer: 2, Incarnation: 1},
+		up,
+	}
 	if !slices.Equal(h.events, want) {
 		t.Fatalf("told %v", h.events)
 	}
@@ -104,7 +109,8 @@ func newIncarnation(t *testing.T, f *Fabric) {
 	}
 }
 
-// deadRights moves the right away from a process that just died, as a change of leader does.
+// deadRights moves the write permission from a process that has just died to another process, as a
+// change of leader does.
 func deadRights(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 3)
 	hosts[3].grant(1, 0, rdmaio.RemoteWrite)
@@ -122,8 +128,9 @@ func deadRights(t *testing.T, f *Fabric) {
 	expect(t, "the successor's write", hosts[2].write(3, 0, 0, "successor"), rdmaio.Success)
 }
 
-// eachDeath kills one incarnation after the other, the second while nobody looks until its
-// successor is there. Nothing that is left of one hides the death of the next.
+// eachDeath kills four incarnations of a peer, one after the other, and expects PeerUp and PeerDown
+// for each. After the second death it does not poll until the third incarnation has started. State
+// left over from one incarnation must not hide the death of the next.
 func eachDeath(t *testing.T, f *Fabric) {
 	h := startHost(t, f, 1, 1, 2)
 	var want []rdmaio.AsyncEvent
@@ -135,7 +142,8 @@ func eachDeath(t *testing.T, f *Fabric) {
 				if qp.State() == rdmaio.StateError {
 					check(t, qp.Reset())
 				}
-				ready = ready && qp.State() == rdmaio.StateReady && qp.PeerIncarnation() == incarnation && other.pairs[1][pd].State() == rdmaio.StateReady
+				ready = ready && qp.State() == rdmaio.StateReady && qp.PeerIncarnation() == incarnation &&
+					other.pairs[1][pd].State() == rdmaio.StateReady
 			}
 			return ready
 		})

@@ -18,7 +18,8 @@ func names(t *testing.T, f *Fabric) {
 	}
 	qp := h.pairs[2][1]
 	if qp.Peer() != 2 || qp.PD() != 1 || qp.PeerIncarnation() != 1 || qp.RemoteSize() != regionSize || qp.Access() != 0 {
-		t.Errorf("peer %d, domain %d, incarnation %d, remote size %d, access %d", qp.Peer(), qp.PD(), qp.PeerIncarnation(), qp.RemoteSize(), qp.Access())
+		t.Errorf("peer %d, domain %d, incarnation %d, remote size %d, access %d",
+			qp.Peer(), qp.PD(), qp.PeerIncarnation(), qp.RemoteSize(), qp.Access())
 	}
 }
 
@@ -75,7 +76,7 @@ func read(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	hosts[2].grant(1, 1, rdmaio.RemoteRead)
 	copy(hosts[2].mem[1][4000:], "the owner's words")
-	dst := hosts[1].mem[0][8:25] // a region of our own may be the destination
+	dst := hosts[1].mem[0][8:25] // the destination of a READ may be in the reader's own region
 	expect(t, "read", hosts[1].do(2, 1, readOf(4000, dst)), rdmaio.Success)
 	if string(dst) != "the owner's words" {
 		t.Errorf("read %q", dst)
@@ -101,8 +102,8 @@ func readAfterWrite(t *testing.T, f *Fabric) {
 	}
 }
 
-// writeAfterRead has each READ followed by a WRITE to the same place: the READ brings what was
-// there before.
+// writeAfterRead posts a READ and then a WRITE to the same bytes. The READ must return the data
+// from before the WRITE.
 func writeAfterRead(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	hosts[2].grant(1, 0, both)
@@ -120,8 +121,8 @@ func writeAfterRead(t *testing.T, f *Fabric) {
 	}
 }
 
-// wholeRegion writes and reads all of a region at once, and as much from a later byte on, which is
-// too much.
+// wholeRegion writes and reads a whole region in one request. The same length at offset 8 goes past
+// the region's end, and must be refused.
 func wholeRegion(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	hosts[2].grant(1, 0, both)
@@ -129,21 +130,25 @@ func wholeRegion(t *testing.T, f *Fabric) {
 	for i := range w.local {
 		w.local[i] = byte(i*7 + i>>8)
 	}
-	if s := w.do(2, 0, rdmaio.WorkRequest{Opcode: rdmaio.Write, Local: w.local[:regionSize]}); s != rdmaio.Success || !bytes.Equal(hosts[2].mem[0], w.local[:regionSize]) {
+	s := w.do(2, 0, rdmaio.WorkRequest{Opcode: rdmaio.Write, Local: w.local[:regionSize]})
+	if s != rdmaio.Success || !bytes.Equal(hosts[2].mem[0], w.local[:regionSize]) {
 		t.Fatalf("write: status %d", s)
 	}
-	if s := w.do(2, 0, rdmaio.WorkRequest{Opcode: rdmaio.Read, Local: w.mem[1]}); s != rdmaio.Success || !bytes.Equal(hosts[2].mem[0], w.mem[1]) {
+	s = w.do(2, 0, rdmaio.WorkRequest{Opcode: rdmaio.Read, Local: w.mem[1]})
+	if s != rdmaio.Success || !bytes.Equal(hosts[2].mem[0], w.mem[1]) {
 		t.Fatalf("read: status %d", s)
 	}
 	for _, op := range []rdmaio.Opcode{rdmaio.Write, rdmaio.Read} {
-		if s := w.do(2, 0, rdmaio.WorkRequest{Opcode: op, RemoteOffset: 8, Local: w.local[:regionSize]}); s != rdmaio.RemoteAccessError {
+		s := w.do(2, 0, rdmaio.WorkRequest{Opcode: op, RemoteOffset: 8, Local: w.local[:regionSize]})
+		if s != rdmaio.RemoteAccessError {
 			t.Errorf("opcode %d beyond the end: status %d", op, s)
 		}
 		reconnect(t, f, hosts)
 	}
 }
 
-// pollAlone waits for completions by Poll and nothing else, from a living peer and from a dead one.
+// pollAlone checks that requests complete if the caller uses only Poll, and never PollAsync. It
+// tests a live peer and a dead peer.
 func pollAlone(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	hosts[2].grant(1, 0, both)
@@ -220,7 +225,9 @@ func unsignaled(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	hosts[2].grant(1, 0, rdmaio.RemoteWrite)
 	for i := range uint64(10) {
-		hosts[1].post(2, 0, rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, RemoteOffset: i, Local: []byte{byte(i) + 1}})
+		hosts[1].post(2, 0, rdmaio.WorkRequest{
+			ID: i, Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, RemoteOffset: i, Local: []byte{byte(i) + 1},
+		})
 	}
 	expect(t, "write", hosts[1].do(2, 0, writeOf(10, []byte{11})), rdmaio.Success)
 	if want := []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}; !bytes.Equal(hosts[2].mem[0][:11], want) {
@@ -297,7 +304,8 @@ func notReady(t *testing.T, f *Fabric) {
 	expectError(t, "grant to nobody", qp.ModifyAccess(rdmaio.RemoteWrite), rdmaio.ErrNotReady)
 	b := startHost(t, f, 2, 5, 1)
 	waitReady(t, f, a, b)
-	if qp.PeerIncarnation() != 5 || len(a.events) != 1 || a.events[0] != (rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 5}) {
+	up := rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 5}
+	if qp.PeerIncarnation() != 5 || len(a.events) != 1 || a.events[0] != up {
 		t.Errorf("incarnation %d, told %v", qp.PeerIncarnation(), a.events)
 	}
 }
@@ -323,8 +331,9 @@ func setup(t *testing.T, f *Fabric) {
 	}
 }
 
-// order writes two words far apart by two requests, again and again: who reads the later one first
-// and the earlier one then must never find the earlier one behind.
+// order repeatedly writes a rising counter to two distant words, with two requests. The owner reads
+// the words in the opposite order. The word that was written first must never have a lower value
+// than the other word.
 func order(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
@@ -342,7 +351,8 @@ func order(t *testing.T, f *Fabric) {
 	}
 	step := func(i uint64) {
 		putWord(b[:], i)
-		for w.pairs[2][0].PostSend(&rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, Local: b[:]}) != nil {
+		first := rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, Local: b[:]}
+		for w.pairs[2][0].PostSend(&first) != nil {
 			w.drain()
 		}
 		for w.pairs[2][0].PostSend(&rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, RemoteOffset: far, Local: b[:]}) != nil {
@@ -365,8 +375,9 @@ func order(t *testing.T, f *Fabric) {
 	}
 }
 
-// readOrder has the owner write two words far apart, the later one last, again and again, while a
-// peer READs the later one first and the earlier one then.
+// readOrder lets the owner repeatedly store a rising counter in two distant words, while a peer
+// READs the words in the opposite order. The peer's second READ must never return a lower value
+// than its first.
 func readOrder(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	r, o := hosts[1], hosts[2]
@@ -390,8 +401,8 @@ func readOrder(t *testing.T, f *Fabric) {
 	})
 }
 
-// drain throws away what has completed, which must be a success, and lets a fabric without
-// goroutines go on.
+// drain discards all waiting completions, which must be successful. If the fabric is not
+// concurrent, drain also advances it.
 func (h *host) drain() {
 	var c [32]rdmaio.Completion
 	for k := h.cq.Poll(c[:]); k > 0; k = h.cq.Poll(c[:]) {
@@ -406,8 +417,8 @@ func (h *host) drain() {
 	}
 }
 
-// alongside runs watch over and over while act runs: in a goroutine of its own, or else after every
-// Advance.
+// alongside calls watch repeatedly while act runs. If the fabric is concurrent, watch runs in its
+// own goroutine. Otherwise it runs after every Advance.
 func (f *Fabric) alongside(watch, act func()) {
 	if !f.Concurrent {
 		f.watch = watch
@@ -427,14 +438,15 @@ func (f *Fabric) alongside(watch, act func()) {
 	watching.Wait()
 }
 
-// words writes runs of equal bytes over areas of several sizes, from and to any alignment: an
-// aligned word that every write covers in full shows one write, never a mixture.
+// words checks that aligned 8-byte words are never torn. It fills areas of several sizes with one
+// byte value for each WRITE, using all alignments of source and destination. A concurrent reader
+// must never see different bytes within one word of an area.
 func words(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
 	o.grant(1, 0, rdmaio.RemoteWrite)
 	areas := []struct{ first, last int }{{64, 72}, {128, 152}, {256, 320}, {512, 768}, {1024, 3072}}
-	const slack = 16 // bytes around each area that a write may cover, too
+	const slack = 16 // a WRITE may extend fewer than this many bytes beyond each end of its area
 	rounds := 10_000
 	if f.Concurrent {
 		rounds = f.rounds(200_000)
@@ -443,7 +455,7 @@ func words(t *testing.T, f *Fabric) {
 	look := func() {
 		for _, area := range areas {
 			looks := 1
-			if f.Concurrent { // the smaller, the harder to catch
+			if f.Concurrent { // A torn word is harder to catch in a small area, so read it more often.
 				looks = max(1, 1024/(area.last-area.first))
 			}
 			for range looks {

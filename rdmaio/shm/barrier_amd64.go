@@ -4,10 +4,10 @@ package shm
 
 import "sync/atomic"
 
-// barrier makes everything stored before it visible before anything loaded after it. The word is
-// the caller's own.
+// barrier is a full memory barrier: earlier stores become visible before any later load. word is a
+// scratch word that no other thread uses.
 func barrier(word *uint32) { atomic.SwapUint32(word, 0) }
 
-// orderLoads makes everything loaded before it older than what is loaded after it, as it is on this
-// processor.
+// orderLoads keeps earlier loads before later loads. It is empty because amd64 never reorders
+// loads.
 func orderLoads() {}

@@ -2,14 +2,14 @@
 
 package shm
 
-// orderStores makes everything stored before it visible before anything stored after it.
+// orderStores makes earlier stores visible before any later store.
 func orderStores() { barrierAll() }
 
-// barrier makes everything stored before it visible before anything loaded after it.
+// barrier is a full memory barrier: earlier stores become visible before any later load.
 func barrier(*uint32) { barrierAll() }
 
-// orderLoads makes everything loaded before it older than what is loaded after it.
+// orderLoads keeps earlier loads before later loads.
 func orderLoads() { barrierAll() }
 
-// barrierAll is DMB ISH.
+// barrierAll executes DMB ISH, a full memory barrier.
 func barrierAll()

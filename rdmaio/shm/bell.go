@@ -13,19 +13,23 @@ import (
 
 var _ rdmaio.Ringer = (*queuePair)(nil)
 
-// cleared is what a bell is overwritten with.
+// cleared is the zero word with which Ring clears a bell.
 var cleared [8]byte
 
-// Ring wakes the peer if it sleeps on the bell. That costs one load if it does not.
+// Ring wakes the peer if the peer sleeps on the bell at the offset. If the bell is not set, Ring
+// makes no system call.
 func (q *queuePair) Ring(offset uint64) {
 	if q.state != rdmaio.StateReady || offset%8 != 0 || !q.target.fits(offset, 8) {
 		return
 	}
-	q.owner.seen() // either the peer sees the WRITEs before it sleeps, or its bell is seen here
+	// After this barrier, either the peer sees the WRITEs before it sleeps, or the load below sees
+	// that the bell is set.
+	q.owner.seen()
 	bell := unsafe.Pointer(&q.target.mem[offset])
 	if atomic.LoadUint64((*uint64)(bell)) == 0 {
 		return
 	}
-	_ = q.target.store(offset, cleared[:]) // outside a window it fails, and a sleeper is woken anyway
+	// This store fails outside the window, but the futex call still wakes the peer.
+	_ = q.target.store(offset, cleared[:])
 	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(bell), futexWake, 1, 0, 0, 0)
 }

@@ -11,9 +11,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// BenchmarkWriteTwoPeers is a proposal: 64 bytes to two peers until both have completed. Estimate:
-// 64 bytes are a cache line each way, two stores of it and one barrier some 10 ns; the rest is
-// bookkeeping, twice.
+// BenchmarkWriteTwoPeers measures the replication of one proposal: it writes 64 bytes to two peers
+// and polls both completions. As an estimate, copying one cache line to each peer and one barrier
+// take about 10 ns. The rest is the bookkeeping for two requests.
 func BenchmarkWriteTwoPeers(b *testing.B) {
 	dir := b.TempDir()
 	var ps [4]*Provider
@@ -68,7 +68,8 @@ func BenchmarkWriteTwoPeers(b *testing.B) {
 	}
 }
 
-// BenchmarkFloor is what the hardware asks for the same: two copies and an atomic store.
+// BenchmarkFloor is the baseline for BenchmarkWriteTwoPeers: only the two copies and an atomic
+// store.
 func BenchmarkFloor(b *testing.B) {
 	var mems [2][]byte
 	for i := range mems {
@@ -91,8 +92,8 @@ func BenchmarkFloor(b *testing.B) {
 	}
 }
 
-// BenchmarkRevokeAndGrant moves the right to a region of 64 KiB, all written once, with the writer
-// at rest.
+// BenchmarkRevokeAndGrant revokes and grants the write permission for a region of 64 KiB. The
+// writer has written the whole region once, and is idle.
 func BenchmarkRevokeAndGrant(b *testing.B) {
 	writer, owner := twoEnds(b)
 	for i := range testRegion / 64 {
@@ -110,7 +111,7 @@ func BenchmarkRevokeAndGrant(b *testing.B) {
 	}
 }
 
-// BenchmarkDenied is what a writer pays to be told no.
+// BenchmarkDenied measures the cost of a denied store, including its fault.
 func BenchmarkDenied(b *testing.B) {
 	a, _ := halfDenied(b)
 	src := make([]byte, 64)
@@ -121,8 +122,8 @@ func BenchmarkDenied(b *testing.B) {
 	}
 }
 
-// BenchmarkDeathNotice kills processes: how long until the kernel has marked their word, and until
-// PeerDown is told to an owner that polls.
+// BenchmarkDeathNotice kills processes. It measures the time until the kernel has marked the life
+// word, and the time until a polling peer gets PeerDown.
 func BenchmarkDeathNotice(b *testing.B) {
 	var marked, told []time.Duration
 	var events [4]rdmaio.AsyncEvent

@@ -14,9 +14,19 @@ import (
 	"exchange/rdmaio"
 )
 
-// Pauses, in milliseconds, between attempts to reach a peer, doubling from the first to the last; a
-// peer's own visit ends one. And how long a connection may be broken before a peer that shows no
-// sign of death is called upon again.
+// Each peer has a caller goroutine, which repeats these steps:
+//
+//  1. It connects to the peer's listener, and maps the peer's life page.
+//  2. It offers the new connection, called a link, to the owner loop.
+//  3. It serves the link. For each protection domain in use, it requests the peer's region, maps
+//     the region with write protection, and sends the userfaultfd to the peer.
+//  4. When the peer dies or the connection breaks, it retires the link. It unmaps the link's memory
+//     only after the owner loop has released the link.
+
+// These times are in milliseconds. The pause between attempts to connect doubles from firstPause to
+// lastPause, and ends early if the peer connects to this process. After a connection breaks, the
+// caller checks every brokenPause whether the peer has died. If the peer is still alive after
+// brokenFor, the caller connects again.
 const (
 	firstPause  = 2
 	lastPause   = 256
@@ -24,18 +34,19 @@ const (
 	brokenFor   = 1000
 )
 
-// afterDeath is how long a dead peer's link stays, and its successor is not sought: the processors
-// are needed for the change of leader.
+// afterDeath is how long the caller goroutine waits after a peer's death, before it unmaps the
+// peer's memory and looks for a new incarnation. The wait leaves the processors free for the
+// failover.
 const afterDeath = 10 * time.Millisecond
 
-// caller seeks one peer and holds on to it.
+// caller is the goroutine that connects to one peer and serves the connection.
 type caller struct {
 	p      *Provider
 	peer   rdmaio.NodeID
 	wake   waker
-	wanted [rdmaio.MaxPDs]atomic.Bool // domains in which the owner loop has connected
-	gone   []*link                    // no longer served, perhaps still used by the owner loop
-	hidden bool                       // it was there and not to be met when tried last
+	wanted [rdmaio.MaxPDs]atomic.Bool // the domains for which Connect has been called
+	gone   []*link                    // links that have ended, but that the owner loop may still use
+	hidden bool                       // at the last refused attempt, the peer held its lock on the directory
 }
 
 // link is a connection to one incarnation of a peer.
@@ -47,23 +58,25 @@ type link struct {
 	lifeMem     []byte
 	life        *life
 	asked       [rdmaio.MaxPDs]bool
-	// of revocations by the peer, the owner loop's: see acknowledge
+	// heard is the peer's count of revocations that this process last acknowledged. Only the owner
+	// loop uses it.
 	heard    uint64
-	more     [rdmaio.MaxPDs]atomic.Bool // a write waits to be let through
-	full     bool                       // and the porter has not read enough to be told
+	more     [rdmaio.MaxPDs]atomic.Bool // a WRITE is waiting, so msgMore must be sent
+	full     bool                       // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]
-	dead     atomic.Bool // the process is gone, its pidfd said so
-	broken   atomic.Bool // the connection is, for whatever reason
-	released atomic.Bool // the owner loop uses nothing of it any more
-	watched  atomic.Bool // a watch waits on its life page
+	dead     atomic.Bool // the pidfd has reported that the peer has exited
+	broken   atomic.Bool // the socket has failed, or a message could not be handled
+	released atomic.Bool // the owner loop has stopped using the link
+	watched  atomic.Bool // a watch thread is waiting on the peer's life page
 }
 
-// target is a peer's region as we write it.
+// target is a peer's region, mapped into this process.
 type target struct {
 	armed
-	size     uint64 // of the region; the mapping is whole pages
+	size     uint64 // the region's size in bytes; the mapping is rounded up to whole pages
 	windowed bool
-	// of the region, as its window is made of, in bytes; wholePart: it is opened as a whole
+	// part is the size of one part of the window in bytes, or wholePart if the region has no
+	// window.
 	part  uint64
 	ready atomic.Bool
 }
@@ -91,10 +104,12 @@ func (c *caller) run() {
 		if l.dead.Load() || l.life.over() {
 			time.Sleep(afterDeath)
 		}
-		c.gone = append(c.gone, l) // only now: tidy unmaps what hold reads
+		// Retire the link only after serving it, because a retired link may be unmapped at any
+		// time.
+		c.gone = append(c.gone, l)
 		c.tidy()
 	}
-	for _, l := range c.gone { // the owner loop has stopped
+	for _, l := range c.gone { // The transport is closing, so the owner loop has stopped.
 		l.released.Store(true)
 	}
 	for c.tidy(); len(c.gone) > 0; c.tidy() {
@@ -109,7 +124,7 @@ func (c *caller) wait(milliseconds int) {
 	c.tidy()
 }
 
-// tidy takes apart the links that the owner loop has let go, and that no watch waits on.
+// tidy closes the retired links that neither the owner loop nor a watch thread still uses.
 func (c *caller) tidy() {
 	c.gone = slices.DeleteFunc(c.gone, func(l *link) bool {
 		unused := l.released.Load() && !l.watched.Load()
@@ -139,7 +154,7 @@ func (l *link) close() {
 	}
 }
 
-// reach connects to the peer's porter and exchanges greetings.
+// reach connects to the peer's listener and exchanges greetings.
 func (c *caller) reach() (*link, error) {
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -158,7 +173,9 @@ func (c *caller) greet(l *link) error {
 	case nil:
 	case unix.ECONNREFUSED:
 		was := c.hidden
-		// a process that ends is for a moment, too
+		// A peer that holds its lock but has no socket here is in another network namespace. A
+		// process that is exiting looks the same for a moment, so report this only when it happens
+		// twice in a row.
 		c.hidden = c.p.cluster.has(c.peer)
 		if c.hidden && was {
 			return errElsewhere
@@ -179,7 +196,8 @@ func (c *caller) greet(l *link) error {
 		l.pidfd = -1
 		return fmt.Errorf("watch for its death: %w", err)
 	}
-	if err := send(l.socket, message{kind: msgHello, id: c.p.cfg.Local, incarnation: c.p.cfg.Incarnation, cluster: c.p.cluster.hash}, -1); err != nil {
+	hello := message{kind: msgHello, id: c.p.cfg.Local, incarnation: c.p.cfg.Incarnation, cluster: c.p.cluster.hash}
+	if err := send(l.socket, hello, -1); err != nil {
 		return fmt.Errorf("send the greeting: %w", err)
 	}
 	var ready [3]bool
@@ -202,7 +220,8 @@ func (c *caller) greet(l *link) error {
 		return fmt.Errorf("read its greeting: %w", err)
 	case m.kind == msgRefused:
 		return m.refusal
-	case m.kind != msgWelcome || m.id != c.peer || m.incarnation == 0 || fd < 0 || m.size < uint64(lifeSize) || !holds(fd, m.size):
+	case m.kind != msgWelcome || m.id != c.peer || m.incarnation == 0 ||
+		fd < 0 || m.size < uint64(lifeSize) || !holds(fd, m.size):
 		return refusedProtocol
 	}
 	l.incarnation = m.incarnation
@@ -214,13 +233,14 @@ func (c *caller) greet(l *link) error {
 	return nil
 }
 
-// holds reports whether a memfd is of this size and can never be of another.
+// holds reports whether a memfd has the given size, and is sealed so that the size cannot change.
 func holds(memfd int, size uint64) bool {
 	is, sealed := sealedSize(memfd)
 	return sealed && uint64(is) == size
 }
 
-// sealedSize is a memfd's size in bytes, if it can never be another.
+// sealedSize returns a memfd's size in bytes. sealed is false if the size is invalid or could still
+// change.
 func sealedSize(memfd int) (size int, sealed bool) {
 	var st unix.Stat_t
 	if unix.Fstat(memfd, &st) != nil || st.Size <= 0 || st.Size > MaxRegion+hugePage {
@@ -230,7 +250,7 @@ func sealedSize(memfd int) (size int, sealed bool) {
 	return int(st.Size), err == nil && seals&sealRegion == sealRegion
 }
 
-// hold serves a link until the peer is dead, the connection lost, or the provider closes.
+// hold serves a link until the peer dies, the connection is lost, or the transport closes.
 func (c *caller) hold(l *link) {
 	var ready [3]bool
 	for silence := 0; !c.p.closing.Load(); {
@@ -273,16 +293,18 @@ func (c *caller) attachWanted(l *link) bool {
 	return true
 }
 
-// askForMore tells the porter where the owner loop waits to write, and of how many revocations it
-// has heard. An owner that polls has seen both by itself by then.
+// askForMore sends msgMore for each domain in which a WRITE is waiting. The message has the window
+// request and the acknowledged count of revocations. It matters only if the peer's owner loop is
+// not polling, because that loop reads both values from the life page. askForMore returns false if
+// the connection has failed.
 func (c *caller) askForMore(l *link) bool {
 	l.full = false
 	for pd := range rdmaio.PD(rdmaio.MaxPDs) {
 		if l.more[pd].Swap(false) {
-			want, heard := atomic.LoadUint64(&c.p.life.wants[c.peer][pd]), atomic.LoadUint64(&c.p.life.heard[c.peer])
-			switch send(l.socket, message{kind: msgMore, pd: pd, address: want, size: heard}, -1) {
+			want, acked := atomic.LoadUint64(&c.p.life.wants[c.peer][pd]), atomic.LoadUint64(&c.p.life.heard[c.peer])
+			switch send(l.socket, message{kind: msgMore, pd: pd, address: want, size: acked}, -1) {
 			case nil:
-			case unix.EAGAIN: // on a busy machine the porter may be far behind
+			case unix.EAGAIN: // The socket is full, because the peer's listener is slow. Retry later.
 				l.full = true
 				l.more[pd].Store(true)
 			default:
@@ -293,11 +315,13 @@ func (c *caller) askForMore(l *link) bool {
 	return true
 }
 
-// hear takes one message of the porter and reports whether the connection is in order.
+// hear handles one message from the peer's listener. It returns false if the connection has failed
+// or the message cannot be handled.
 func (c *caller) hear(l *link) bool {
 	m, fd, err := receive(l.socket)
 	if fd >= 0 {
-		// we keep the mapping, and nobody writes past its fence through the descriptor
+		// The mapping does not need the descriptor, and a write through the descriptor would bypass
+		// the fence.
 		defer unix.Close(fd)
 	}
 	switch {
@@ -320,7 +344,7 @@ func (c *caller) hear(l *link) bool {
 	return false
 }
 
-// attach arms a region of the peer and hands over the fence.
+// attach maps a region of the peer with write protection, and sends the userfaultfd to the peer.
 func (c *caller) attach(l *link, m *message, memfd int) error {
 	whole, sealed := sealedSize(memfd)
 	if !sealed || uint64(whole) < m.size || whole%pageSize != 0 || m.address%uint64(pageSize) != 0 {

@@ -21,12 +21,13 @@ import (
 	"exchange/rdmaio"
 )
 
-// Tests run against real processes: this test binary, started again in a role of its own.
+// roleVariable is the environment variable that makes this test binary act as a child process.
+// Tests use it to run against real processes.
 const roleVariable = "EXCHANGE_SHM_TEST_ROLE"
 
 func TestMain(m *testing.M) {
 	if role := os.Getenv(roleVariable); role != "" {
-		go func() { // the parent's end of our standard input closes when it ends
+		go func() { // Exit when the parent exits, which closes this process's standard input.
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			os.Exit(3)
 		}()
@@ -80,7 +81,7 @@ func play(role []string) error {
 	return fmt.Errorf("unknown role %q", role)
 }
 
-// end is a provider with one region and one pair.
+// end is a Provider with one region and one pair.
 type end struct {
 	*Provider
 	mem  []byte
@@ -124,8 +125,9 @@ const (
 	spread       = testRegion / writtenWords
 )
 
-// writeForever counts through words of the peer's memory, a stride of bytes apart, as fast as it
-// can. Denied, it resets and goes on; reporting, it says so.
+// writeForever writes a rising counter to words of the peer's region, which are stride bytes apart,
+// as fast as it can. When a WRITE is denied, it resets the pair and continues. If report is true,
+// it also prints "denied".
 func (e *end) writeForever(report bool, stride uint64) error {
 	var b [8]byte
 	var c [1]rdmaio.Completion
@@ -156,7 +158,8 @@ func (e *end) writeForever(report bool, stride uint64) error {
 	}
 }
 
-// serve lets the peer write and tells what it sees of it.
+// serve grants the peer all permissions. It prints each event, and each new value of the region's
+// first word.
 func (e *end) serve() error {
 	last := uint64(0)
 	for {
@@ -178,7 +181,7 @@ func (e *end) serve() error {
 	}
 }
 
-// child is a process in a role.
+// child is a process that runs this test binary in one of the roles that play knows.
 type child struct {
 	t     testing.TB
 	cmd   *exec.Cmd
@@ -190,8 +193,8 @@ func startChild(t testing.TB, role string, args ...any) *child {
 	return startChildApart(t, 0, role, args...)
 }
 
-// startChildApart starts it in namespaces of its own, as containers have: CLONE_NEWPID,
-// CLONE_NEWNET.
+// startChildApart starts a child in new namespaces, as in a container. namespaces has clone flags
+// such as CLONE_NEWPID or CLONE_NEWNET.
 func startChildApart(t testing.TB, namespaces uintptr, role string, args ...any) *child {
 	t.Helper()
 	c := &child{t: t, cmd: exec.Command(os.Args[0]), lines: make(chan string, 1<<16)}
@@ -236,7 +239,7 @@ func (c *child) kill() {
 	_ = c.cmd.Wait()
 }
 
-// says waits for a line that the child prints.
+// says reads the child's output until the child prints the line want.
 func (c *child) says(want string) {
 	c.t.Helper()
 	hang := time.After(time.Minute)
@@ -258,7 +261,7 @@ func (c *child) says(want string) {
 	}
 }
 
-// said is what the child printed and nobody has read.
+// said returns the lines that the child has printed and the test has not yet read.
 func (c *child) said() (lines []string) {
 	for len(c.lines) > 0 {
 		lines = append(lines, <-c.lines)
@@ -295,7 +298,7 @@ func openEnd(t testing.TB, dir string, id rdmaio.NodeID, incarnation uint64, pee
 	return e
 }
 
-// until waits for a condition; only a test that fails waits long.
+// until waits for the condition to become true, and fails the test after a minute.
 func until(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	for start := time.Now(); !condition(); {
@@ -318,7 +321,7 @@ func (e *end) setAccess(t testing.TB, a rdmaio.Access) {
 	}
 }
 
-// untilWritten waits for the writer's next round through the words.
+// untilWritten waits until the writer has changed the word with the index step.
 func (e *end) untilWritten(writer *child, step int) {
 	t := writer.t
 	t.Helper()

@@ -14,15 +14,16 @@ import (
 	"exchange/rdmaio"
 )
 
-// clusterHash stands for a cluster's directory: for its device and inode, since one path leads to
-// different directories in different mount namespaces, and different paths to one.
+// clusterHash identifies a cluster by the device and inode of its directory. The path is not
+// suitable: one path can name different directories in different mount namespaces, and different
+// paths can name one directory.
 type clusterHash [16]byte
 
-// cluster is the directory, held open: so its inode's number cannot pass to another directory while
-// we live.
+// cluster is the cluster's directory. The process keeps it open, so that the system cannot give its
+// inode number to another directory.
 //
-// In it each process holds a lock on the byte that its id numbers. The system drops the lock with
-// the process, and it is seen from other namespaces.
+// Each process locks the byte of the directory whose offset is the process's id. The lock is
+// visible from other namespaces, and the system releases it when the process dies.
 type cluster struct {
 	hash clusterHash
 	dir  int
@@ -46,52 +47,55 @@ func openCluster(path string) (*cluster, error) {
 	return &cluster{hash: clusterHash(sum[:16]), dir: dir, path: path}, nil
 }
 
-// name is the abstract socket where the process with this id listens.
+// name returns the address of the abstract socket on which the process with this id listens.
 func (h clusterHash) name(id rdmaio.NodeID) *unix.SockaddrUnix {
 	return &unix.SockaddrUnix{Name: fmt.Sprintf("@exchange-shm-%s-%d", hex.EncodeToString(h[:]), id)}
 }
 
-// enter takes the id's lock. It fails if a process has it that our network namespace does not show:
-// others are refused by the name of their socket.
+// enter takes the lock for the id, and fails if another process holds it too. That process must be
+// in another network namespace, because otherwise listen would already have failed.
 func (c *cluster) enter(id rdmaio.NodeID) error {
 	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: int64(id), Len: 1}
 	if unix.FcntlFlock(uintptr(c.dir), unix.F_OFD_SETLK, &lock) != nil {
-		return nil // a file system without locks: then nobody is found by them either
+		return nil // the file system has no locks, so this check is not possible
 	}
 	if c.has(id) {
-		return fmt.Errorf("shm: process %d of the cluster in %s is already running in another network namespace: stop it first", id, c.path)
+		return fmt.Errorf("shm: process %d of the cluster in %s is already running in another network namespace: "+
+			"stop it first", id, c.path)
 	}
 	return nil
 }
 
-// has reports whether a process of this host, other than this one, has the id.
+// has reports whether another process on this host holds the lock for the id.
 func (c *cluster) has(id rdmaio.NodeID) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: int64(id), Len: 1}
 	return unix.FcntlFlock(uintptr(c.dir), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }
 
-// leave drops the lock at once, also where a child that is just being started holds the directory
-// open.
+// leave releases the lock and closes the directory. Closing alone would not release the lock while
+// a child process that is just starting still has a copy of the descriptor.
 func (c *cluster) leave() {
 	_ = unix.FcntlFlock(uintptr(c.dir), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK})
 	unix.Close(c.dir)
 }
 
-// Why a process is not found under its name.
+// These errors explain why no process listens on a peer's socket.
 var (
 	errNobody    = errors.New("it is not running")
 	errElsewhere = errors.New("it runs in another network namespace, where it cannot be reached: " +
-		"run all processes of the cluster in one (containers: with --network host or container:NAME), or use a transport that needs none, such as tcp")
+		"run all processes of the cluster in one (containers: with --network host or container:NAME), " +
+		"or use a transport that needs none, such as tcp")
 )
 
-// errPIDNamespace: the kernel can show a process of another PID namespace by its socket since Linux
-// 6.5.
-var errPIDNamespace = errors.New("it runs in another PID namespace, which this kernel cannot watch from here (" + kernel() + "): " +
-	"take Linux 6.5 or later, run all processes of the cluster in one (containers: with --pid host or " +
+// errPIDNamespace means that the peer is in another PID namespace, and that the kernel is too old
+// to give a pidfd for it. SO_PEERPIDFD needs Linux 6.5.
+var errPIDNamespace = errors.New("it runs in another PID namespace, which this kernel cannot watch from here (" +
+	kernel() + "): take Linux 6.5 or later, " +
+	"run all processes of the cluster in one (containers: with --pid host or " +
 	"container:NAME), or use another transport, such as tcp")
 
-// watchPeer gives a descriptor that tells of the death of the process that listens at the other
-// end: of that very process, whatever its number is here, or whoever has it next.
+// watchPeer returns a pidfd for the process at the other end of the socket. The pidfd becomes
+// readable when exactly that process exits, even if its pid is later reused.
 func watchPeer(socket int, cred *unix.Ucred) (pidfd int, err error) {
 	if pidfd, err = unix.GetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_PEERPIDFD); !errors.Is(err, unix.ENOPROTOOPT) {
 		return pidfd, err
@@ -99,7 +103,7 @@ func watchPeer(socket int, cred *unix.Ucred) (pidfd int, err error) {
 	if cred.Pid == 0 {
 		return -1, errPIDNamespace
 	}
-	// The welcome that follows comes from the process that this names, so its number had not passed
-	// to another one yet.
+	// Older kernels need the pid, which might have been reused. But the peer sends its welcome
+	// after this call, which proves that it was still alive and had that pid.
 	return unix.PidfdOpen(int(cred.Pid), 0)
 }

@@ -28,7 +28,8 @@ func clusterAt(t *testing.T, path string) *cluster {
 	return c
 }
 
-// TestClusterIsItsDirectory: not the path by which it is found.
+// TestClusterIsItsDirectory checks that a cluster is identified by its directory, and not by the
+// directory's path.
 func TestClusterIsItsDirectory(t *testing.T) {
 	parent := t.TempDir()
 	path, moved, link := filepath.Join(parent, "a"), filepath.Join(parent, "b"), filepath.Join(parent, "link")
@@ -48,7 +49,7 @@ func TestClusterIsItsDirectory(t *testing.T) {
 	if err := os.Remove(moved); err != nil {
 		t.Fatal(err)
 	}
-	for range 20 { // the number of an inode that is free is used again
+	for range 20 { // Try several times, because file systems reuse free inode numbers.
 		if err := os.Mkdir(path, 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -61,8 +62,8 @@ func TestClusterIsItsDirectory(t *testing.T) {
 	}
 }
 
-// TestTwoMountNamespaces: the same path, with another directory behind it in each, is two clusters,
-// whose members do not meet.
+// TestTwoMountNamespaces uses one path that names different directories in two mount namespaces.
+// The processes must form separate clusters, and must not connect.
 func TestTwoMountNamespaces(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root may mount")
@@ -72,7 +73,7 @@ func TestTwoMountNamespaces(t *testing.T) {
 	other := startChildApart(t, syscall.CLONE_NEWNS, "mounted-member", dir, 2, 1, 1)
 	other.says("mounted")
 	until(t, "the other is looked for", func() bool { return e.Problem(2) != nil })
-	own := startChild(t, "member", dir, 2, 1, 1) // would be refused if the name were taken
+	own := startChild(t, "member", dir, 2, 1, 1) // fails if the other process has the same socket name
 	e.untilReady(t)
 	own.says("granted")
 	if len(other.lines) > 0 {
@@ -80,15 +81,15 @@ func TestTwoMountNamespaces(t *testing.T) {
 	}
 }
 
-// TestTwoPIDNamespaces: members whose numbers of processes mean nothing to each other meet, and
-// learn of each other's death.
+// TestTwoPIDNamespaces checks that members in different PID namespaces connect, and that a member's
+// death is reported.
 func TestTwoPIDNamespaces(t *testing.T) {
 	dir := t.TempDir()
 	e := openEnd(t, dir, 1, 1, 2)
 	apart := startChildApart(t, syscall.CLONE_NEWPID, "member", dir, 2, 1, 1)
 	until(t, "the pair is ready", func() bool {
 		if err := e.Problem(2); err != nil && strings.Contains(err.Error(), "PID namespace") {
-			t.Skip(err) // a kernel before 6.5: the cause is named
+			t.Skip(err) // the kernel is older than 6.5, and the error says so
 		}
 		return e.pair.State() == rdmaio.StateReady
 	})
@@ -101,7 +102,9 @@ func TestTwoPIDNamespaces(t *testing.T) {
 	until(t, "it is told down", func() bool { return e.PollAsync(ev[:]) == 1 && ev[0].Kind == rdmaio.PeerDown })
 }
 
-// TestTwoNetworkNamespaces: members that cannot meet are told why, and an id is taken there, too.
+// TestTwoNetworkNamespaces checks that members in different network namespaces report why they
+// cannot connect. A second process must not be able to use an id that is in use in the other
+// namespace.
 func TestTwoNetworkNamespaces(t *testing.T) {
 	dir := t.TempDir()
 	noticed := make(chan string, 16)
@@ -124,7 +127,8 @@ func TestTwoNetworkNamespaces(t *testing.T) {
 	}
 }
 
-// TestPorterRests: while descriptors are short, those who come are not asked in again and again.
+// TestPorterRests checks that the listener pauses between calls of accept while descriptors are
+// short.
 func TestPorterRests(t *testing.T) {
 	var tries atomic.Int64
 	accept = func(int, int) (int, unix.Sockaddr, error) {

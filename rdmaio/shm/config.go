@@ -5,51 +5,53 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Config says which process of which cluster this is.
+// Config identifies this process and its cluster.
 type Config struct {
-	// Dir is the cluster's directory, which must exist. All processes of a cluster name the same
-	// one, by any path, and no two clusters do. Nothing is written to it.
+	// Dir is the cluster's directory, which must exist. All processes of a cluster must name the
+	// same directory, by any path, and each cluster needs its own. Nothing is written to it.
 	Dir string
 	// Local is this process's id.
 	Local rdmaio.NodeID
-	// Peers are the ids of the others; Local may be among them.
+	// Peers lists the ids of the other processes. It may include Local.
 	Peers []rdmaio.NodeID
-	// Incarnation is above that of every earlier process with this id.
+	// Incarnation must be higher than that of every earlier process with this id.
 	Incarnation uint64
-	// Window is how many bytes of a region of ordinary pages the right to write covers at once (see
-	// the package doc). 0: DefaultWindow for regions longer than WholeRegion. Above 0: for every
-	// region longer than that.
+	// Window is the number of bytes of a region that are writable for a peer at one time: see the
+	// package comment. It applies to regions that are longer than Window and have no huge pages. 0
+	// means DefaultWindow, and only for regions longer than WholeRegion.
 	Window int
-	// Watch is told of deaths at once, before PeerDown. nil: nobody is.
+	// Watch, if not nil, is notified as soon as a peer dies, without waiting for the owner loop to
+	// poll.
 	Watch Watch
-	// Notice, if not nil, is told why a peer that runs cannot be met, once for each reason in a
-	// row. It is called by goroutines of the provider.
+	// Notice, if not nil, receives the reason why a running peer cannot be reached. It is not
+	// called again while the reason stays the same. Background goroutines call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
-// Watch is called on a thread of its own for each peer, which does nothing but wait for that peer's
-// death: see Death in the package doc.
+// Watch receives immediate notice of peers' deaths. Its methods are called on a dedicated thread
+// for each peer, which only waits for that peer to die. See "Death" in the package comment.
 type Watch interface {
-	// Begin is called first. It may ask the system for the thread's priority.
+	// Begin is called when the thread starts. It may raise the thread's priority.
 	Begin()
-	// Died says that the kernel has marked the peer's life word. PeerDown follows when the owner
-	// loop polls.
+	// Died is called when the peer's life page shows that the peer is dead. PeerDown follows when
+	// the owner loop polls.
 	Died(peer rdmaio.NodeID)
 }
 
-// Bounds.
+// These constants are the transport's limits.
 const (
-	// SendQueueDepth is how many requests of one pair may stand unretired: unsignaled ones, since a
-	// request is done when PostSend returns.
+	// SendQueueDepth is the number of slots in a pair's send queue. Most requests finish within
+	// PostSend. Only unsignaled requests, and requests that have to wait, keep a slot after that.
 	SendQueueDepth = 256
-	// MaxLocalAllocs bounds how often AllocLocal may be called.
+	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
 	MaxLocalAllocs = contract.MaxLocalAllocs
-	// MaxRegion is the largest region, in bytes.
+	// MaxRegion is the maximum size of a region, in bytes.
 	MaxRegion = 64 << 30
-	// WholeRegion is the longest region, in bytes, that is granted as a whole whatever its pages.
+	// WholeRegion is the size in bytes up to which a region gets no window by default.
 	WholeRegion = 5 << 20
-	// DefaultWindow is the window on a longer one of ordinary pages, in bytes.
+	// DefaultWindow is the default size of the window in bytes, for a region that is longer than
+	// WholeRegion and has no huge pages.
 	DefaultWindow = 1 << 20
 
-	maxVisitors = 2 * rdmaio.MaxNodes // connections that the porter holds at once
+	maxVisitors = 2 * rdmaio.MaxNodes // the most connections that the listener serves at once
 )

@@ -10,8 +10,8 @@ import (
 	"exchange/rdmaio/rdmaiotest"
 )
 
-// TestContract runs the suite on several providers of this process, which is all the same to them:
-// what one maps of another is fenced as between processes.
+// TestContract runs the contract suite on several Providers in this process. Fencing works between
+// them in the same way as between separate processes.
 func TestContract(t *testing.T) { runContract(t, 0, 1) }
 
 func runContract(t *testing.T, window, slowness int) {

@@ -4,9 +4,9 @@ package shm
 
 import "unsafe"
 
-// copyWords copies n bytes, each aligned 8-byte word of shared memory by one load or store, so that
-// no such word is ever torn. edge is how many bytes lie before the first word boundary of the
-// shared side.
+// copyWords copies n bytes to or from shared memory. It accesses each aligned 8-byte word of the
+// shared memory with one load or store, so that no word is torn. edge is the number of bytes before
+// the first word boundary in the shared memory.
 func copyWords(dst, src unsafe.Pointer, n, edge uintptr) {
 	i := uintptr(0)
 	for edge = min(edge, n); i < edge; i++ {
@@ -27,10 +27,10 @@ func copyWords(dst, src unsafe.Pointer, n, edge uintptr) {
 	}
 }
 
-// toBoundary is how many bytes lie before the first 8-byte boundary.
+// toBoundary returns the number of bytes from p to the next 8-byte boundary, or 0 if p is aligned.
 func toBoundary(p unsafe.Pointer) uintptr { return -uintptr(p) & 7 }
 
-// load copies mem[offset:] to dst until it is full. Reading never faults.
+// load fills dst from mem, starting at offset. Write protection does not affect it.
 func load(mem []byte, offset uint64, dst []byte) {
 	src := unsafe.Pointer(&mem[offset])
 	copyWords(unsafe.Pointer(unsafe.SliceData(dst)), src, uintptr(len(dst)), toBoundary(src))

@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// SetPeer adds a peer: see rdmaio.Directory.
+// SetPeer adds a peer, and ignores the address. It implements rdmaio.Directory.
 func (p *Provider) SetPeer(id rdmaio.NodeID, _ string) error {
 	if err := p.setup.AddPeer(id); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (p *Provider) SetPeer(id rdmaio.NodeID, _ string) error {
 	return nil
 }
 
-// RemovePeer forgets a peer: see rdmaio.Directory.
+// RemovePeer stops new connections to and from a peer. It implements rdmaio.Directory.
 func (p *Provider) RemovePeer(id rdmaio.NodeID) {
 	if id <= rdmaio.MaxNodes {
 		p.listed[id].Store(false)

@@ -14,18 +14,24 @@ import (
 	"exchange/rdmaio"
 )
 
-// How a denied store is caught on amd64: as the kernel catches its own, by a table (of one row) of
-// instructions that may fault and where to go on when they do. Ours is looked up before Go's
-// handler of SIGBUS, which sees every other fault as before. A permitted store then costs nothing
-// but the copy; a defer and a recover around it would cost more than all the rest of a short write.
+// On amd64, a denied store is caught in the same way as the kernel catches its own faults:
+//
+//  1. A store in storeFenced hits a write-protected page, and the kernel raises SIGBUS.
+//  2. busHandler, which is installed in front of Go's handler, sees that the fault is in
+//     storeFenced. It passes every other SIGBUS on to Go's handler.
+//  3. The thread continues in storeDenied, which returns true to the caller of storeFenced.
+//
+// So a permitted store costs only the copy. A defer and a recover would cost more than all the rest
+// of a short WRITE.
 
-// wide says that aligned 16-byte stores are never torn, which processors with AVX promise (Intel
+// wide is true if aligned 16-byte stores are never torn. Processors with AVX guarantee that (Intel
 // SDM volume 3, "Guaranteed Atomic Operations").
 //
 //lint:ignore U1000 read by fault_amd64.s
 var wide = cpu.X86.HasAVX
 
-// Where storeFenced lies, and the handler that Go had installed.
+// storeStart and storeEnd are the bounds of the code of storeFenced. goHandler is the SIGBUS
+// handler that Go had installed.
 //
 //lint:ignore U1000 read by fault_amd64.s
 var storeStart, storeEnd, goHandler uintptr
@@ -42,21 +48,23 @@ func addresses() (store, handler uintptr)
 type kernelSigaction struct{ handler, flags, restorer, mask uintptr }
 
 func sigaction(new, old *kernelSigaction) error {
-	_, _, e := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGBUS), uintptr(unsafe.Pointer(new)), uintptr(unsafe.Pointer(old)), unsafe.Sizeof(old.mask), 0, 0)
+	_, _, e := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGBUS),
+		uintptr(unsafe.Pointer(new)), uintptr(unsafe.Pointer(old)), unsafe.Sizeof(old.mask), 0, 0)
 	if e != 0 {
 		return e
 	}
 	return nil
 }
 
-// catchFaults makes denied stores return. It must have succeeded before the first store.
+// catchFaults installs the SIGBUS handler that makes storeFenced return after a denied store. It
+// must succeed before the first store.
 var catchFaults = sync.OnceValue(func() error {
 	var a kernelSigaction
 	if err := sigaction(nil, &a); err != nil {
 		return fmt.Errorf("read the handler of SIGBUS: %w", err)
 	}
 	store, handler := addresses()
-	for storeStart, storeEnd = store, store; ; storeEnd++ { // to the end of the function
+	for storeStart, storeEnd = store, store; ; storeEnd++ { // Find the end of storeFenced.
 		if f := runtime.FuncForPC(storeEnd); f == nil || f.Entry() != store {
 			break
 		}
@@ -72,10 +80,11 @@ var catchFaults = sync.OnceValue(func() error {
 	return nil
 })
 
-// store copies src to offset, which with src's length must lie in the mapping, or as much of it as
-// the fence lets pass.
+// store copies src into the mapping at offset. The range must lie within the mapping. If store
+// reaches a protected page, it returns RemoteAccessError, and may have written a part of src.
 func (a *armed) store(offset uint64, src []byte) rdmaio.Status {
-	if storeFenced(unsafe.Add(unsafe.Pointer(unsafe.SliceData(a.mem)), offset), unsafe.Pointer(unsafe.SliceData(src)), uintptr(len(src))) {
+	if storeFenced(unsafe.Add(unsafe.Pointer(unsafe.SliceData(a.mem)), offset),
+		unsafe.Pointer(unsafe.SliceData(src)), uintptr(len(src))) {
 		return rdmaio.RemoteAccessError
 	}
 	return rdmaio.Success

@@ -4,8 +4,8 @@
 
 // func storeFenced(dst, src unsafe.Pointer, n uintptr) (denied bool)
 //
-// A store that faults is ended by busHandler, which has the processor go on in storeDenied. For that the frame is empty and DI is always
-// the start of what is stored next, at most 64 bytes.
+// If a store faults, busHandler makes the thread continue in storeDenied. That requires an empty
+// frame, and every store must lie within the 64 bytes that begin at DI.
 TEXT ·storeFenced(SB), NOSPLIT, $0-25
 	MOVQ dst+0(FP), DI
 	MOVQ src+8(FP), SI
@@ -26,7 +26,8 @@ align:
 	SUBQ  $8, CX
 
 blocks:
-	// A short piece goes by words: its writer has just put it together from such, and a wider load would wait until they have left the store buffer.
+	// Copy short data in 8-byte words. The caller has probably just written it in such words, and a
+	// wider load would have to wait until they have left the store buffer.
 	CMPQ CX, $512
 	JAE  wider
 
@@ -107,8 +108,10 @@ edge:
 	JMP   align
 
 done:
-	// Who writes a long piece writes behind it next: the lines come while it thinks, also those of its own log.
-	// PREFETCHW (DI), 64(DI), 128(DI), 64(SI) and 128(SI): it never faults.
+	// After a WRITE of 64 bytes or more, the next WRITE usually continues where this one ends. So
+	// prefetch the next cache lines of the destination, and of the source, which is the writer's
+	// own log. The bytes encode PREFETCHW (DI), 64(DI), 128(DI), 64(SI) and 128(SI). A prefetch
+	// never faults.
 	CMPQ n+16(FP), $64
 	JB   return
 	BYTE $0x0F; BYTE $0x0D; BYTE $0x0F
@@ -120,21 +123,23 @@ done:
 return:
 	RET
 
-// storeDenied is where storeFenced goes on after a fault: on its stack, it returns true to its caller.
+// storeDenied is where the thread continues after a fault in storeFenced. It uses the stack frame
+// of storeFenced, and returns true to that function's caller.
 TEXT ·storeDenied(SB), NOSPLIT|NOFRAME, $0
 	MOVB $1, 32(SP)
 	RET
 
-// busHandler is called by the kernel for SIGBUS, with the C calling convention: DI the signal, SI the siginfo, DX the ucontext. A fault of
-// storeFenced at what it was about to store is answered here. Everything else is Go's.
+// busHandler is the handler for SIGBUS. The kernel calls it with the C calling convention: DI is
+// the signal, SI the siginfo and DX the ucontext. If storeFenced faulted on its destination, the
+// handler redirects the thread to storeDenied. It passes every other fault to Go's handler.
 TEXT ·busHandler(SB), NOSPLIT|NOFRAME, $0
 	MOVQ 168(DX), AX // the program counter
 	CMPQ AX, ·storeStart(SB)
 	JB   others
 	CMPQ AX, ·storeEnd(SB)
 	JAE  others
-	MOVQ 16(SI), CX // the fault's address
-	SUBQ 104(DX), CX // less DI
+	MOVQ 16(SI), CX // the address that faulted
+	SUBQ 104(DX), CX // minus DI at the time of the fault
 	CMPQ CX, $64
 	JAE  others
 	LEAQ ·storeDenied(SB), AX

@@ -9,12 +9,13 @@ import (
 	"exchange/rdmaio"
 )
 
-// How a denied store is caught on arm64: as a panic, by Go's own means.
+// On arm64, debug.SetPanicOnFault turns a denied store into a panic, from which store recovers. So
+// no signal handler has to be installed.
 
 func catchFaults() error { return nil }
 
-// store copies src to offset, which with src's length must lie in the mapping, or as much of it as
-// the fence lets pass.
+// store copies src into the mapping at offset. The range must lie within the mapping. If store
+// reaches a protected page, it returns RemoteAccessError, and may have written a part of src.
 func (a *armed) store(offset uint64, src []byte) (status rdmaio.Status) {
 	was := debug.SetPanicOnFault(true)
 	defer func() {

@@ -15,8 +15,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// halfDenied is a mapping of two pages, of which stores to the second are denied, and the memory
-// behind it.
+// halfDenied returns a mapping of two pages, in which only the second page is write-protected. mem
+// is an unprotected mapping of the same memory.
 func halfDenied(t testing.TB) (a *armed, mem []byte) {
 	t.Helper()
 	if err := Probe(); err != nil {
@@ -40,8 +40,8 @@ func halfDenied(t testing.TB) (a *armed, mem []byte) {
 	return a, mem
 }
 
-// TestStoreAnywhere: every alignment and length, before, across and behind the boundary of what is
-// denied.
+// TestStoreAnywhere tests stores of many alignments and lengths before, across and after the start
+// of a protected page.
 func TestStoreAnywhere(t *testing.T) {
 	a, mem := halfDenied(t)
 	src := make([]byte, 512)
@@ -52,7 +52,7 @@ func TestStoreAnywhere(t *testing.T) {
 		for _, n := range []int{1, 2, 7, 8, 9, 15, 16, 17, 31, 63, 64, 65, 71, 80, 127, 128, 129, 200, 256, 300} {
 			clear(mem[:pageSize])
 			from := src[n%9 : n%9+n]
-			allowed := max(0, min(n, pageSize-offset)) // bytes of it that may be placed
+			allowed := max(0, min(n, pageSize-offset)) // the number of bytes before the protected page
 			status := a.store(uint64(offset), from)
 			if (status == rdmaio.Success) != (allowed == n) {
 				t.Fatalf("%d bytes at %d of %d: status %d", n, offset, pageSize, status)
@@ -60,7 +60,7 @@ func TestStoreAnywhere(t *testing.T) {
 			if status == rdmaio.Success && !bytes.Equal(mem[offset:offset+n], from) {
 				t.Fatalf("%d bytes at %d: %x, want %x", n, offset, mem[offset:offset+n], from)
 			}
-			for i := range allowed { // what was placed is right, and in its place
+			for i := range allowed { // Each byte must be either unwritten or correct.
 				if b := mem[offset+i]; b != 0 && b != from[i] {
 					t.Fatalf("%d bytes at %d: byte %d is %d, want %d", n, offset, i, b, from[i])
 				}
@@ -83,7 +83,8 @@ func zero(b []byte) bool {
 	return true
 }
 
-// TestDeniedOnManyThreads: the way out of a fault is each thread's own.
+// TestDeniedOnManyThreads checks that several threads can recover from denied stores at the same
+// time.
 func TestDeniedOnManyThreads(t *testing.T) {
 	a, _ := halfDenied(t)
 	var all sync.WaitGroup
@@ -104,7 +105,8 @@ func TestDeniedOnManyThreads(t *testing.T) {
 	all.Wait()
 }
 
-// TestOtherFaultsAreNotOurs: a fault elsewhere, of the same signal, does what it does without us.
+// TestOtherFaultsAreNotOurs checks that a SIGBUS which is not a denied store still reaches Go's
+// handler, and causes a panic.
 func TestOtherFaultsAreNotOurs(t *testing.T) {
 	a, _ := halfDenied(t)
 	if a.store(uint64(pageSize), []byte{1}) != rdmaio.RemoteAccessError {
@@ -141,7 +143,7 @@ func TestOtherFaultsAreNotOurs(t *testing.T) {
 	}
 }
 
-// loaded keeps a load from being left out.
+// loaded receives a loaded byte, so that the compiler cannot remove the load.
 var loaded byte
 
 func panics(f func()) (did bool) {

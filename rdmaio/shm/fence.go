@@ -13,7 +13,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel's words for userfaultfd (linux/userfaultfd.h).
+// This file has the system calls for fencing:
+//
+//  1. The owner creates a region as a memfd (newRegionMemory), and sends the descriptor to the
+//     writer.
+//  2. The writer maps the memfd under the write protection of a userfaultfd (arm), and sends the
+//     userfaultfd to the owner.
+//  3. The owner grants and revokes the permission by calling protect on the writer's addresses.
+//     window.go decides when, and for which pages.
+//  4. When the connection ends, the writer removes the mapping (retire).
+
+// The constants of userfaultfd come from linux/userfaultfd.h.
 const (
 	uffdUserModeOnly = 1
 	uffdAPI          = 0xaa
@@ -30,7 +40,7 @@ const (
 	featureWPHugetlbfsShmem = 1 << 12
 	featureWPUnpopulated    = 1 << 13
 	featuresNeeded          = featurePagefaultFlagWP | featureSigbus | featureWPHugetlbfsShmem | featureWPUnpopulated
-	// how long an ioctl may answer EAGAIN before we call it unfenced
+	// againLimit is how long protect retries an ioctl that returns EAGAIN or EINTR.
 	againLimit              = 100 * time.Millisecond
 	sealRegion              = unix.F_SEAL_SHRINK | unix.F_SEAL_GROW | unix.F_SEAL_SEAL
 	kernelWithWPUnpopulated = "6.4"
@@ -38,7 +48,7 @@ const (
 
 var pageSize = os.Getpagesize()
 
-// pages rounds up to whole pages.
+// pages rounds a size in bytes up to a multiple of the page size.
 func pages(size int) int { return (size + pageSize - 1) &^ (pageSize - 1) }
 
 func ioctl(fd int, request uintptr, arg unsafe.Pointer) error {
@@ -48,13 +58,14 @@ func ioctl(fd int, request uintptr, arg unsafe.Pointer) error {
 	return nil
 }
 
-// hugePage is the size of the huge pages that are asked for, in bytes: what both amd64 and arm64
-// (with 4 KiB pages) have.
+// hugePage is the size of a huge page in bytes. Both amd64 and arm64 (with 4 KiB base pages)
+// support this size.
 const hugePage = 2 << 20
 
-// newRegionMemory makes zeroed memory of at least size bytes, all of it present: of huge pages if
-// it fills one and the system has enough set aside, otherwise of ordinary ones. Moving a right
-// costs time for each page.
+// newRegionMemory creates at least size bytes of zeroed shared memory, and allocates all its pages.
+// It prefers huge pages, because the time to grant or revoke a permission grows with the number of
+// pages. It uses ordinary pages if size is less than a huge page, or if the system has not reserved
+// enough huge pages.
 func newRegionMemory(size int) (fd int, mem []byte, huge bool, err error) {
 	if size >= hugePage {
 		fd, mem, err = newMemory("exchange-region", (size+hugePage-1)&^(hugePage-1), unix.MFD_HUGETLB|unix.MFD_HUGE_2MB)
@@ -77,12 +88,12 @@ func newRegionMemory(size int) (fd int, mem []byte, huge bool, err error) {
 	return fd, mem, false, nil
 }
 
-// newMemory makes size bytes (whole pages) of zeroed memory that can be passed on by its descriptor
-// and never changes its size. flags are memfd_create's.
+// newMemory creates and maps a zeroed memfd of size bytes, which must be whole pages. The memfd is
+// sealed, so that no process can change its size. flags are passed to memfd_create.
 func newMemory(name string, size, flags int) (fd int, mem []byte, err error) {
 	flags |= unix.MFD_CLOEXEC | unix.MFD_ALLOW_SEALING
-	// A system may refuse memory that could hold a program (vm.memfd_noexec); a kernel before 6.3
-	// does not know what that is.
+	// With vm.memfd_noexec, the system may refuse a memfd that lacks MFD_NOEXEC_SEAL. But kernels
+	// before 6.3 reject that flag, so try again without it.
 	if fd, err = unix.MemfdCreate(name, flags|unix.MFD_NOEXEC_SEAL); err == unix.EINVAL {
 		fd, err = unix.MemfdCreate(name, flags)
 	}
@@ -104,16 +115,16 @@ func newMemory(name string, size, flags int) (fd int, mem []byte, err error) {
 	return fd, mem, nil
 }
 
-// armed is a peer's region mapped by us: no store to it succeeds until the holder of the
-// userfaultfd permits it.
+// armed is this process's write-protected mapping of a peer's region. Stores to it fault until the
+// peer unprotects it through the userfaultfd.
 type armed struct {
 	mem  []byte
-	uffd int // our own copy: while it is open, the protection stands
+	uffd int // this process's copy of the descriptor; it keeps the protection if the peer dies
 }
 
-// arm maps the first size bytes (whole pages) of a memfd, in this order: read-only, registered,
-// protected, and only then writable. At no moment is there a mapping through which a store could
-// pass unfenced.
+// arm maps the first size bytes of a memfd, which must be whole pages. It maps the memory
+// read-only, registers it with a new userfaultfd, write-protects it, and only then makes it
+// writable. In this order, a store can never succeed without permission.
 func arm(memfd, size int) (*armed, error) {
 	fd, _, e := unix.Syscall(unix.SYS_USERFAULTFD, unix.O_CLOEXEC|unix.O_NONBLOCK|uffdUserModeOnly, 0, 0)
 	if e != 0 {
@@ -156,8 +167,8 @@ func (a *armed) protectedMapping(memfd, size int) error {
 
 func (a *armed) address() uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(a.mem)))) }
 
-// disarm ends a mapping whose userfaultfd nobody else has. It unmaps first, so that no mapping
-// outlives its protection.
+// disarm removes a mapping whose userfaultfd no other process can use. It unmaps before it closes
+// the descriptor, because closing ends the protection.
 func (a *armed) disarm() {
 	if a.mem != nil {
 		_ = unix.MunmapPtr(unsafe.Pointer(&a.mem[0]), uintptr(len(a.mem)))
@@ -166,23 +177,26 @@ func (a *armed) disarm() {
 	unix.Close(a.uffd)
 }
 
-// retire ends a mapping whose userfaultfd was given to its owner. Unless that process is gone its
-// addresses are never used again, and nothing is behind them: the kernel protects, and opens, what
-// lies at an address, whichever userfaultfd asks for it. So a fence of a mapping that is over would
-// act on the next one there, which is somebody else's to fence.
+// retire removes a mapping whose userfaultfd was sent to the region's owner. gone is true if that
+// process has exited.
+//
+// If the owner may still be alive, retire reserves the addresses for ever with an inaccessible
+// mapping. The kernel applies a protection ioctl to whatever is mapped at the address, whichever
+// userfaultfd is used. So if the addresses were reused, the old owner could unprotect another
+// owner's region.
 func (a *armed) retire(gone bool) {
 	if a.mem != nil && !gone {
 		const nothing = unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
-		// If that fails the region stays mapped, which keeps its addresses, too.
+		// If this call fails, the region stays mapped, which also reserves its addresses.
 		_, _ = unix.MmapPtr(-1, 0, unsafe.Pointer(&a.mem[0]), uintptr(len(a.mem)), unix.PROT_NONE, nothing)
 		a.mem = nil
 	}
 	a.disarm()
 }
 
-// protect takes away (or gives) the ability to store to a range of the address space that a
-// userfaultfd belongs to. nil means that it is done; unix.ESRCH, that the address space is gone,
-// and with it every store. After any other error nothing is known.
+// protect turns write protection on or off for a range of addresses in the process that created the
+// userfaultfd. It returns unix.ESRCH if that address space no longer exists, in which case no store
+// can happen either. After any other error, the state of the protection is unknown.
 func protect(uffd int, address, length uint64, on bool) error {
 	arg := struct{ start, length, mode uint64 }{start: address, length: length}
 	if on {
@@ -194,7 +208,8 @@ func protect(uffd int, address, length uint64, on bool) error {
 		if !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR) {
 			return err
 		}
-		// The address space is being changed: it will be over soon.
+		// The other process is changing its address space, or a signal has arrived. Both take only
+		// a moment, so retry.
 		if since.IsZero() {
 			since = time.Now()
 		} else if time.Since(since) > againLimit {

@@ -11,10 +11,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestStoreOfAnEarlierGrant: what was under way when the right was taken is kept out after it was
-// given again, until the writer has said that there is nothing more of it; and what it posts
-// meanwhile waits, and is done. The store that goes on is one that the test makes itself, past
-// PostSend.
+// TestStoreOfAnEarlierGrant checks that a store which began before a revocation is denied under the
+// next grant, until the writer has acknowledged the revocation. A WRITE that is posted meanwhile
+// must wait and then succeed. The test simulates the interrupted store by calling store directly,
+// without PostSend.
 func TestStoreOfAnEarlierGrant(t *testing.T) {
 	for name, window := range map[string]int{"whole region": 0, "window": windowParts * pageSize} {
 		t.Run(name, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestStoreOfAnEarlierGrant(t *testing.T) {
 				t.Errorf("outcomes %q, memory %q", got, owner.mem[:3])
 			}
 			owner.setAccess(t, 0)
-			writer.PollAsync(nil) // it hears of it
+			writer.PollAsync(nil) // the writer acknowledges the revocation
 			owner.setAccess(t, rdmaio.RemoteWrite)
 			writer.post(t, 8, rdmaio.Write, 0, 0, []byte("now"))
 			if got := writer.outcomes(); got != "8:0 " {
@@ -68,8 +68,8 @@ func TestStoreOfAnEarlierGrant(t *testing.T) {
 	}
 }
 
-// TestHeardOfAnEarlierOwner: a writer that has not met the owner's present incarnation shows what
-// it had heard of the one before. That opens nothing.
+// TestHeardOfAnEarlierOwner gives the writer a count of acknowledged revocations that refers to
+// another incarnation of the owner. That count must not put a new grant into effect.
 func TestHeardOfAnEarlierOwner(t *testing.T) {
 	writer, owner := twoEnds(t)
 	atomic.StoreUint64(&writer.life.follows[2], 99)
@@ -82,7 +82,8 @@ func TestHeardOfAnEarlierOwner(t *testing.T) {
 	}
 }
 
-// TestFenceOfAMappingThatIsOver acts on nothing: its addresses are not used again.
+// TestFenceOfAMappingThatIsOver checks that the addresses of a retired mapping are not reused, so
+// that its userfaultfd cannot affect another mapping.
 func TestFenceOfAMappingThatIsOver(t *testing.T) {
 	a, _ := halfDenied(t)
 	b, mem := halfDenied(t)
@@ -101,7 +102,7 @@ func TestFenceOfAMappingThatIsOver(t *testing.T) {
 	}
 	defer unix.Close(owners)
 	a.retire(false)
-	// for the end of halfDenied
+	// The cleanup of halfDenied closes a.uffd, so give it a descriptor to close.
 	a.uffd, err = unix.Open("/dev/null", unix.O_CLOEXEC, 0)
 	if err != nil {
 		t.Fatal(err)

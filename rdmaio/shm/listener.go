@@ -13,18 +13,27 @@ import (
 	"exchange/rdmaio"
 )
 
-// visitor is a peer's caller, seen from the porter. ready is shared with the owner loop under
-// Provider.mu, the rest is the porter's own.
+// The listener is one goroutine that serves the connections from all peers:
+//
+//  1. It checks the peer's hello, and answers with this process's life page.
+//  2. When the peer asks for a region, it sends the region's memfd.
+//  3. It receives the userfaultfd for the peer's mapping, and leaves it for the owner loop as a
+//     fence. When the loop has taken the fence, the listener sends msgReady.
+//  4. It moves a window when the peer asks, so that a writer need not wait for the owner loop.
+
+// visitor is a connection from a peer to this process's listener. Provider.mu guards ready, which
+// the owner loop sets. Only the listener uses the other fields.
 type visitor struct {
 	socket      int
-	id          rdmaio.NodeID // 0 before its hello
+	id          rdmaio.NodeID // 0 until the peer's hello has been accepted
 	incarnation uint64
 	asked       [rdmaio.MaxPDs]bool
-	ready       [rdmaio.MaxPDs]bool // to be told that its fence was taken
+	ready       [rdmaio.MaxPDs]bool // the owner loop has taken the fence, so msgReady must be sent
 	fences      [rdmaio.MaxPDs]*fence
 }
 
-// listen takes the process's name. It fails if another process has it.
+// listen opens the process's abstract socket. It fails if another process already uses the socket's
+// name.
 func listen(c *cluster, id rdmaio.NodeID) (int, error) {
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -32,7 +41,8 @@ func listen(c *cluster, id rdmaio.NodeID) (int, error) {
 	}
 	err = unix.Bind(socket, c.hash.name(id))
 	if err == unix.EADDRINUSE {
-		err = fmt.Errorf("shm: process %d of the cluster in %s is already running: stop it first, or give this one another id or directory", id, c.path)
+		err = fmt.Errorf("shm: process %d of the cluster in %s is already running: "+
+			"stop it first, or give this one another id or directory", id, c.path)
 	}
 	if err == nil {
 		err = unix.Listen(socket, maxVisitors)
@@ -44,28 +54,29 @@ func listen(c *cluster, id rdmaio.NodeID) (int, error) {
 	return socket, nil
 }
 
-// accept is a variable for the test of what it does when descriptors are short.
+// accept is a variable so that a test can simulate a shortage of descriptors.
 var accept = unix.Accept4
 
-// runPorter serves visitors until the provider closes.
+// runPorter accepts and serves the peers' connections until the transport closes.
 func (p *Provider) runPorter() {
-	var visitors []*visitor
+	var conns []*visitor
 	defer func() {
-		for _, v := range visitors {
+		for _, v := range conns {
 			unix.Close(v.socket)
 		}
 	}()
-	var rest time.Time // until then nobody is let in, for want of what a connection takes
+	var rest time.Time // after a shortage of resources, accept is not called until this time
 	for !p.closing.Load() {
 		fds, wait := []int{int(p.porterWake), p.listener}, -1
-		if len(visitors) == maxVisitors {
+		if len(conns) == maxVisitors {
 			fds[1] = -1
 		}
-		// who comes stays in the queue, and would wake us at once
+		// Do not poll the listening socket during the pause. A pending connection keeps it
+		// readable, so the loop would spin.
 		if left := time.Until(rest); left > 0 {
 			fds[1], wait = -1, int(left.Milliseconds())+1
 		}
-		for _, v := range visitors {
+		for _, v := range conns {
 			fds = append(fds, v.socket)
 		}
 		ready := make([]bool, len(fds))
@@ -73,19 +84,19 @@ func (p *Provider) runPorter() {
 		if ready[0] {
 			p.porterWake.clear()
 		}
-		served := visitors[:0]
-		for i, v := range visitors {
+		served := conns[:0]
+		for i, v := range conns {
 			if ready[i+2] && !p.hear(v) || !p.answer(v) {
 				unix.Close(v.socket)
 				continue
 			}
 			served = append(served, v)
 		}
-		clear(visitors[len(served):])
-		visitors = served
+		clear(conns[len(served):])
+		conns = served
 		if ready[1] {
 			if socket, _, err := accept(p.listener, unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK); err == nil {
-				visitors = append(visitors, &visitor{socket: socket})
+				conns = append(conns, &visitor{socket: socket})
 			} else if err != unix.EAGAIN && err != unix.EINTR && err != unix.ECONNABORTED {
 				rest = time.Now().Add(shortage)
 			}
@@ -93,7 +104,7 @@ func (p *Provider) runPorter() {
 	}
 }
 
-// hear takes one message of a visitor and reports whether to keep it.
+// hear handles one message from a peer. It returns false if the connection must be closed.
 func (p *Provider) hear(v *visitor) bool {
 	m, fd, err := receive(v.socket)
 	if err == unix.EAGAIN {
@@ -110,10 +121,12 @@ func (p *Provider) hear(v *visitor) bool {
 	case m.kind == msgHello && v.id == 0:
 		keep = p.greet(v, &m)
 	case m.kind == msgAttach && v.id != 0:
-		v.asked[m.pd], keep = true, true
+		v.asked[m.pd] = true
+		keep = true
 	case m.kind == msgFenced && v.id != 0 && fd >= 0:
 		p.offerFence(v, &m, fd)
-		fd, keep = -1, true
+		fd = -1
+		keep = true
 	case m.kind == msgMore && v.fences[m.pd] != nil:
 		v.fences[m.pd].slide(m.address, m.size)
 		keep = true
@@ -129,7 +142,8 @@ func (p *Provider) refuse(v *visitor, why refusal) bool {
 	return false
 }
 
-// greet checks who a visitor is and shows it our life.
+// greet checks a peer's hello, and answers with a refusal or with this process's life page. It
+// returns false if the connection must be closed.
 func (p *Provider) greet(v *visitor, m *message) bool {
 	cred, err := unix.GetsockoptUcred(v.socket, unix.SOL_SOCKET, unix.SO_PEERCRED)
 	switch {
@@ -143,17 +157,19 @@ func (p *Provider) greet(v *visitor, m *message) bool {
 		return p.refuse(v, refusedStranger)
 	}
 	v.id, v.incarnation = m.id, m.incarnation
-	p.callers[m.id].wake.wake() // it is there: go and see it
-	return send(v.socket, message{kind: msgWelcome, id: p.cfg.Local, incarnation: p.cfg.Incarnation, size: uint64(len(p.lifeMem))}, p.lifeFD) == nil
+	p.callers[m.id].wake.wake() // the peer is running, so connect to it without further delay
+	welcome := message{kind: msgWelcome, id: p.cfg.Local, incarnation: p.cfg.Incarnation, size: uint64(len(p.lifeMem))}
+	return send(v.socket, welcome, p.lifeFD) == nil
 }
 
-// offerFence leaves a fence for the owner loop.
+// offerFence wraps the userfaultfd that a peer has sent in a fence, and leaves the fence for the
+// owner loop.
 func (p *Provider) offerFence(v *visitor, m *message, uffd int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := &fence{uffd: uffd, address: m.address, length: m.size, incarnation: v.incarnation, visitor: v}
 	f.served = &p.life.served[v.id][m.pd]
-	atomic.StoreUint64(f.served, 0) // what it says was another mapping's
+	atomic.StoreUint64(f.served, 0) // the old value belongs to the peer's previous mapping
 	if r := p.regions[m.pd]; r != nil {
 		f.part, f.written = r.part, &r.written
 	}
@@ -161,12 +177,13 @@ func (p *Provider) offerFence(v *visitor, m *message, uffd int) {
 		f.open = make([]uint32, 0, windowParts)
 	}
 	v.fences[m.pd] = f
-	p.fences[v.id][m.pd].close() // one that the owner loop never took
+	p.fences[v.id][m.pd].close() // close a previous fence that the owner loop has not taken
 	p.fences[v.id][m.pd] = f
 	p.news.Store(1)
 }
 
-// answer tells a visitor what it waits for and can be told now.
+// answer sends the replies that are due: each requested region that has been registered, and
+// msgReady for each fence that the owner loop has taken. It returns false if sending fails.
 func (p *Provider) answer(v *visitor) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

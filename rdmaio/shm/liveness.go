@@ -13,29 +13,34 @@ import (
 	"exchange/rdmaio"
 )
 
-// life is the page by which a process shows its peers that it lives and what they may read. Its
-// owner writes it, peers map it read-only.
+// life is the layout of a process's life page. The page shows whether the process is alive, which
+// permissions it has granted, and which revocations it has acknowledged. Only that process writes
+// the page, and its peers map it read-only.
 type life struct {
-	// word is a robust futex: the holder's thread id while the process lives, and that somebody may
-	// wait for its end; the kernel, or Close, sets ownerDied.
+	// word is a robust futex. While the process lives, it has the holder's thread id and
+	// futexWaiters. The kernel sets ownerDied when that thread dies, and so does Close.
 	word uint32
 	_    [60]byte
-	// mayRead has, by peer and domain, 1 where the peer may READ.
+	// mayRead is 1 if the peer may READ this process's region. It is indexed by peer and domain.
 	mayRead [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint32
-	// mayWrite has, by peer and domain, a number that is new with each grant of RemoteWrite, and 0
-	// where there is none. It is told, not enforced: the fence enforces.
+	// mayWrite identifies the peer's current grant of RemoteWrite, and is 0 if there is none. Each
+	// grant has a new value. The field only informs the peer: the fence enforces the permission. It
+	// is indexed by peer and domain.
 	mayWrite [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
-	// revoked counts, by peer, how often RemoteWrite was taken from it in any domain.
+	// revoked counts, for each peer, how often this process has revoked its RemoteWrite in any
+	// domain.
 	revoked [rdmaio.MaxNodes + 1]uint64
-	// heard has, by owner, how many of its revocations this process had heard of at a moment when
-	// it was storing nothing: see fence.give.
+	// heard has, for each peer, the count of that peer's revocations that this process has
+	// acknowledged. It is updated only while no WRITE is being copied: see fence.grant.
 	heard [rdmaio.MaxNodes + 1]uint64
-	// follows has, by owner, the incarnation whose revocations heard counts.
+	// follows has, for each peer, the incarnation whose revocations this process is acknowledging.
 	follows [rdmaio.MaxNodes + 1]uint64
-	// served has, by peer and domain, the peer's want that the window was last moved for.
+	// served has the peer's last window request that this process has served. It is indexed by peer
+	// and domain.
 	served [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
-	// wants has, by owner and domain, where in the owner's region this process writes: a part's
-	// number below a count of changes.
+	// wants has this process's newest window request for a peer's region. The low 32 bits are the
+	// part that it needs, and the high 32 bits count the requests. It is indexed by peer and
+	// domain.
 	wants [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
 }
 
@@ -48,24 +53,25 @@ func (l *life) over() bool { return atomic.LoadUint32(&l.word)&ownerDied != 0 }
 
 func lifeIn(mem []byte) *life { return (*life)(unsafe.Pointer(&mem[0])) }
 
-// robustList is what the kernel walks when a thread dies (struct robust_list_head and one struct
-// robust_list). It lies outside Go's heap.
+// robustList is the list of futexes that the kernel marks when a thread dies. It consists of a
+// struct robust_list_head and one struct robust_list. It is allocated outside Go's heap.
 type robustList struct {
-	next    uintptr // the head's: the entry
-	offset  int64   // from an entry to its futex word
+	next    uintptr // in the head: points to entry
+	offset  int64   // the distance from entry to the futex word
 	pending uintptr
-	entry   uintptr // the entry's next: the head
+	entry   uintptr // the only list element: points back to the head
 }
 
-// holder keeps the life word from a locked thread that does nothing else, so that it dies only with
-// the process.
+// holder is the thread that owns the life word. The thread is locked and does nothing else, so it
+// ends only when the process dies or the transport closes.
 type holder struct {
 	list    []byte
 	release chan struct{}
 	gone    chan struct{}
 }
 
-// holdLife marks the page alive and returns once the kernel watches it.
+// holdLife starts the holder. It returns when the life word is registered with the kernel and shows
+// that the process is alive.
 func holdLife(page *life) (*holder, error) {
 	list, err := unix.Mmap(-1, 0, pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
@@ -83,7 +89,7 @@ func holdLife(page *life) (*holder, error) {
 
 func (h *holder) hold(page *life, started chan<- error) {
 	defer close(h.gone)
-	runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+	runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 	list := (*robustList)(unsafe.Pointer(&h.list[0]))
 	head, entry := uintptr(unsafe.Pointer(list)), uintptr(unsafe.Pointer(&list.entry))
 	list.entry = head
@@ -96,15 +102,16 @@ func (h *holder) hold(page *life, started chan<- error) {
 	atomic.StoreUint32(&page.word, uint32(unix.Gettid())|futexWaiters)
 	started <- nil
 	<-h.release
-	list.next = head // empty: the page may be unmapped before the thread ends
+	list.next = head // empty the list, because the page may be unmapped before the thread exits
 }
 
-// letGo marks the page dead and ends the holder.
+// letGo marks the life page as dead, and stops the holder.
 func (h *holder) letGo(page *life) {
 	atomic.StoreUint32(&page.word, ownerDied)
-	// one, as the kernel does
+	// Wake one waiter, as the kernel does at a death. That waiter wakes the others.
 	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&page.word)), futexWake, 1, 0, 0, 0)
 	close(h.release)
 	<-h.gone
-	// The list stays mapped: the thread may still be on its way out, and the kernel reads it then.
+	// The list stays mapped, because the thread may not have exited yet, and the kernel reads the
+	// list at its exit.
 }

@@ -14,27 +14,28 @@ import (
 	"exchange/rdmaio"
 )
 
-// What a caller and a porter say to each other, one fixed-size record to a packet, the caller
-// beginning:
+// message is one packet between a caller goroutine and a peer's listener. All messages have the
+// same size. The caller sends the first message:
 //
-//	caller                         porter
-//	hello (who I am)          ->
-//	                          <-   welcome (who I am, my life page), or refused (why)
-//	attach (domain)           ->
-//	                          <-   region (size, the memory), once registered
-//	fenced (address, the uffd)->
-//	                          <-   ready, once the porter's owner loop has taken the fence
-//	more (domain, where)      ->                                                              (if the right is not open there)
+//	caller                              listener
+//	hello (id, incarnation)       ->
+//	                              <-    welcome (id, incarnation, life page), or refused (reason)
+//	attach (domain)               ->
+//	                              <-    region (size, memfd), once the region is registered
+//	fenced (address, userfaultfd) ->
+//	                              <-    ready, once the owner loop has taken the fence
+//	more (domain, window request) ->    (no answer; sent when a WRITE has to wait)
 type message struct {
 	kind        messageKind
 	id          rdmaio.NodeID
 	pd          rdmaio.PD
 	refusal     refusal
 	incarnation uint64
-	// of the armed mapping; of a region, the bytes of one part of it, 0 if it is opened as a whole;
-	// of more, the want
+	// address depends on the kind. In msgFenced it is the address of the writer's mapping. In
+	// msgRegion it is the size of one part of the window, or 0 if there is no window. In msgMore it
+	// is the window request.
 	address uint64
-	size    uint64 // of more, the count of revocations heard of
+	size    uint64 // a size in bytes; in msgMore, the count of acknowledged revocations
 	cluster clusterHash
 }
 
@@ -51,7 +52,7 @@ const (
 	msgMore
 )
 
-// protocol is raised when processes of two builds could not understand each other.
+// protocol begins every message. Increase it when a change makes two builds incompatible.
 const (
 	protocol    = 0x53484d03
 	messageSize = 48
@@ -75,7 +76,8 @@ func (r refusal) Error() string {
 	case refusedStranger:
 		return "its list of members lacks this process: give all processes the same list of members"
 	case refusedUser:
-		return "it runs as another user, or in another user namespace: run all processes of a cluster as one user in one namespace"
+		return "it runs as another user, or in another user namespace: " +
+			"run all processes of a cluster as one user in one namespace"
 	}
 	return fmt.Sprintf("it refused the connection, reason %d", uint8(r))
 }
@@ -103,9 +105,9 @@ func (m *message) decode(b []byte) error {
 	return nil
 }
 
-// send puts a message, and a descriptor with it unless that is negative, into the socket. It never
-// blocks: the few messages of a connection always find room, and a connection that has none is
-// broken.
+// send writes a message to the socket, with the descriptor unless that is negative. It never
+// blocks, and returns EAGAIN if the socket is full. Only msgMore is sent often enough to fill a
+// socket. For all other messages, EAGAIN counts as a broken connection.
 func send(socket int, m message, descriptor int) error {
 	var rights []byte
 	if descriptor >= 0 {
@@ -119,8 +121,8 @@ var (
 	errNoRoom = errors.New("this process has too many open files to receive a descriptor: raise the limit (ulimit -n)")
 )
 
-// receive takes one message and the descriptor that came with it, or -1. The descriptor is the
-// caller's to close.
+// receive reads one message. It also returns the descriptor that came with the message, or -1. The
+// calling function must close that descriptor.
 func receive(socket int) (m message, descriptor int, err error) {
 	var b [messageSize + 1]byte
 	rights := make([]byte, unix.CmsgSpace(4))
@@ -151,7 +153,7 @@ func receive(socket int) (m message, descriptor int, err error) {
 	return m, descriptor, nil
 }
 
-// waker lets a goroutine that waits in poll(2) be told to look.
+// waker is an eventfd that wakes a goroutine which waits in poll(2).
 type waker int
 
 func newWaker() (waker, error) {
@@ -161,7 +163,7 @@ func newWaker() (waker, error) {
 
 func (w waker) wake() {
 	one := [8]byte{1}
-	_, _ = unix.Write(int(w), one[:]) // full means awake already
+	_, _ = unix.Write(int(w), one[:]) // if the counter is full, the goroutine will wake up anyway
 }
 
 func (w waker) clear() {
@@ -169,12 +171,12 @@ func (w waker) clear() {
 	_, _ = unix.Read(int(w), b[:])
 }
 
-// shortage is the pause after the system refused something for want of descriptors or memory,
-// before it is asked again.
+// shortage is the pause before retrying a system call that failed for lack of descriptors or
+// memory.
 const shortage = 50 * time.Millisecond
 
-// await waits until one of the descriptors has something (negative ones are skipped) or the time in
-// milliseconds is over, and reports for each whether it has.
+// await waits until one of the descriptors is readable or closed, and sets ready[i] for each such
+// fds[i]. It ignores negative descriptors. The timeout is in milliseconds, and -1 means no timeout.
 func await(milliseconds int, ready []bool, fds ...int) {
 	set := make([]unix.PollFd, len(fds))
 	for i, fd := range fds {
@@ -185,7 +187,7 @@ func await(milliseconds int, ready []bool, fds ...int) {
 		if err == unix.EINTR {
 			continue
 		}
-		if err != nil { // no memory, most likely
+		if err != nil { // most likely, the system is out of memory
 			time.Sleep(shortage)
 		}
 		for i := range set {

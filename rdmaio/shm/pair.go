@@ -13,11 +13,18 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// queuePair is our end of a pair: link and target are the way to the peer's region, fence is our
-// hold on its way to ours.
+// A request goes through these steps:
 //
-// Invariant: target, link, life and mayWrite are set exactly while the pair is ready, and the
-// link's peer has not been told dead.
+//  1. PostSend checks it, and perform copies the bytes to or from the mapping of the peer's region.
+//  2. PostSend queues the completion before it returns. If a WRITE has the permission but its pages
+//     are still protected, the WRITE enters the wait queue instead: see wait_queue.go.
+//  3. Poll executes a memory barrier, so that the WRITEs are visible, and returns the completions.
+
+// queuePair is this process's end of a pair. link and target give this process access to the peer's
+// region. fence controls the peer's access to this process's region.
+//
+// Invariant: target, link, life and mayWrite are set exactly while the pair is ready. PeerDown has
+// then not been queued for the link's incarnation.
 type queuePair struct {
 	owner       *Provider
 	peer        rdmaio.NodeID
@@ -27,24 +34,24 @@ type queuePair struct {
 	cq          *completionQueue
 	target      *target
 	link        *link
-	life        *life   // the peer's
-	mayWrite    *uint64 // in it: the grant by which we write, 0 without
+	life        *life   // the peer's life page
+	mayWrite    *uint64 // the word in that page with this process's grant, which is 0 if there is none
 	fence       *fence
 	incarnation uint64
-	unfenced    bool   // a revocation failed
-	unretired   int    // unsignaled requests done since the last signaled one
-	slidTo      uint64 // the peer's want that was looked at last
-	line               // what waits to be let through
-	piece       []byte // of our memory that the last request's Local lay in
+	unfenced    bool   // the last revocation failed
+	unretired   int    // the number of unsignaled requests since the last signaled request
+	slidTo      uint64 // the peer's last window request that slideWindows has served
+	line               // the requests that wait for the peer to unprotect its memory
+	piece       []byte // the block of local memory that a request used last; it saves a search
 }
 
-// Peer is the process at the other end.
+// Peer returns the id of the process at the other end.
 func (q *queuePair) Peer() rdmaio.NodeID { return q.peer }
 
-// PD is the pair's protection domain.
+// PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State is the pair's state, after what has become known of the peer.
+// State processes any news about peers, and returns the pair's state.
 func (q *queuePair) State() rdmaio.QPState {
 	if q.owner.news.Load() != 0 && !q.owner.closing.Load() {
 		q.owner.takeNews()
@@ -52,10 +59,10 @@ func (q *queuePair) State() rdmaio.QPState {
 	return q.state
 }
 
-// PeerIncarnation is the incarnation of the process that this end last met.
+// PeerIncarnation returns the incarnation of the peer that this end last connected to, or 0.
 func (q *queuePair) PeerIncarnation() uint64 { return q.incarnation }
 
-// RemoteSize is the size of the peer's region; 0 until ready.
+// RemoteSize returns the size of the peer's region, or 0 if the pair is not ready.
 func (q *queuePair) RemoteSize() uint64 {
 	if q.target == nil {
 		return 0
@@ -63,11 +70,12 @@ func (q *queuePair) RemoteSize() uint64 {
 	return q.target.size
 }
 
-// Access is what the present incarnation of the peer may do to our region.
+// Access returns the permissions of the peer's current incarnation for this process's region.
 func (q *queuePair) Access() rdmaio.Access { return q.access }
 
-// PostSend does the request at once, and its completion is there when it returns, unless a WRITE
-// has to wait to be let through: see line.
+// PostSend executes the request and queues its completion before it returns. The exception is a
+// WRITE to pages that the peer has not yet unprotected. That WRITE and all later requests wait in
+// the pair's wait queue.
 func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	p := q.owner
 	if p.news.Load() != 0 && !p.closing.Load() {
@@ -93,13 +101,14 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return nil
 	}
 	status := q.perform(wr.Opcode, wr.RemoteOffset, wr.Local)
-	// as finish would, which is not called for what is posted most
+	// This is the fast path for a successful signaled request. It saves the call of finish.
 	if status == rdmaio.Success && wr.Flags == 0 {
 		q.unretired = 0
 		q.complete(wr.ID, wr.Opcode, status)
 		return nil
 	}
-	if status == rdmaio.RemoteAccessError && wr.Opcode == rdmaio.Write && q.granted() && q.target.fits(wr.RemoteOffset, uint64(len(wr.Local))) {
+	if status == rdmaio.RemoteAccessError && wr.Opcode == rdmaio.Write &&
+		q.granted() && q.target.fits(wr.RemoteOffset, uint64(len(wr.Local))) {
 		q.enqueue(wr, ours)
 		q.serve()
 		return nil
@@ -108,14 +117,16 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return nil
 }
 
-// granted reports whether a WRITE that was not let through has the right all the same: then that
-// waits to be opened.
+// granted is called after a denied store. It acknowledges the peer's revocations, and reports
+// whether the WRITE's grant is still valid. If so, the peer has not yet unprotected the page, and
+// the WRITE must wait.
 func (q *queuePair) granted() bool {
 	q.owner.acknowledge(q.link)
 	return q.grant != 0 && atomic.LoadUint64(q.mayWrite) == q.grant
 }
 
-// finish ends a request. After a failure everything behind it is flushed.
+// finish records a request's outcome. A failure puts the pair into StateError and flushes all
+// queued requests.
 func (q *queuePair) finish(id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, status rdmaio.Status) {
 	switch {
 	case status != rdmaio.Success:
@@ -129,7 +140,7 @@ func (q *queuePair) finish(id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, 
 	}
 }
 
-// complete puts the outcome into the completion queue.
+// complete adds a completion to the pair's completion queue.
 func (q *queuePair) complete(id uint64, op rdmaio.Opcode, s rdmaio.Status) {
 	q.cq.done.Put(id, q.peer, q.pd, op, s)
 }
@@ -141,11 +152,11 @@ func (q *queuePair) notReady() error {
 	return rdmaio.ErrNotReady
 }
 
-// perform moves the bytes.
+// perform checks that the peer is alive and allows the request, and then copies the bytes.
 func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmaio.Status {
 	t := q.target
 	if q.life.over() {
-		q.owner.news.Store(1) // the death is told when polled next
+		q.owner.news.Store(1) // so that the owner loop processes the death at its next poll
 		return rdmaio.RetryExceeded
 	}
 	if !t.fits(offset, uint64(len(local))) {
@@ -164,14 +175,15 @@ func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmai
 	}
 	q.owner.seen()
 	load(t.mem, offset, local)
-	orderLoads() // the next READ finds nothing older
+	orderLoads() // so that the next READ cannot return older data
 	return rdmaio.Success
 }
 
 // fits reports whether n bytes at the offset lie in the region.
 func (t *target) fits(offset, n uint64) bool { return contract.Fits(offset, n, t.size) }
 
-// seen makes what we wrote visible to every READ that starts from now on.
+// seen executes a memory barrier if there has been a WRITE since the last barrier. All earlier
+// WRITEs are then visible to any READ that starts later.
 func (p *Provider) seen() {
 	if p.unseen {
 		p.unseen = false
@@ -179,8 +191,8 @@ func (p *Provider) seen() {
 	}
 }
 
-// cutOff puts a ready pair into StateError. What waits in line is completed: the first with the
-// status, the rest as flushed.
+// cutOff puts a ready pair into StateError. It completes the oldest queued request with the status
+// first, and the others as Flushed.
 func (q *queuePair) cutOff(first rdmaio.Status) {
 	if q.state == rdmaio.StateReady {
 		q.state = rdmaio.StateError
@@ -193,7 +205,8 @@ func (q *queuePair) cutOff(first rdmaio.Status) {
 	q.unretired = 0
 }
 
-// Reset seeks the peer anew.
+// Reset flushes the queued requests and moves the pair to StateInit. The pair becomes ready again
+// at a later poll, if the peer is connected.
 func (q *queuePair) Reset() error {
 	if q.owner.closing.Load() {
 		return rdmaio.ErrClosed
@@ -206,8 +219,9 @@ func (q *queuePair) Reset() error {
 	return nil
 }
 
-// ModifyAccess sets the peer's rights. Taking RemoteWrite away from a peer that has it costs an
-// ioctl or a few, some 20 to 40 µs while the peer runs, and more the more pages it has written.
+// ModifyAccess sets the peer's permissions. Revoking RemoteWrite takes one or a few ioctls, which
+// need about 20 to 40 µs while the peer is running. The time grows with the number of pages that
+// the peer has written.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	switch {
 	case q.owner.closing.Load():
@@ -230,38 +244,41 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 		if q.give() != nil {
 			return rdmaio.ErrNotReady
 		}
-		q.access &^= rdmaio.RemoteWrite // what follows is a new grant
+		q.access &^= rdmaio.RemoteWrite // so that setAccess publishes a new grant
 	}
 	q.unfenced = false
 	q.setAccess(a)
 	return nil
 }
 
-// revoke takes the right to write away. The peer is told first, so that who is refused knows why.
+// revoke revokes the peer's write permission. It updates the life page before it protects the
+// memory, so that a peer whose store is denied can see that its grant has ended.
 func (q *queuePair) revoke() error {
 	life := q.owner.life
 	atomic.StoreUint64(&life.mayWrite[q.peer][q.pd], 0)
 	return q.fence.take(atomic.AddUint64(&life.revoked[q.peer], 1))
 }
 
-// give gives the right to write. It may be opened later: see fence.give.
+// give grants the peer write permission. If the peer has not yet acknowledged the last revocation,
+// the pair is added to p.deferred, and the grant takes effect later.
 func (q *queuePair) give() error {
-	p, heard := q.owner, uint64(0)
+	p, acked := q.owner, uint64(0)
 	if l := p.peers[q.peer].link; l != nil && l.incarnation == q.incarnation {
-		heard = p.heardBy(l)
+		acked = p.heardBy(l)
 	}
-	q.fence.learn(heard)
+	q.fence.learn(acked)
 	if err := q.fence.give(); err != nil {
 		return err
 	}
-	if !q.fence.learn(heard) && !slices.Contains(p.deferred, q) {
+	if !q.fence.learn(acked) && !slices.Contains(p.deferred, q) {
 		p.deferred = append(p.deferred, q)
 	}
 	return nil
 }
 
-// acknowledge shows a peer how many of its revocations we have heard of. Only the owner loop stores
-// to peers, and it is here: so nothing that was begun before is still on its way.
+// acknowledge publishes that this process has seen all of the peer's revocations so far. Only the
+// owner loop executes WRITEs, and only it calls acknowledge. So no copy from before those
+// revocations can still be in progress.
 func (p *Provider) acknowledge(l *link) {
 	if revoked := atomic.LoadUint64(&l.life.revoked[p.cfg.Local]); revoked != l.heard {
 		l.heard = revoked
@@ -269,7 +286,8 @@ func (p *Provider) acknowledge(l *link) {
 	}
 }
 
-// closedItself: the peer has unmapped our region, having ended in order.
+// closedItself reports whether a revocation failed only because the peer has called Close, and so
+// has already unmapped the region.
 func (q *queuePair) closedItself(err error) bool {
 	l := q.owner.peers[q.peer].link
 	return errors.Is(err, unix.ENOENT) && l != nil && l.life.over()
@@ -294,22 +312,24 @@ func (q *queuePair) setAccess(a rdmaio.Access) {
 	atomic.StoreUint32(&p.life.mayRead[q.peer][q.pd], mayRead)
 }
 
-// completionQueue has the completions of its pairs.
+// completionQueue holds the completions of the pairs that were connected with it.
 type completionQueue struct {
 	owner    *Provider
 	done     contract.Completions
 	depth    int
-	reserved int // places for what waits in line
+	reserved int // slots kept for the requests in the pairs' wait queues
 	pairs    []*queuePair
 }
 
 func (c *completionQueue) full() bool { return c.done.Len()+c.reserved >= c.depth }
 
-// Poll hands out completions; what they promise visible is visible from then on.
+// Poll retries the waiting requests, moves completions into dst, and returns their count. Before it
+// returns completions, it executes a memory barrier, so that the completed WRITEs are visible to
+// other processes.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	if c.reserved > 0 {
 		if c.owner.news.Load() != 0 && !c.owner.closing.Load() {
-			c.owner.takeNews() // what waits may wait for the dead
+			c.owner.takeNews() // a request may be waiting for a peer that has died
 		}
 		c.serve()
 	}

@@ -12,10 +12,16 @@ import (
 	"exchange/rdmaio"
 )
 
-// How the owner loop takes notice of peers: takeNews on what porter and callers left, PollAsync on
-// the life pages. It alone changes pairs.
+// The owner loop learns about peers in two ways. takeNews processes the connections (links) and
+// fences that the background goroutines have left for it. PollAsync also reads the peers' life
+// pages. Only the owner loop changes the state of a pair.
+//
+//  1. takeLink accepts a new link, and reports PeerUp if the incarnation is new.
+//  2. advance makes a pair ready when both processes have mapped each other's region.
+//  3. reportDeath revokes a dead peer's permissions, fails its pairs, and reports PeerDown.
 
-// offerLink leaves a link for the owner loop, and returns the one that it never took.
+// offerLink leaves a link for the owner loop. If the loop has not yet taken the previous link to
+// that peer, offerLink replaces that link and returns it.
 func (p *Provider) offerLink(l *link) (untaken *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -24,7 +30,8 @@ func (p *Provider) offerLink(l *link) (untaken *link) {
 	return untaken
 }
 
-// PollAsync hands out events of peers, and is where deaths are noticed.
+// PollAsync moves the waiting PeerUp and PeerDown events into dst, and returns their count. It also
+// checks the peers' life pages, acknowledges revocations, and moves the windows.
 func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	if p.closing.Load() {
 		return 0
@@ -52,7 +59,7 @@ func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 }
 
 func (p *Provider) takeNews() {
-	p.news.Store(0) // before looking, so that what comes meanwhile is news again
+	p.news.Store(0) // clear the flag first, so that anything that arrives meanwhile sets it again
 	for _, id := range p.cfg.Peers {
 		known := &p.peers[id]
 		if l := known.link; l != nil && (l.dead.Load() || l.life.over()) {
@@ -68,7 +75,9 @@ func (p *Provider) takeNews() {
 	}
 }
 
-// takeLink takes a newly made link, when what it replaces is over.
+// takeLink accepts the new link that the caller goroutine has offered for the peer, if any. An old
+// link is released first. That requires that the old link is broken, or that its incarnation can be
+// reported dead.
 func (p *Provider) takeLink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	p.mu.Lock()
@@ -80,15 +89,15 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 	if old := known.link; old != nil {
 		switch {
 		case l.incarnation == known.incarnation && old.broken.Load():
-			p.unlink(id) // the same process after a broken connection
+			p.unlink(id) // the same incarnation has reconnected
 		case l.incarnation != known.incarnation && p.lose(id):
 		default:
-			p.news.Store(1) // not yet: look again
+			p.news.Store(1) // the old link has not ended yet, so try again at the next poll
 			return
 		}
 	}
 	p.mu.Lock()
-	if p.links[id] != l { // replaced meanwhile, and so released by its caller
+	if p.links[id] != l { // The caller goroutine has replaced and released the link meanwhile.
 		p.mu.Unlock()
 		p.news.Store(1)
 		return
@@ -96,7 +105,7 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 	p.links[id] = nil
 	p.mu.Unlock()
 	if l.incarnation < known.incarnation || l.incarnation == known.incarnation && known.down {
-		l.released.Store(true) // of a process told dead already
+		l.released.Store(true) // this incarnation is already known to be dead
 		p.callers[id].wake.wake()
 		return
 	}
@@ -110,7 +119,8 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 	p.linked = append(p.linked, id)
 }
 
-// unlink lets go of a link: the pairs that use it fail.
+// unlink fails the pairs to a peer, and releases the peer's link so that the caller goroutine can
+// close it.
 func (p *Provider) unlink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	for _, q := range p.pairs[id] {
@@ -122,11 +132,11 @@ func (p *Provider) unlink(id rdmaio.NodeID) {
 	p.callers[id].wake.wake()
 }
 
-// lose tells of a peer's death, once its stores to our memory cannot come any more. It reports
-// whether that is so.
+// lose revokes a dead peer's write permissions, fails its pairs, and queues PeerDown. If a
+// revocation fails, it returns false, and the next poll tries again.
 //
-// A marked life page says that one thread of the process died; the others follow, but at their own
-// pace. So our regions are fenced against them first.
+// The revocation is needed because a marked life page proves only that one thread has died. The
+// peer's other threads may still write for a moment.
 func (p *Provider) lose(id rdmaio.NodeID) bool {
 	known := &p.peers[id]
 	if known.link == nil {
@@ -135,7 +145,7 @@ func (p *Provider) lose(id rdmaio.NodeID) bool {
 	gone := known.link.dead.Load()
 	for _, q := range p.pairs[id] {
 		if !q.fencedForGood(gone) {
-			p.news.Store(1) // try again when polled next
+			p.news.Store(1) // try again at the next poll
 			return false
 		}
 	}
@@ -148,25 +158,28 @@ func (p *Provider) lose(id rdmaio.NodeID) bool {
 	return true
 }
 
-// fencedForGood takes the dying peer's right to write.
+// fencedForGood revokes the write permission of a peer that is dying or has reconnected. It reports
+// whether the peer is certainly unable to write through its old mapping. gone is true if the
+// process has already exited.
 func (q *queuePair) fencedForGood(gone bool) bool {
 	if gone || q.fence == nil {
 		return true
 	}
 	err := q.revoke()
-	// ENOENT: a provider that was closed has unmapped our region before it marked its life page.
+	// ENOENT means that the peer has unmapped the region, which Close does before it marks the life
+	// page.
 	return err == nil || errors.Is(err, unix.ESRCH) || errors.Is(err, unix.ENOENT)
 }
 
-// dropFence forgets the peer's mapping of our region and all its rights.
+// dropFence closes the fence on the peer's mapping, and clears the peer's permissions.
 func (q *queuePair) dropFence() {
 	q.fence.close()
 	q.fence = nil
 	q.setAccess(0)
 }
 
-// advance takes the peer's fence if there is a new one, and makes the pair ready if both directions
-// are there.
+// advance takes the fence that the peer has sent for this pair, if there is a new one. It makes the
+// pair ready when each process has mapped the other's region and taken the other's fence.
 func (p *Provider) advance(q *queuePair) {
 	l := p.peers[q.peer].link
 	if l == nil || l.broken.Load() {
@@ -184,18 +197,21 @@ func (p *Provider) advance(q *queuePair) {
 	}
 	t := l.targets[q.pd].Load()
 	if q.state == rdmaio.StateInit && q.fence != nil && q.incarnation == l.incarnation && t != nil && t.ready.Load() {
-		q.target, q.link, q.life, q.mayWrite = t, l, l.life, &l.life.mayWrite[p.cfg.Local][q.pd]
-		q.want, q.stalled = 0, false // what the window before it was asked for
+		q.target = t
+		q.link = l
+		q.life = l.life
+		q.mayWrite = &l.life.mayWrite[p.cfg.Local][q.pd]
+		q.want, q.stalled = 0, false // forget the window request of the previous connection
 		q.state = rdmaio.StateReady
 	}
 }
 
-// adopt takes the peer's present mapping of our region in place of an earlier one. A new
-// incarnation starts without rights.
+// adopt replaces the pair's fence with f, which controls the peer's newest mapping of the region.
+// The same incarnation keeps its permissions, and a new incarnation starts without any.
 func (q *queuePair) adopt(f *fence) {
 	p := q.owner
 	if f.take(0) != nil || !q.fencedForGood(false) {
-		f.close() // it died, or cannot be fenced: no pair with such a one
+		f.close() // the peer has died or cannot be fenced, so do not use this mapping
 		return
 	}
 	access := q.access

@@ -12,9 +12,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// Probe tries out whether this process can fence: it arms a page, sees a write refused, granted,
-// and refused again. The error says what is missing and what to do. After one success it tries
-// nothing more.
+// Probe checks that this process can fence writers. It write-protects a page, and checks that a
+// write is refused, then accepted after a grant, and refused again after a revocation. The error
+// says what is missing and what to do. After one success, Probe returns nil without testing again.
 func Probe() error {
 	if canFence.Load() {
 		return nil
@@ -52,7 +52,7 @@ func Probe() error {
 
 var canFence atomic.Bool
 
-// remedy says what to do about a system that refuses userfaultfd.
+// remedy returns advice for the operator about an error from userfaultfd.
 func remedy(err error) string {
 	const other = ", or use a transport that does not need it, such as tcp"
 	switch {
@@ -61,7 +61,8 @@ func remedy(err error) string {
 	case errors.Is(err, unix.ENOSYS):
 		return "this kernel (" + kernel() + ") was built without userfaultfd: use one that has it" + other
 	case errors.Is(err, unix.EINVAL):
-		return "this kernel (" + kernel() + ") cannot write-protect shared memory for another process: use Linux " + kernelWithWPUnpopulated + " or later" + other
+		return "this kernel (" + kernel() + ") cannot write-protect shared memory for another process: use Linux " +
+			kernelWithWPUnpopulated + " or later" + other
 	case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE):
 		return "too many open files: raise the limit (ulimit -n)"
 	}

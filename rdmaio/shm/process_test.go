@@ -19,11 +19,12 @@ import (
 	"exchange/rdmaio"
 )
 
-// revocationsVariable asks for more rounds of the revocation test than a quick run has.
+// revocationsVariable is the environment variable that sets the number of rounds in the revocation
+// tests.
 const revocationsVariable = "EXCHANGE_REVOCATIONS"
 
-// TestStaleWriter: the holder of the right is stopped wherever it happens to be, loses the right,
-// and wakes when somebody else has written. Nothing is overwritten, and it is told.
+// TestStaleWriter stops a writer at an arbitrary point, revokes its permission, and changes the
+// memory. When the writer resumes, it must get RemoteAccessError and must not overwrite anything.
 func TestStaleWriter(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
@@ -40,7 +41,7 @@ func TestStaleWriter(t *testing.T) {
 		}
 		copy(owner.mem, decided)
 		for len(writer.lines) > 0 {
-			<-writer.lines // denials before the grant
+			<-writer.lines // discard the denials from before the grant
 		}
 		writer.resume()
 		writer.says("denied")
@@ -50,16 +51,16 @@ func TestStaleWriter(t *testing.T) {
 	}
 }
 
-// TestRevocationsAgainstATightLoop: no write lands once a revocation has returned, in 10,000 of
-// them.
+// TestRevocationsAgainstATightLoop revokes a busy writer's permission 10,000 times. No write may
+// take effect after a revocation has returned.
 func TestRevocationsAgainstATightLoop(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
 	owner.revokeAgainAndAgain(startChild(t, "writer", dir, 2, 1, 1), 10_000, 1)
 }
 
-// TestRevocationsOfAWindow is the same with a writer that goes through 16 pages, of which it may
-// write 8 at a time.
+// TestRevocationsOfAWindow is like TestRevocationsAgainstATightLoop, but the writer cycles through
+// 16 pages, and the window has only 8 pages.
 func TestRevocationsOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	owner, err := newEndWithWindow(dir, 1, 1, 2, windowParts*pageSize)
@@ -70,8 +71,9 @@ func TestRevocationsOfAWindow(t *testing.T) {
 	owner.revokeAgainAndAgain(startChild(t, "spread-writer", dir, 2, 1, 1), 3_000, spread/8)
 }
 
-// revokeAgainAndAgain gives and takes the right of a writer that runs, and looks for late writes in
-// every step-th word.
+// revokeAgainAndAgain repeatedly grants and revokes the permission of a running writer. After each
+// revocation, it checks that the written words do not change. step is the distance between those
+// words, in words.
 func (e *end) revokeAgainAndAgain(writer *child, rounds, step int) {
 	t := writer.t
 	t.Helper()
@@ -131,7 +133,7 @@ func TestKillNoticeAndRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if incarnation%2 == 0 {
-			owner.setAccess(t, 0) // from the dying, before it is told
+			owner.setAccess(t, 0) // revoke from the dying process, before PeerDown is reported
 		}
 		next(rdmaio.PeerDown, incarnation)
 		t.Logf("told dead after %v", time.Since(at))
@@ -149,7 +151,8 @@ func TestKillNoticeAndRestart(t *testing.T) {
 	}
 }
 
-// TestNoticeWithoutPidfd: the word that the kernel marks is enough.
+// TestNoticeWithoutPidfd checks that the kernel marks the life word of a killed process, so that a
+// peer can see the death without the pidfd.
 func TestNoticeWithoutPidfd(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
@@ -165,7 +168,8 @@ func TestNoticeWithoutPidfd(t *testing.T) {
 	until(t, "the kernel has marked the life page", page.over)
 }
 
-// TestStoppedPeerStaysUp: a stopped process is not dead, and its memory takes writes.
+// TestStoppedPeerStaysUp checks that a stopped process is not reported as dead, and that WRITEs to
+// its memory succeed.
 func TestStoppedPeerStaysUp(t *testing.T) {
 	dir := t.TempDir()
 	e := openEnd(t, dir, 1, 1, 2)
@@ -194,13 +198,13 @@ func TestStoppedPeerStaysUp(t *testing.T) {
 	member.says("saw 77")
 }
 
-// TestFenceOutlivesItsOwner: with the owner's descriptor gone, ours still stands between us and the
-// memory.
+// TestFenceOutlivesItsOwner checks that the write protection stays as it was when the owner dies,
+// because the writer has its own copy of the userfaultfd.
 func TestFenceOutlivesItsOwner(t *testing.T) {
 	for _, granted := range []bool{false, true} {
 		dir := t.TempDir()
 		e := openEnd(t, dir, 1, 1, 2)
-		role := "writer" // grants nothing
+		role := "writer" // this role grants no permission
 		if granted {
 			role = "member"
 		}
@@ -228,7 +232,7 @@ func TestFenceOutlivesItsOwner(t *testing.T) {
 	}
 }
 
-// TestNothingIsLeft: after all processes were killed no name is taken and no file is there.
+// TestNothingIsLeft kills all processes, and checks that they leave no socket and no file.
 func TestNothingIsLeft(t *testing.T) {
 	dir := t.TempDir()
 	cluster, err := openCluster(dir)
@@ -244,7 +248,9 @@ func TestNothingIsLeft(t *testing.T) {
 	if sockets, _ := os.ReadFile("/proc/net/unix"); !strings.Contains(string(sockets), name) {
 		t.Fatalf("no socket %s while they run", name)
 	}
-	for _, c := range []*child{one, two} { // other programs use this directory too, so it is no use to count its files
+	// Check each process's mappings. Counting the files in /dev/shm would not work, because other
+	// programs use that directory too.
+	for _, c := range []*child{one, two} {
 		if maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", c.cmd.Process.Pid)); err != nil || strings.Contains(string(maps), " /dev/shm/") {
 			t.Errorf("memory with a name in /dev/shm stays when its process is killed: %v\n%s", err, maps)
 		}
@@ -318,12 +324,13 @@ func TestBadConfiguration(t *testing.T) {
 	}
 }
 
-// TestNobodyMayFence: no right of root is needed.
+// TestNobodyMayFence checks that fencing works without root privileges. If the test runs as root,
+// it runs Probe as the user nobody.
 func TestNobodyMayFence(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), roleVariable+"=probe")
 	if os.Geteuid() == 0 {
-		binary, err := os.Open(os.Args[0]) // nobody could not walk to it
+		binary, err := os.Open(os.Args[0]) // the user nobody may lack access to the binary's directory
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -343,7 +350,8 @@ func TestNobodyMayFence(t *testing.T) {
 	}
 }
 
-// TestNoDescriptorIsLeft opens and closes many times over.
+// TestNoDescriptorIsLeft opens and closes the transport several times, and checks that no
+// descriptor leaks.
 func TestNoDescriptorIsLeft(t *testing.T) {
 	count := func() int {
 		fds, err := os.ReadDir("/proc/self/fd")
@@ -360,7 +368,7 @@ func TestNoDescriptorIsLeft(t *testing.T) {
 			t.Fatal(errA, errB)
 		}
 		until(t, "the pair is ready", func() bool {
-			x, y := a.pair.State(), b.pair.State() // each has its part in it
+			x, y := a.pair.State(), b.pair.State() // both ends must poll before either becomes ready
 			return x == rdmaio.StateReady && y == rdmaio.StateReady
 		})
 		a.Close()
@@ -395,7 +403,8 @@ func TestPostAllocatesNothing(t *testing.T) {
 	}
 }
 
-// twoEnds are two providers of this process with every right for the first at the second.
+// twoEnds returns two connected ends in this process. The writer may read and write the owner's
+// region.
 func twoEnds(t testing.TB) (writer, owner *end) {
 	t.Helper()
 	dir := t.TempDir()

@@ -14,7 +14,7 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Provider is this process in its cluster.
+// Provider is this process's instance of the shm transport. It implements rdmaio.Provider.
 type Provider struct {
 	cfg        Config
 	cluster    *cluster
@@ -25,12 +25,14 @@ type Provider struct {
 	holder     *holder
 	porterWake waker
 	callers    [rdmaio.MaxNodes + 1]*caller
-	listed     [rdmaio.MaxNodes + 1]atomic.Bool // the id is a peer at present, and has a caller
+	listed     [rdmaio.MaxNodes + 1]atomic.Bool // true while the id is in the list of peers
 	running    sync.WaitGroup
 	closing    atomic.Bool
 	closeOnce  sync.Once
 
-	// What porter and callers leave for the owner loop, and news that there is something.
+	// The listener and the caller goroutines leave their results for the owner loop in these
+	// fields. mu guards them, except for news, which is 1 when the owner loop has something to
+	// process.
 	mu       sync.Mutex
 	regions  [rdmaio.MaxPDs]*region
 	fences   [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]*fence
@@ -38,38 +40,38 @@ type Provider struct {
 	problems [rdmaio.MaxNodes + 1]error
 	news     atomic.Uint32
 
-	// The owner loop's own.
+	// Only the owner loop uses these fields.
 	setup    contract.Setup
 	peers    [rdmaio.MaxNodes + 1]peerState
-	linked   []rdmaio.NodeID // peers whose life is watched
+	linked   []rdmaio.NodeID // the connected peers, whose life pages PollAsync checks
 	pairs    [rdmaio.MaxNodes + 1][]*queuePair
 	locals   [][]byte
 	async    contract.Events
-	unseen   bool // stored something since the last barrier
+	unseen   bool // a WRITE has been executed since the last memory barrier
 	fenceW   uint32
-	grants   uint64       // given so far
-	windowed []*queuePair // whose region's right is a window
-	deferred []*queuePair // whose right is given and not open yet: see fence.give
+	grants   uint64       // the number of write permissions granted so far
+	windowed []*queuePair // the pairs whose local region has a window
+	deferred []*queuePair // the pairs whose grant waits for an acknowledgement: see fence.grant
 }
 
-// peerState is what the owner loop has taken notice of.
+// peerState is what the owner loop knows about one peer.
 type peerState struct {
-	incarnation uint64 // last one told up; 0: none
-	down        bool   // and told down since
-	link        *link  // to that incarnation
+	incarnation uint64 // the incarnation in the last PeerUp, or 0
+	down        bool   // PeerDown has been queued for that incarnation
+	link        *link  // the connection to that incarnation, or nil
 }
 
 type region struct {
 	fd      int
-	mem     []byte // whole pages
+	mem     []byte // rounded up to whole pages
 	size    int
 	huge    bool
-	part    uint64 // of which a window is made, in bytes; 0: the region is opened as a whole
+	part    uint64 // the size of one part of the window in bytes, or 0 if there is no window
 	written atomic.Uint32
 }
 
-// Open joins the cluster. It fails if the system cannot fence (see Probe) or if another process has
-// this id.
+// Open starts the transport, and begins to connect to the peers. It fails if the system does not
+// support fencing (see Probe), or if another process has this id.
 func Open(cfg Config) (*Provider, error) {
 	if err := checkConfig(&cfg); err != nil {
 		return nil, err
@@ -82,7 +84,9 @@ func Open(cfg Config) (*Provider, error) {
 		return nil, err
 	}
 	p := &Provider{cfg: cfg, cluster: cluster, listener: -1, lifeFD: -1, porterWake: -1}
-	p.setup = contract.Setup{Name: p.Name(), Local: cfg.Local, Peers: cfg.Peers, MaxRegion: MaxRegion, Closed: p.closing.Load}
+	p.setup = contract.Setup{
+		Name: p.Name(), Local: cfg.Local, Peers: cfg.Peers, MaxRegion: MaxRegion, Closed: p.closing.Load,
+	}
 	if err := p.open(); err != nil {
 		p.free()
 		return nil, err
@@ -142,14 +146,14 @@ func (p *Provider) open() (err error) {
 	return nil
 }
 
-// Name is "shm".
+// Name returns "shm".
 func (p *Provider) Name() string { return "shm" }
 
-// Local is this process's id.
+// Local returns this process's id.
 func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 
-// Problem is why the peer could not be reached when it was tried last, or nil. Any goroutine may
-// ask.
+// Problem returns the error of the last attempt to reach the peer, or nil if that attempt
+// succeeded. Any goroutine may call it.
 func (p *Provider) Problem(peer rdmaio.NodeID) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -168,14 +172,14 @@ func (p *Provider) setProblem(peer rdmaio.NodeID, err error) {
 	}
 	p.mu.Unlock()
 	if err == nil || err == errNobody || err == rdmaio.ErrClosed || p.cfg.Notice == nil {
-		return // that a process does not run is no problem of the memory's
+		return // a peer that is not running needs no notice: it is not a fault of the transport
 	}
 	if was == nil || was.Error() != fmt.Sprintf("shm: process %d: %v", peer, err) {
 		p.cfg.Notice(peer, err.Error())
 	}
 }
 
-// Register makes the region of a protection domain. Its pages are there when it returns.
+// Register creates the region of a protection domain. It allocates all pages before it returns.
 func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error) {
 	return p.setup.Register(pd, size, func(size int) ([]byte, error) {
 		fd, mem, huge, err := newRegionMemory(size)
@@ -192,8 +196,8 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// Fencing says how stale writers are kept out of the regions registered so far, and of which pages
-// the largest is.
+// Fencing returns a description of the fencing method, for logs and the status. The text includes
+// the page size and the window of the largest region that has been registered.
 func (p *Provider) Fencing() string {
 	var largest *region
 	for _, r := range p.regions {
@@ -215,10 +219,12 @@ func (p *Provider) Fencing() string {
 	return text
 }
 
-// AllocLocal gives page-aligned memory that no peer can reach, at most MaxLocalAllocs times.
+// AllocLocal returns page-aligned memory that no peer can access. It succeeds at most
+// MaxLocalAllocs times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) {
-		mem, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
+		mem, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE,
+			unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
 		if err == nil {
 			p.locals = append(p.locals, mem)
 		}
@@ -226,7 +232,7 @@ func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	})
 }
 
-// CreateCQ makes a completion queue.
+// CreateCQ creates a completion queue.
 func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	if err := p.setup.CheckCQ(depth); err != nil {
 		return nil, err
@@ -234,7 +240,8 @@ func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	return &completionQueue{owner: p, done: contract.NewCompletions(depth), depth: depth}, nil
 }
 
-// Connect makes our end of a pair. The peer must be among Config.Peers.
+// Connect creates this process's end of a pair. The peer must be in Config.Peers, or have been
+// added with SetPeer.
 func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
 	queue, ok := cq.(*completionQueue)
 	if err := p.setup.CheckConnect(peer, pd, ok && queue.owner == p); err != nil {
@@ -253,14 +260,16 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	return q, nil
 }
 
-// Close leaves the cluster: peers are told as of a death. The owner loop must have stopped; memory
-// that was given out is gone.
+// Close stops the transport. The peers get PeerDown, as if the process had died. The owner loop
+// must have stopped, because Close unmaps all regions and local memory.
 func (p *Provider) Close() error {
 	p.closeOnce.Do(func() {
 		p.closing.Store(true)
 		for _, id := range p.cfg.Peers {
 			for _, q := range p.pairs[id] {
-				q.state, q.target, q.link, q.life, q.mayWrite, q.queued = rdmaio.StateError, nil, nil, nil, nil, 0
+				q.state = rdmaio.StateError
+				q.target, q.link, q.life, q.mayWrite = nil, nil, nil, nil
+				q.queued = 0
 			}
 			p.callers[id].wake.wake()
 		}
@@ -271,7 +280,9 @@ func (p *Provider) Close() error {
 	return nil
 }
 
-// free gives everything back to the system. Our writers' mappings are gone before our life is over.
+// free marks the life page as dead, and releases all memory and descriptors. The caller goroutines
+// must have ended first. So a peer that sees this mark knows that this process has unmapped the
+// peer's regions.
 func (p *Provider) free() {
 	if p.holder != nil {
 		p.holder.letGo(p.life)

@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// Provider cannot be had on this system.
+// Provider is a placeholder, because this system does not support the shm transport.
 type Provider struct{ rdmaio.Provider }
 
 func unsupported() error {
@@ -17,8 +17,8 @@ func unsupported() error {
 		"has: use another transport", runtime.GOOS, runtime.GOARCH)
 }
 
-// Open returns an error that says what the provider needs.
+// Open always fails on this system. Its error says what the transport needs.
 func Open(Config) (*Provider, error) { return nil, unsupported() }
 
-// Probe returns an error that says what the provider needs.
+// Probe always fails on this system. Its error says what the transport needs.
 func Probe() error { return unsupported() }

@@ -14,39 +14,41 @@ import (
 )
 
 const (
-	futexWaiters = 0x80000000 // FUTEX_WAITERS: without it the kernel wakes nobody
-	futexWait    = 0          // FUTEX_WAIT, between processes
+	futexWaiters = 0x80000000 // FUTEX_WAITERS; without this bit, the kernel wakes no waiter at a death
+	futexWait    = 0          // FUTEX_WAIT, shared between processes
 	futexWake    = 1          // FUTEX_WAKE
 	everybody    = 1 << 16
-	// watchSpell is how long a watch waits at a time before it looks whether it is still wanted.
+	// watchSpell is how often a watch thread wakes up to check whether it is still needed.
 	watchSpell = 100 * time.Millisecond
-	// watchLinger is longer than a change of leader takes.
+	// watchLinger is how long a watch thread sleeps after a death, before it exits. It is longer
+	// than a failover takes.
 	watchLinger = 3 * time.Millisecond
 )
 
-// watch waits on the peer's life word and tells the owner of the provider when it is marked. The
-// page stays mapped until it ends: see tidy.
+// watch waits on the peer's life word, and calls Config.Watch.Died when the word is marked dead.
+// l.watched keeps the life page mapped until watch returns.
 func (c *caller) watch(l *link) {
 	defer l.watched.Store(false)
-	// never unlocked: the thread ends with this goroutine, whatever Begin made of it
+	// The thread is never unlocked, so it exits with this goroutine. Begin may change its priority,
+	// so other goroutines must not use it.
 	runtime.LockOSThread()
 	c.p.cfg.Watch.Begin()
 	word := &l.life.word
 	for spell := unix.NsecToTimespec(int64(watchSpell)); ; {
 		alive := atomic.LoadUint32(word)
 		if alive&ownerDied != 0 {
-			// The kernel wakes one of those that wait.
+			// The kernel wakes only one waiter, so wake the waiters in the other processes.
 			_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, everybody, 0, 0, 0)
 			c.p.cfg.Watch.Died(c.peer)
-			// Ending this thread takes time, at a priority above that of the loop which it woke.
+			// Exiting takes processor time, and this thread may have a higher priority than the
+			// owner loop. So wait until the failover is over.
 			_, _ = blocking.Poll(nil, int(watchLinger.Milliseconds()))
 			return
 		}
 		if c.p.closing.Load() || l.released.Load() || l.dead.Load() {
 			return
 		}
-		// Whatever it returns for, the word says what has happened: a futex may be woken for
-		// nothing.
+		// A futex can wake spuriously, so the loop checks the word again after the wait.
 		err := blocking.Futex(word, futexWait, alive, &spell)
 		if err != nil && err != unix.ETIMEDOUT && err != unix.EINTR && err != unix.EAGAIN {
 			return
@@ -54,7 +56,7 @@ func (c *caller) watch(l *link) {
 	}
 }
 
-// startWatch begins to watch a link's peer, if the owner of the provider wants that.
+// startWatch starts a watch thread for the link, if Config.Watch is set and the peer is alive.
 func (c *caller) startWatch(l *link) {
 	if c.p.cfg.Watch != nil && !l.life.over() {
 		l.watched.Store(true)

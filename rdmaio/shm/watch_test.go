@@ -29,7 +29,8 @@ func (b notices) awaitDeath(t *testing.T, id rdmaio.NodeID) {
 	}
 }
 
-// openWatched joins with a watch, and returns when that waits for the peer's end.
+// openWatched opens a Provider with a Watch, and returns when the watch thread for the peer has
+// started.
 func openWatched(t *testing.T, dir string, id, peer rdmaio.NodeID) notices {
 	t.Helper()
 	b := notices{make(chan rdmaio.NodeID, 4), make(chan rdmaio.NodeID, 4)}
@@ -46,14 +47,14 @@ func openWatched(t *testing.T, dir string, id, peer rdmaio.NodeID) notices {
 	return b
 }
 
-// TestWatchIsWokenByADeath: a kill wakes who waits for it, without a look by any loop, and a stop
-// does not.
+// TestWatchIsWokenByADeath checks that the Watch is notified when a peer is killed, although no
+// owner loop polls. It must not be notified when the peer is only stopped.
 func TestWatchIsWokenByADeath(t *testing.T) {
 	dir := t.TempDir()
 	member := startChild(t, "member", dir, 2, 1, 1)
 	watch := openWatched(t, dir, 1, 2)
 	member.stop()
-	time.Sleep(2 * watchSpell) // it outlasts its own spells
+	time.Sleep(2 * watchSpell) // long enough for the watch thread's futex wait to time out
 	select {
 	case <-watch.died:
 		t.Fatal("notified of a death while the process lived")
@@ -65,8 +66,8 @@ func TestWatchIsWokenByADeath(t *testing.T) {
 	watch.awaitDeath(t, 2)
 }
 
-// TestWatchesAreAllWoken: the end of a process wakes one of those that wait for it, and that one
-// the others.
+// TestWatchesAreAllWoken checks that all watch threads are woken at a death. The dying process
+// wakes only one thread, which must wake the others.
 func TestWatchesAreAllWoken(t *testing.T) {
 	dir := t.TempDir()
 	p, err := Open(Config{Dir: dir, Local: 3, Peers: []rdmaio.NodeID{1, 2}, Incarnation: 1})
@@ -75,15 +76,17 @@ func TestWatchesAreAllWoken(t *testing.T) {
 	}
 	defer p.Close()
 	first, second := openWatched(t, dir, 1, 3), openWatched(t, dir, 2, 3)
-	// both wait; if one did not yet, it would find the word marked, and the test would say less
+	// Give both threads time to start waiting. A thread that is not waiting yet would see the mark
+	// by itself, and the test would prove less.
 	time.Sleep(watchSpell / 10)
 	p.Close()
 	first.awaitDeath(t, 3)
 	second.awaitDeath(t, 3)
 }
 
-// A dying process marks its life page before its sockets close. The owner loop may let go of the
-// link in between, while the caller still uses it.
+// TestSlowDeath simulates a dying process that marks its life page some time before its sockets
+// close. In between, the owner loop releases the link, which must stay open while the caller
+// goroutine still uses it.
 func TestSlowDeath(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
@@ -101,7 +104,7 @@ func TestSlowDeath(t *testing.T) {
 		link := owner.peers[2].link
 		atomic.StoreUint32(&dying.life.word, ownerDied)
 		next(rdmaio.PeerDown)
-		time.Sleep(2 * afterDeath) // for the caller to wake
+		time.Sleep(2 * afterDeath) // give the caller goroutine time to wake up
 		if link.dead.Load() {
 			t.Fatal("the caller has polled a descriptor that it had closed")
 		}

@@ -12,16 +12,26 @@ import (
 	"exchange/rdmaio"
 )
 
-// A window has windowParts parts, of which it is opened partsAhead beyond the one that is written:
-// a right to write goes before its writer. The rest is what was written before, and what is written
-// now and then elsewhere, such as a header.
+// This file has the owner's side of a write permission. A part of the peer's mapping is "open" if
+// it is not write-protected.
+//
+//  1. fence.grant records the permission. It opens the mapping only if the peer has acknowledged
+//     the last revocation. Otherwise slide opens the mapping later.
+//  2. In a region with a window, only a few parts are open at a time. The peer publishes a window
+//     request (a "want") with the part that it needs. slide opens that part and the next parts, and
+//     protects the least recently requested parts again.
+//  3. fence.revoke protects everything that is open.
+
+// A window has at most windowParts open parts. When the writer asks for a part, the next partsAhead
+// parts are opened too, so that a sequential writer rarely waits. The remaining parts of the window
+// are those used most recently, such as a header that is written now and then.
 const (
 	windowParts = 8
 	partsAhead  = 3
 )
 
-// partOf is of how many bytes the parts of a region's window are, 0 if it is opened as a whole:
-// huge pages are few enough.
+// partOf returns the size in bytes of one part of the region's window, or 0 if the region has no
+// window. A region with huge pages needs no window, because it has few pages to protect.
 func (cfg *Config) partOf(r *region) uint64 {
 	window := cfg.Window
 	if window == 0 && r.size > WholeRegion {
@@ -33,26 +43,27 @@ func (cfg *Config) partOf(r *region) uint64 {
 	return uint64(pages((window + windowParts - 1) / windowParts))
 }
 
-// slideWindows moves the windows of our regions to where those write who may.
+// slideWindows serves the new window requests of all peers that have write permission.
 func (p *Provider) slideWindows() {
 	for _, q := range p.windowed {
-		if want, heard, ok := q.peerShows(); ok && want != q.slidTo && q.fence.slide(want, heard) {
+		if want, acked, ok := q.peerShows(); ok && want != q.slidTo && q.fence.slide(want, acked) {
 			q.slidTo = want
 		}
 	}
 }
 
-// openDeferred opens the rights that waited for their peer to hear of the revocation before.
+// openDeferred puts each deferred grant into effect if its peer has acknowledged the last
+// revocation. It drops the grants that have been revoked meanwhile.
 func (p *Provider) openDeferred() {
 	p.deferred = slices.DeleteFunc(p.deferred, func(q *queuePair) bool {
-		want, heard, ok := q.peerShows()
-		return ok && q.fence.slide(want, heard) || q.access&rdmaio.RemoteWrite == 0
+		want, acked, ok := q.peerShows()
+		return ok && q.fence.slide(want, acked) || q.access&rdmaio.RemoteWrite == 0
 	})
 }
 
-// peerShows is what the life page of a peer that may write shows: where it wants to write, and how
-// many revocations it has heard of.
-func (q *queuePair) peerShows() (want, heard uint64, ok bool) {
+// peerShows reads the peer's window request, and its count of acknowledged revocations, from its
+// life page. ok is false if the peer has no write permission or is not connected.
+func (q *queuePair) peerShows() (want, acked uint64, ok bool) {
 	l := q.owner.peers[q.peer].link
 	if q.access&rdmaio.RemoteWrite == 0 || l == nil || q.incarnation != l.incarnation {
 		return 0, 0, false
@@ -60,8 +71,8 @@ func (q *queuePair) peerShows() (want, heard uint64, ok bool) {
 	return atomic.LoadUint64(&l.life.wants[q.owner.cfg.Local][q.pd]), q.owner.heardBy(l), true
 }
 
-// heardBy is how many of our revocations a peer has heard of. What it had heard of an earlier
-// incarnation of ours does not count.
+// heardBy returns how many of this process's revocations the peer has acknowledged. It returns 0 if
+// the peer's count refers to an earlier incarnation of this process.
 func (p *Provider) heardBy(l *link) uint64 {
 	if atomic.LoadUint64(&l.life.follows[p.cfg.Local]) != p.cfg.Incarnation {
 		return 0
@@ -69,47 +80,49 @@ func (p *Provider) heardBy(l *link) uint64 {
 	return atomic.LoadUint64(&l.life.heard[p.cfg.Local])
 }
 
-// fence is an owner's hold on the armed mapping of one peer. The owner loop takes and gives the
-// right; a window is moved by the owner loop when it polls, or by the porter when the peer asks.
+// fence controls the write protection of one peer's mapping of a local region. The owner loop
+// grants and revokes the permission. Both the owner loop and the listener may move the window.
 type fence struct {
 	uffd            int
-	address, length uint64 // in the peer's address space
-	incarnation     uint64 // of the peer
+	address, length uint64 // the mapping's range in the peer's address space
+	incarnation     uint64 // the peer's incarnation
 	visitor         *visitor
-	part            uint64         // bytes, 0: the whole is opened at once
-	written         *atomic.Uint32 // part of the region that was written last, whoever did
-	served          *uint64        // where the peer sees that its want was served
+	part            uint64         // the size of one part in bytes, or 0 if there is no window
+	written         *atomic.Uint32 // the part that any peer requested last; a new grant starts there
+	served          *uint64        // the word in the life page that shows the last request served
 
 	mu       sync.Mutex
 	closed   bool
-	revoked  uint64 // the count of revocations at the last one of this right
-	heard    uint64 // of how many the peer has heard
+	revoked  uint64 // the count of revocations just after this permission was last revoked
+	heard    uint64 // the count of revocations that the peer has acknowledged
 	granted  bool
-	writable bool // and the peer has heard of that revocation
-	// parts of the window, the one that was wanted longest ago first; a part that is not in it is
-	// closed
+	writable bool // the grant is in effect, because the peer has acknowledged that revocation
+	// open lists the parts that may be unprotected, with the least recently requested part first.
+	// All other parts are protected.
 	open []uint32
-	done uint64 // the want served last
+	done uint64 // the last window request that was served
 }
 
-// take takes away the right to write, by the revocation of that number. Errors are those of
-// protect, and after any but those that mean fenced what may be open is still known.
+// take revokes the write permission. revocation is the count that the peer must acknowledge before
+// a new grant takes effect. The errors are those of protect. After an error, f.open still lists
+// every part that may be unprotected.
 //
-// Of a window only the parts in the list are protected, since the kernel takes 60 ns for each page
-// that was ever written, protected or not. What is not in the list is protected: all was when the
-// mapping was armed, and a part leaves the list only after it was protected again.
+// With a window, only the parts in f.open are protected, because the kernel needs about 60 ns for
+// each page that was ever written, even if the page is already protected. That is enough: arm
+// protected the whole mapping, and a part leaves f.open only after it is protected again.
 func (f *fence) take(revocation uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.granted, f.writable, f.revoked = false, false, revocation
+	f.granted, f.writable = false, false
+	f.revoked = revocation
 	if f.part == 0 {
 		return protect(f.uffd, f.address, f.length, true)
 	}
 	return f.closeAll()
 }
 
-// closeAll protects the parts in the list, neighbours at once: each call makes every processor that
-// runs the peer forget what it may write.
+// closeAll protects all open parts. It protects adjacent parts with one ioctl, because each ioctl
+// flushes the TLB of every processor that runs the peer.
 func (f *fence) closeAll() error {
 	slices.Sort(f.open)
 	for len(f.open) > 0 {
@@ -128,12 +141,13 @@ func (f *fence) closeAll() error {
 	return nil
 }
 
-// give gives the right to write, or after an error nothing.
+// give grants the write permission. If it returns an error, nothing is granted.
 //
-// A write belongs to its grant: one that was stopped in the middle, and the right with it, must not
-// go on under the next. Nothing tells from outside whether there is one. So the mapping stays
-// closed until the peer has heard of the last revocation, which it says when it is storing nothing;
-// what it begins from then on looks at the right first. Until then its writes wait: see line.
+// A WRITE must not continue under a later grant. But the owner cannot see whether the peer was
+// stopped in the middle of a WRITE when the permission was revoked. So the mapping stays protected
+// until the peer has acknowledged the last revocation. The peer acknowledges only while it is not
+// copying, and it checks its grant before each copy. Until the mapping is opened, the peer's WRITEs
+// stay in its wait queue.
 func (f *fence) give() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -147,21 +161,23 @@ func (f *fence) give() error {
 	return nil
 }
 
-// learn notes how many revocations the peer has heard of, and reports whether the right is open.
-func (f *fence) learn(heard uint64) (open bool) {
+// learn records how many revocations the peer has acknowledged, and reports whether the grant is in
+// effect.
+func (f *fence) learn(acked uint64) (open bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard = max(f.heard, heard)
+	f.heard = max(f.heard, acked)
 	return f.writable
 }
 
-// openUp lets the peer's stores through, or after an error none.
+// openUp puts the grant into effect by unprotecting the whole mapping, or the first window. After
+// an error, it protects the mapping again.
 func (f *fence) openUp() error {
 	var err error
 	if f.part == 0 {
 		if err = protect(f.uffd, f.address, f.length, false); err != nil {
-			// Whatever it is that keeps the peer from writing, it must not begin to by itself
-			// later.
+			// The failed call may have unprotected some pages. Protect them again, so that the peer
+			// cannot write later without a grant.
 			_ = protect(f.uffd, f.address, f.length, true)
 		}
 	} else {
@@ -179,12 +195,13 @@ func (f *fence) openUp() error {
 	return nil
 }
 
-// slide opens a right that was given as soon as the peer has heard of the revocation before, moves
-// the window to where the peer wants to write, and reports whether both is done.
-func (f *fence) slide(want, heard uint64) bool {
+// slide first puts a deferred grant into effect, if the peer has acknowledged the last revocation.
+// It then moves the window to the part that the peer has requested in want. It reports whether the
+// grant is in effect and the request has been served.
+func (f *fence) slide(want, acked uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard = max(f.heard, heard)
+	f.heard = max(f.heard, acked)
 	if !f.granted || !f.writable && (f.heard < f.revoked || f.openUp() != nil) {
 		return false
 	}
@@ -196,7 +213,7 @@ func (f *fence) slide(want, heard uint64) bool {
 		if part >= f.parts() || f.openFrom(part) != nil {
 			return false
 		}
-		if part != 0 { // where a header may be
+		if part != 0 { // Part 0 may hold a header, so it does not show where the next writer will continue.
 			f.written.Store(part)
 		}
 	}
@@ -205,17 +222,17 @@ func (f *fence) slide(want, heard uint64) bool {
 	return true
 }
 
-// after reports whether a want was told after another one, 0 being none. The owner loop and the
-// porter learn of wants in any order; if an earlier one were served last, the peer would wait for
-// ever to see the one that it told last.
+// after reports whether the window request want is newer than done. 0 means no request. The owner
+// loop and the listener may see requests in any order. If an older request were served last, the
+// peer would wait for ever to see its newest request served.
 func after(want, done uint64) bool {
 	return done == 0 && want != 0 || int32(want>>32-done>>32) > 0
 }
 
 func (f *fence) parts() uint32 { return uint32((f.length + f.part - 1) / f.part) }
 
-// openFrom opens a part and those behind it, going around, so that none of them closes another. The
-// part itself comes last, and so stays longest.
+// openFrom opens a part and the partsAhead parts after it, wrapping around at the region's end. It
+// opens the requested part last, so that this part stays in the window longest.
 func (f *fence) openFrom(part uint32) error {
 	count := f.parts()
 	for ahead := min(partsAhead+1, count); ahead > 0; ahead-- {
@@ -226,7 +243,8 @@ func (f *fence) openFrom(part uint32) error {
 	return nil
 }
 
-// openPart opens one part, and closes the one that was wanted longest ago if there are too many.
+// openPart opens one part. If the window is full, it first protects the least recently requested
+// part.
 func (f *fence) openPart(part uint32) error {
 	if i := slices.Index(f.open, part); i >= 0 {
 		f.open = append(slices.Delete(f.open, i, i+1), part)
@@ -238,7 +256,7 @@ func (f *fence) openPart(part uint32) error {
 		}
 		f.open = f.open[:copy(f.open, f.open[1:])]
 	}
-	f.open = append(f.open, part) // first: what may be open is in the list
+	f.open = append(f.open, part) // before the ioctl, so that f.open lists every part that may be open
 	return f.protectPart(part, false)
 }
 
@@ -247,7 +265,7 @@ func (f *fence) protectPart(part uint32, on bool) error {
 	return protect(f.uffd, f.address+start, min(f.part, f.length-start), on)
 }
 
-// close ends the fence, if there is one.
+// close closes the fence's userfaultfd. f may be nil or already closed.
 func (f *fence) close() {
 	if f == nil {
 		return
@@ -255,7 +273,8 @@ func (f *fence) close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.closed {
-		f.closed, f.granted, f.writable = true, false, false
+		f.closed = true
+		f.granted, f.writable = false, false
 		unix.Close(f.uffd)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestPartsOfARegion: what is opened as a whole, and what in parts.
+// TestPartsOfARegion checks which regions get a window, and the size of its parts.
 func TestPartsOfARegion(t *testing.T) {
 	for _, c := range []struct {
 		size, window int
@@ -39,12 +39,12 @@ func TestPartsOfARegion(t *testing.T) {
 	}
 }
 
-// TestWindowIsWhatItSays plays a random owner, and after each step tries to write to each part: it
-// passes where the list has the part, and nowhere else, so that closing what is in the list closes
-// all.
+// TestWindowIsWhatItSays grants, revokes and moves a window at random. After each step, it tries to
+// write to every part. A write must succeed exactly in the parts that f.open lists, because a
+// revocation protects only those parts.
 func TestWindowIsWhatItSays(t *testing.T) {
 	const parts = 20
-	length := parts*pageSize*2 - pageSize // the last part is half as long
+	length := parts*pageSize*2 - pageSize // the last part has half the size of the others
 	fd, mem, err := newMemory("exchange-test", length, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestWindowIsWhatItSays(t *testing.T) {
 			what, given = "give", true
 			err = f.give()
 		default:
-			part := uint32(random.IntN(parts + 2)) // there are no such last two
+			part := uint32(random.IntN(parts + 2)) // the two highest values are outside the region
 			want := uint64(step+1)<<32 | uint64(part)
 			what = fmt.Sprint("slide to ", part)
 			err = nil
@@ -101,7 +101,8 @@ func TestWindowIsWhatItSays(t *testing.T) {
 	}
 }
 
-// TestWantsOutOfOrder: an earlier want that arrives last is not shown as the one served.
+// TestWantsOutOfOrder checks that an old window request which arrives late does not replace a newer
+// request as the one served.
 func TestWantsOutOfOrder(t *testing.T) {
 	writer, owner := windowEnds(t)
 	owner.hold(false)
@@ -109,7 +110,7 @@ func TestWantsOutOfOrder(t *testing.T) {
 	shown := &owner.life.served[writer.Local()][0]
 	for _, c := range []struct{ want, shown uint64 }{
 		{5<<32 | 3, 5<<32 | 3}, {4<<32 | 7, 5<<32 | 3}, {5<<32 | 3, 5<<32 | 3}, {6 << 32, 6 << 32}, {0, 6 << 32},
-		// the count begins anew
+		// In these cases, the request counter wraps around.
 		{1<<31<<32 | 1, 1<<31<<32 | 1}, {math.MaxUint32 << 32, math.MaxUint32 << 32}, {2, 2}, {math.MaxUint32 << 32, 2},
 	} {
 		if !f.slide(c.want, 0) {
@@ -121,7 +122,8 @@ func TestWantsOutOfOrder(t *testing.T) {
 	}
 }
 
-// TestPorterFarBehind: what a porter cannot be told now is told later, and the connection stays.
+// TestPorterFarBehind fills the socket to a listener that does not read. The connection must stay
+// usable, and the window request must be sent when there is room again.
 func TestPorterFarBehind(t *testing.T) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -152,8 +154,8 @@ func TestPorterFarBehind(t *testing.T) {
 	}
 }
 
-// windowEnds are two ends of this process: the first may write to the second's region through a
-// window that nothing moves until the test says so.
+// windowEnds returns two connected ends in this process. The writer has write permission for the
+// owner's region, but the window does not move until the test calls owner.hold(false).
 func windowEnds(t *testing.T) (writer, owner *end) {
 	t.Helper()
 	dir := t.TempDir()
@@ -176,7 +178,7 @@ func windowEnds(t *testing.T) (writer, owner *end) {
 	return writer, owner
 }
 
-// hold keeps the owner's window where it is, or lets it go.
+// hold stops the window from moving if on is true, and otherwise lets it move again.
 func (e *end) hold(on bool) {
 	f := e.pair.(*queuePair).fence
 	f.mu.Lock()
@@ -184,7 +186,7 @@ func (e *end) hold(on bool) {
 	f.mu.Unlock()
 }
 
-const farPart = 12 // not among those that are open after a grant
+const farPart = 12 // a part outside the window that a grant opens
 
 func (e *end) post(t *testing.T, id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, offset int, local []byte) {
 	t.Helper()
@@ -193,7 +195,7 @@ func (e *end) post(t *testing.T, id uint64, op rdmaio.Opcode, flags rdmaio.SendF
 	}
 }
 
-// outcomes are the completions there are, as text.
+// outcomes polls once, and returns the completions as text in the form "id:status ".
 func (e *end) outcomes() (text string) {
 	var c [64]rdmaio.Completion
 	for _, done := range c[:e.cq.Poll(c[:])] {
@@ -202,8 +204,8 @@ func (e *end) outcomes() (text string) {
 	return text
 }
 
-// TestWritesWaitInLine: what the window does not reach waits, and all that was posted behind it;
-// once the window has moved, all of it takes effect in the order of posting.
+// TestWritesWaitInLine checks that a WRITE outside the window waits, together with all later
+// requests. When the window moves, they must take effect in the order of posting.
 func TestWritesWaitInLine(t *testing.T) {
 	writer, owner := windowEnds(t)
 	local, err := writer.AllocLocal(testRegion)
@@ -221,7 +223,7 @@ func TestWritesWaitInLine(t *testing.T) {
 		t.Fatalf("within the window: %q", got)
 	}
 	writer.post(t, 2, rdmaio.Write, 0, farPart*pageSize, inline)
-	copy(inline, "changed!") // what was posted was copied
+	copy(inline, "changed!") // PostSend must have copied the inline data
 	writer.post(t, 3, rdmaio.Write, rdmaio.Unsignaled, 8, []byte("behind"))
 	writer.post(t, 4, rdmaio.Read, 0, farPart*pageSize, read)
 	writer.post(t, 5, rdmaio.Write, 0, 5*pageSize+100, long)
@@ -252,8 +254,8 @@ func TestWritesWaitInLine(t *testing.T) {
 	}
 }
 
-// TestWhatWaitsIsBounded: the line is as long as the send queue, and leaves room in the completion
-// queue.
+// TestWhatWaitsIsBounded checks that the wait queue accepts only as many requests as the completion
+// queue has room for, and that each of them gets a completion.
 func TestWhatWaitsIsBounded(t *testing.T) {
 	writer, owner := windowEnds(t)
 	posted := uint64(0)
@@ -273,7 +275,8 @@ func TestWhatWaitsIsBounded(t *testing.T) {
 	}
 }
 
-// TestWhatWaitsEnds: each way in which the wait can end without the window's being moved.
+// TestWhatWaitsEnds checks the completions of waiting requests after a revocation, a Reset, or the
+// owner's death.
 func TestWhatWaitsEnds(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
@@ -283,7 +286,7 @@ func TestWhatWaitsEnds(t *testing.T) {
 		{"the right is taken and given again", "1:1 2:3 ", func(t *testing.T, _, owner *end) {
 			owner.setAccess(t, 0)
 			owner.setAccess(t, rdmaio.RemoteWrite)
-			owner.PollAsync(nil) // moves it to where the write waits
+			owner.PollAsync(nil) // lets the owner serve the window request of the waiting WRITE
 		}},
 		{"the pair is reset", "1:3 2:3 ", func(t *testing.T, writer, _ *end) {
 			if err := writer.pair.Reset(); err != nil {
@@ -316,8 +319,8 @@ func TestWhatWaitsEnds(t *testing.T) {
 	}
 }
 
-// TestWindowNeedsNoOwnerLoop: the window moves though the owner's loop does not poll; that is the
-// porter's work.
+// TestWindowNeedsNoOwnerLoop checks that the listener moves the window while the owner loop does
+// not poll.
 func TestWindowNeedsNoOwnerLoop(t *testing.T) {
 	writer, owner := windowEnds(t)
 	owner.hold(false)
@@ -334,8 +337,8 @@ func TestWindowNeedsNoOwnerLoop(t *testing.T) {
 	}
 }
 
-// TestStoppedOwnerOfAWindow: within the window a stopped owner's memory takes writes; beyond, they
-// wait until it goes on.
+// TestStoppedOwnerOfAWindow stops the owner's process. WRITEs within the window must succeed, and
+// WRITEs outside it must wait until the owner resumes.
 func TestStoppedOwnerOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	e := openEnd(t, dir, 1, 1, 2)

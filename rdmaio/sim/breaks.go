@@ -2,11 +2,13 @@ package sim
 
 import "exchange/rdmaio"
 
-// Faults of one pair, where the link between two processes as a whole is sound.
+// This file has the faults that affect only one pair, while the link between the two processes
+// keeps working.
 
-// Break fails the owner's end of a ready pair, also one on which nothing is under way, as a
-// provider does that gets no answer to its pings. What was posted completes as when any pair fails,
-// and may still land. It reports whether the pair was ready.
+// Break puts the owner's end of a ready pair into StateError, even if no request is in flight. A
+// real transport does this when its pings get no answer. Outstanding requests complete as after any
+// other failure, and WRITEs may still reach the peer's memory. Break reports whether the pair was
+// ready.
 func (n *Network) Break(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool {
 	q := n.ready(owner, peer, pd)
 	if q == nil {
@@ -16,14 +18,15 @@ func (n *Network) Break(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool {
 	return true
 }
 
-// LoseCompletions lets what the owner has under way to the peer be placed, and its answers be lost:
-// when its retry time is over the pair fails. It reports whether anything was under way.
+// LoseCompletions lets the owner's requests reach the peer, but drops their answers. The pair then
+// fails after Config.RetryTime. LoseCompletions does nothing and returns false if no request is in
+// flight, or if the peer has already refused one.
 func (n *Network) LoseCompletions(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool {
 	q := n.ready(owner, peer, pd)
 	if q == nil || q.answered == q.tail || q.refused {
 		return false
 	}
-	q.gen++ // the answers that are on their way
+	q.gen++ // cancels the pair's scheduled steps, including the answers
 	q.answering, q.placing, q.retryArmed = true, false, false
 	if q.placed != q.tail {
 		n.schedulePlacing(q, q.at(q.placed).due)
@@ -32,7 +35,7 @@ func (n *Network) LoseCompletions(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool 
 	return true
 }
 
-// ready gives the owner's end of a pair, nil unless it is ready.
+// ready returns the owner's end of a pair, or nil if that end is not ready.
 func (n *Network) ready(owner, peer rdmaio.NodeID, pd rdmaio.PD) *QueuePair {
 	p := n.procs[owner]
 	if p == nil || p.dead {

@@ -6,15 +6,18 @@ import (
 	"exchange/rdmaio"
 )
 
-// Crash ends a process at once: its memory is lost, what it had in flight may land in part, and
-// every living peer that can be reached from it is told PeerDown within the configured bounds. From
-// the first such notice on, nothing of it lands.
+// Crash kills a process at once. Its memory is lost, and some of its WRITEs in flight may still
+// take effect. Every live peer that it can reach gets PeerDown after a delay between
+// Config.MinNotice and Config.MaxNotice. From the first of these notices on, no WRITE of the dead
+// process takes effect.
 func (n *Network) Crash(id rdmaio.NodeID) { n.end(n.living(id), true) }
 
-// CrashUnnoticed is Crash, but nobody is told until the process's next incarnation shows itself.
+// CrashUnnoticed is like Crash, but the peers get no PeerDown until they learn of the process's
+// next incarnation.
 func (n *Network) CrashUnnoticed(id rdmaio.NodeID) { n.end(n.living(id), false) }
 
-// Restart starts a crashed process again, with new zeroed memory and an incarnation above the last.
+// Restart starts a crashed process again, with new zeroed memory. The incarnation must be higher
+// than the previous one.
 func (n *Network) Restart(id rdmaio.NodeID, incarnation uint64) *Provider {
 	if old := n.procs[id]; old == nil || !old.dead {
 		panic(fmt.Sprintf("sim: restart of process %d, which has not crashed", id))
@@ -22,24 +25,25 @@ func (n *Network) Restart(id rdmaio.NodeID, incarnation uint64) *Provider {
 	return n.Provider(id, incarnation)
 }
 
-// Alive reports whether the process runs.
+// Alive reports whether the process is running.
 func (n *Network) Alive(id rdmaio.NodeID) bool { return n.procs[id] != nil && !n.procs[id].dead }
 
-// Partition cuts the link between two processes, both ways. What is in flight waits for Heal until
-// its retry time is over.
+// Partition cuts the link between two processes in both directions. Requests in flight continue if
+// Heal is called within Config.RetryTime. Otherwise they fail.
 func (n *Network) Partition(a, b rdmaio.NodeID) {
 	n.cut[a][b], n.cut[b][a] = true, true
 }
 
-// PartitionOneWay cuts what goes from one process to another: its requests, and its answers to the
-// other's requests.
+// PartitionOneWay cuts one direction of a link. Process from can then send neither requests nor
+// answers to process to.
 func (n *Network) PartitionOneWay(from, to rdmaio.NodeID) { n.cut[from][to] = true }
 
-// BlockRequests cuts the requests of one process to another, and their answers, as a firewall does
-// that drops the connections which the process opens. The other one's requests still work.
+// BlockRequests blocks the requests that process from sends to process to, and their answers.
+// Requests in the other direction still work. It simulates a firewall that drops the connections
+// which one process opens.
 func (n *Network) BlockRequests(from, to rdmaio.NodeID) { n.blocked[from][to] = true }
 
-// Heal mends the link between two processes, both ways.
+// Heal repairs the link between two processes in both directions.
 func (n *Network) Heal(a, b rdmaio.NodeID) {
 	n.cut[a][b], n.cut[b][a] = false, false
 	n.blocked[a][b], n.blocked[b][a] = false, false
@@ -47,7 +51,7 @@ func (n *Network) Heal(a, b rdmaio.NodeID) {
 	n.reunite(b, a)
 }
 
-// HealAll mends every link.
+// HealAll repairs every link.
 func (n *Network) HealAll() {
 	for a := rdmaio.NodeID(1); a <= rdmaio.MaxNodes; a++ {
 		for b := a + 1; b <= rdmaio.MaxNodes; b++ {
@@ -58,11 +62,11 @@ func (n *Network) HealAll() {
 	}
 }
 
-// SetDelay adds to the latency of what goes from one process to another from now on.
+// SetDelay sets an extra delay for everything that process from sends to process to from now on.
 func (n *Network) SetDelay(from, to rdmaio.NodeID, delay int64) { n.delay[from][to] = delay }
 
-// Unfence makes every attempt of owner to take RemoteWrite from peer return rdmaio.ErrNotFenced,
-// the right staying as it was, until called again with false.
+// Unfence makes owner's revocations of peer's RemoteWrite fail with rdmaio.ErrNotFenced, so that
+// peer keeps the permission. A call with unfenced set to false ends the fault.
 func (n *Network) Unfence(owner, peer rdmaio.NodeID, unfenced bool) { n.unfenc[owner][peer] = unfenced }
 
 func (n *Network) living(id rdmaio.NodeID) *Provider {
@@ -73,7 +77,8 @@ func (n *Network) living(id rdmaio.NodeID) *Provider {
 	return p
 }
 
-// end makes a process dead and plans who is told when.
+// end marks a process as dead and fails its pairs. If notice is true, it schedules the notices to
+// its peers.
 func (n *Network) end(p *Provider, notice bool) {
 	for peer := range p.pairs {
 		for _, q := range p.pairs[peer] {
@@ -96,9 +101,8 @@ func (n *Network) end(p *Provider, notice bool) {
 	}
 }
 
-// Writers lists the living processes that may WRITE the owner's region of the protection domain at
-// this moment, for checks: none is to be there twice over, and where one writer is promised there
-// is one at most.
+// Writers returns the live processes that currently have write permission for the owner's region in
+// the protection domain. Tests use it to check that a log has at most one writer.
 func (n *Network) Writers(owner rdmaio.NodeID, pd rdmaio.PD) (all []rdmaio.NodeID) {
 	p := n.procs[owner]
 	if p == nil || p.dead {
@@ -112,11 +116,11 @@ func (n *Network) Writers(owner rdmaio.NodeID, pd rdmaio.PD) (all []rdmaio.NodeI
 	return all
 }
 
-// Placed tells of all WRITEs to regions of the protection domain so far how many became visible in
-// parts, and how many were refused, as their writer had no right to them.
+// Placed returns two counts of the WRITEs so far in the protection domain: the WRITEs that were
+// torn, and the WRITEs that the region's owner refused.
 func (n *Network) Placed(pd rdmaio.PD) (torn, refused uint64) { return n.torn[pd], n.refused[pd] }
 
-// Cut tells whether a link between two processes is cut, in either direction.
+// Cut reports whether the link between two processes is cut or blocked in either direction.
 func (n *Network) Cut(a, b rdmaio.NodeID) bool {
 	return !n.connected(a, b) || n.blocked[a][b] || n.blocked[b][a]
 }

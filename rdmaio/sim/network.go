@@ -10,45 +10,49 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Config says how the fabric behaves. Times are nanoseconds of virtual time. The zero value is a
-// fabric without delay in which everything still happens one event after the other.
+// Config describes how the network behaves. Times are in nanoseconds of virtual time. The zero
+// value gives a network without delay, in which events still run one after the other.
 type Config struct {
-	// Seed decides everything that is left to chance.
+	// Seed determines all random choices.
 	Seed uint64
-	// MinLatency and MaxLatency bound one way of one request or answer, drawn evenly between them.
+	// MinLatency and MaxLatency are the bounds of the one-way delay of a request or an answer. Each
+	// delay is drawn uniformly between them.
 	MinLatency, MaxLatency int64
-	// RetryTime is how long a pair may wait for an answer before the request completes as
-	// RetryExceeded. It is more than four times MaxLatency. Zero: DefaultRetryTime.
+	// RetryTime is how long a pair waits for an answer before the request completes as
+	// RetryExceeded. It must be more than four times MaxLatency. 0 means DefaultRetryTime.
 	RetryTime int64
-	// MinNotice and MaxNotice bound the time from a death to PeerDown at a peer.
+	// MinNotice and MaxNotice are the bounds of the time from a process's death until a peer gets
+	// PeerDown.
 	MinNotice, MaxNotice int64
-	// TornWrite is the probability, 0 to 1, that a WRITE longer than a word becomes visible in two
-	// steps, and that one which its process did not survive lands in part.
+	// TornWrite is the probability, from 0 to 1, that a WRITE of more than 8 bytes becomes visible
+	// in two steps. It is also the probability that a failing pair leaves a WRITE only partly
+	// written.
 	TornWrite float64
-	// Overtaking is the probability, 0 to 1, that a WRITE becomes visible before one that was
-	// posted earlier on the same pair, each time that the earlier one is due. Zero keeps all in
-	// order, as package rdmaio promises; see overtake.go for what holds all the same.
+	// Overtaking is the probability that a WRITE becomes visible before an earlier WRITE of the
+	// same pair. It is applied each time that the earlier WRITE is due, and must be below 1. With
+	// 0, all WRITEs stay in order, as package rdmaio promises. overtake.go lists the guarantees
+	// that hold even with overtaking.
 	Overtaking float64
-	// LateWrites lets a WRITE that was posted before its right was taken away be placed after the
-	// right was given again, which the contract forbids: for tests of what does not want to rely on
-	// that.
+	// LateWrites lets a WRITE that was posted before a revocation take effect after the permission
+	// is granted again. The contract forbids this. The option is for testing code that should not
+	// depend on that rule.
 	LateWrites bool
-	// SendQueue is how many requests one pair holds. Zero: DefaultSendQueue.
+	// SendQueue is the depth of each pair's send queue. 0 means DefaultSendQueue.
 	SendQueue int
 }
 
 const (
-	// DefaultRetryTime is four milliseconds, near what a card with its usual timeouts takes.
+	// DefaultRetryTime is 4 ms, which is about what a card takes with its usual timeouts.
 	DefaultRetryTime = 4_000_000
-	// DefaultSendQueue is the depth of a send queue when Config does not say.
+	// DefaultSendQueue is the depth of a send queue if Config.SendQueue is 0.
 	DefaultSendQueue = 256
-	// MaxLocalAllocs bounds how often AllocLocal may be called on one provider.
+	// MaxLocalAllocs is the maximum number of successful AllocLocal calls on one Provider.
 	MaxLocalAllocs = contract.MaxLocalAllocs
 
 	retransmitsPerRetryTime = 8
 )
 
-// Network is the fabric: its processes, its links and its clock.
+// Network simulates the processes, the links between them, and the clock.
 type Network struct {
 	cfg     Config
 	rng     *rand.Rand
@@ -56,14 +60,14 @@ type Network struct {
 	queue   []event
 	procs   [rdmaio.MaxNodes + 1]*Provider
 	cut     [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
-	blocked [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool // see BlockRequests
+	blocked [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool // set by BlockRequests
 	delay   [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]int64
-	// torn and refused count WRITEs by protection domain: see Placed.
+	// torn and refused count the torn and the refused WRITEs in each protection domain, for Placed.
 	torn, refused [rdmaio.MaxPDs]uint64
 	unfenc        [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
 }
 
-// New makes an empty fabric at time zero. A configuration that contradicts itself panics.
+// New returns a network without processes, at time 0. It panics if the configuration is invalid.
 func New(cfg Config) *Network {
 	cfg.RetryTime = cmp.Or(cfg.RetryTime, DefaultRetryTime)
 	cfg.SendQueue = cmp.Or(cfg.SendQueue, DefaultSendQueue)
@@ -75,19 +79,21 @@ func New(cfg Config) *Network {
 	case cfg.RetryTime <= 4*cfg.MaxLatency:
 		panic(fmt.Sprintf("sim: retry time %d within two round trips of up to %d", cfg.RetryTime, 2*cfg.MaxLatency))
 	case cfg.SendQueue < 1 || cfg.TornWrite < 0 || cfg.TornWrite > 1 || cfg.Overtaking < 0 || cfg.Overtaking >= 1:
-		panic(fmt.Sprintf("sim: send queue of %d, torn write probability %v, probability %v of overtaking", cfg.SendQueue, cfg.TornWrite, cfg.Overtaking))
+		panic(fmt.Sprintf("sim: send queue of %d, torn write probability %v, probability %v of overtaking",
+			cfg.SendQueue, cfg.TornWrite, cfg.Overtaking))
 	}
 	return &Network{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15))}
 }
 
-// Provider starts the process id. Its incarnation must be above that of every earlier process of
-// this id, which must be dead.
+// Provider starts a process with the given id. Any earlier process with this id must be dead, and
+// must have had a lower incarnation.
 func (n *Network) Provider(id rdmaio.NodeID, incarnation uint64) *Provider {
 	if id < 1 || id > rdmaio.MaxNodes || incarnation == 0 {
 		panic(fmt.Sprintf("sim: process %d incarnation %d", id, incarnation))
 	}
 	if old := n.procs[id]; old != nil && (!old.dead || old.incarnation >= incarnation) {
-		panic(fmt.Sprintf("sim: process %d incarnation %d starts over incarnation %d (dead: %v)", id, incarnation, old.incarnation, old.dead))
+		panic(fmt.Sprintf("sim: process %d incarnation %d starts over incarnation %d (dead: %v)",
+			id, incarnation, old.incarnation, old.dead))
 	}
 	p := &Provider{net: n, id: id, incarnation: incarnation}
 	p.setup = contract.Setup{Name: p.Name(), Local: id, MaxRegion: math.MaxInt, Closed: func() bool { return p.dead }}
@@ -99,16 +105,16 @@ func (n *Network) Provider(id rdmaio.NodeID, incarnation uint64) *Provider {
 	return p
 }
 
-// Now is the virtual time in nanoseconds.
+// Now returns the virtual time in nanoseconds.
 func (n *Network) Now() int64 { return n.now }
 
-// Schedule runs f at the virtual time at (or now, if that has passed), in order with everything
-// else.
+// Schedule arranges for f to run at the virtual time at, in order with all other events. If that
+// time has passed, f is scheduled for the current time.
 func (n *Network) Schedule(at int64, f func()) {
 	n.push(event{at: at, call: f})
 }
 
-// Next is the time of the next event, and whether there is one.
+// Next returns the time of the next event. ok is false if no event is scheduled.
 func (n *Network) Next() (at int64, ok bool) {
 	if len(n.queue) == 0 {
 		return 0, false
@@ -116,7 +122,8 @@ func (n *Network) Next() (at int64, ok bool) {
 	return n.queue[len(n.queue)-1].at, true
 }
 
-// Step runs the next event and moves the clock to it. It reports whether there was one.
+// Step moves the clock to the next event and runs that event. It returns false if no event is
+// scheduled.
 func (n *Network) Step() bool {
 	if len(n.queue) == 0 {
 		return false
@@ -133,7 +140,7 @@ func (n *Network) RunUntil(t int64) {
 	n.now = max(n.now, t)
 }
 
-// latency draws the time of one way between two processes.
+// latency returns a random one-way delay from one process to another.
 func (n *Network) latency(from, to rdmaio.NodeID) int64 {
 	return n.between(n.cfg.MinLatency, n.cfg.MaxLatency) + n.delay[from][to]
 }

@@ -2,22 +2,26 @@ package sim
 
 import "exchange/rdmaio"
 
-// Not every card places separate WRITEs in the order in which they were posted, even on one pair:
-// what travels in several packets or over several lanes to memory may overtake what was posted
-// before it (ibv_query_qp_data_in_order says what a card promises). Every card keeps the order of
-// WRITEs to the same bytes, lets a READ see the WRITEs posted before it, and completes a request
-// only when all before it are placed. Config.Overtaking asks for that fabric.
+// Some cards do not execute separate WRITEs in the order of posting, even on one pair. A WRITE may
+// overtake an earlier WRITE when data travels in several packets or over several paths to memory.
+// (ibv_query_qp_data_in_order says what a card promises.) Config.Overtaking simulates such a card.
+// It keeps the guarantees that every card gives:
+//
+//   - WRITEs to the same bytes stay in order.
+//   - A READ sees the WRITEs that were posted before it.
+//   - A request completes only when all earlier requests have taken effect.
 
-// overtake lets the bytes of one WRITE behind the oldest unplaced one become visible first, all of
-// them or, with torn writes, some. It tells whether one did.
+// overtake picks a WRITE that was posted after the oldest unplaced request, and makes it visible
+// first. If the WRITE is torn, only a part becomes visible. overtake reports whether it found a
+// suitable WRITE.
 func (n *Network) overtake(q *QueuePair) bool {
 	var able [8]uint64
 	found := 0
 	for i := q.placed + 1; i != q.tail && found < len(able); i++ {
 		r := q.at(i)
 		if r.opcode != rdmaio.Write || r.deadline-n.cfg.RetryTime+n.cfg.MinLatency > n.now {
-			// what is posted behind a READ waits for it, and nothing is there sooner than the
-			// network takes
+			// No WRITE overtakes a READ, and no WRITE arrives sooner than MinLatency after it was
+			// posted.
 			break
 		}
 		if !r.early && !r.half && q.apart(i) && q.target(r.opcode, r.grant, r.remote, len(r.local)) != nil {
@@ -37,7 +41,8 @@ func (n *Network) overtake(q *QueuePair) bool {
 	return true
 }
 
-// apart tells whether the request writes no byte that an earlier one, not yet placed, writes too.
+// apart reports whether the request at position i overlaps none of the earlier requests that are
+// not yet placed.
 func (q *QueuePair) apart(i uint64) bool {
 	r := q.at(i)
 	for k := q.placed; k != i; k++ {

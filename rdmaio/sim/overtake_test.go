@@ -7,9 +7,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// A later WRITE is seen before an earlier one in some runs, also in part; the last of two to the
-// same bytes always stands; a READ sees all that was posted before it; and a completion says that
-// everything up to there is placed.
+// TestOvertaking checks that in some runs a later WRITE becomes visible, wholly or in part, before
+// an earlier WRITE. In all runs, the last WRITE to the same bytes must win, and a READ must see all
+// earlier WRITEs. A completion must mean that all earlier requests have taken effect.
 func TestOvertaking(t *testing.T) {
 	const writes = 8
 	overtaken, parts := 0, 0
@@ -31,7 +31,7 @@ func TestOvertaking(t *testing.T) {
 				binary.LittleEndian.PutUint64(a.local[32*i+8*uint64(word):], i+1)
 			}
 			post(i, rdmaio.Write, 64+32*i, a.local[32*i:32*i+32])
-			// the same word each time
+			// All these WRITEs go to the same word, so they must stay in order.
 			post(i, rdmaio.Write, 0, binary.LittleEndian.AppendUint64(nil, i+1))
 		}
 		post(writes, rdmaio.Read, 0, a.local[1024:1024+64+32*writes])

@@ -5,10 +5,15 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// QueuePair is one end of a pair.
+// QueuePair is one end of a simulated pair.
 //
-// Its requests stand in a ring: head <= answered <= placed <= tail. What lies before answered is
-// done and waits only, being unsignaled, for a signaled one to retire it.
+// Its requests are in a ring buffer, with the positions head <= answered <= placed <= tail:
+//
+//   - From head to answered are successful unsignaled requests. They keep their slots until a later
+//     signaled request completes.
+//   - From answered to placed are requests that have reached the peer, and whose answers are in
+//     flight.
+//   - From placed to tail are requests that have not reached the peer yet.
 type QueuePair struct {
 	owner *Provider
 	peer  rdmaio.NodeID
@@ -16,41 +21,42 @@ type QueuePair struct {
 	cq    *completionQueue
 
 	state  rdmaio.QPState
-	met    *Provider // the process at the other end, which access is for
+	met    *Provider // the peer's incarnation that this end last connected to; access applies to it
 	access rdmaio.Access
-	// revoked counts how often the peer lost RemoteWrite here: a WRITE that was posted before is
-	// not placed after, whatever is given again.
+	// revoked counts how often this end has revoked RemoteWrite. Each WRITE carries the count from
+	// when it was posted, so that it is refused after a revocation even if the permission was
+	// granted again.
 	revoked uint64
 
-	gen       uint64 // rises when what is in flight becomes void
-	strayLost uint64 // generation of strays of which one was lost to a cut
+	gen       uint64 // the generation; incrementing it cancels the pair's scheduled steps
+	strayLost uint64 // the generation in which a cut link last dropped a stray WRITE
 	ring      []request
 	head      uint64
 	answered  uint64
 	placed    uint64
 	tail      uint64
 
-	lastDue, lastAnswer            int64 // order on the wire, each way
-	heard                          int64 // when the last answer came
-	placing, answering, retryArmed bool  // an event for it is in the schedule
-	refused                        bool  // the peer refused a request: nothing behind it is placed
+	lastDue, lastAnswer            int64 // latest arrival times, which keep each direction in order
+	heard                          int64 // when the last answer arrived
+	placing, answering, retryArmed bool  // true while that step is scheduled
+	refused                        bool  // the peer refused a request, so no later request is placed
 	seeking                        bool
 }
 
-// request is a work request on its way.
+// request is a work request in flight.
 type request struct {
 	id       uint64
 	opcode   rdmaio.Opcode
 	flags    rdmaio.SendFlags
 	status   rdmaio.Status
-	grant    uint64 // revoked at the other end when it was posted
-	half     bool   // its first words are placed
-	early    bool   // all of it is placed, before what was posted earlier
+	grant    uint64 // the other end's count of revocations when the request was posted
+	half     bool   // the WRITE is torn, and its first step is done
+	early    bool   // the whole WRITE was placed before an earlier WRITE
 	inline   bool
 	remote   uint64
 	local    []byte
 	copied   [rdmaio.MaxInline]byte
-	fetched  []byte // what a READ found, on its way back
+	fetched  []byte // the data of a READ, until the answer arrives
 	due      int64
 	answerAt int64
 	deadline int64
@@ -66,16 +72,16 @@ func (r *request) source() []byte {
 
 func (q *QueuePair) at(i uint64) *request { return &q.ring[i%uint64(len(q.ring))] }
 
-// Peer is the process at the other end.
+// Peer returns the id of the process at the other end.
 func (q *QueuePair) Peer() rdmaio.NodeID { return q.peer }
 
-// PD is the pair's protection domain.
+// PD returns the pair's protection domain.
 func (q *QueuePair) PD() rdmaio.PD { return q.pd }
 
-// State is the pair's state.
+// State returns the pair's state.
 func (q *QueuePair) State() rdmaio.QPState { return q.state }
 
-// PeerIncarnation is the incarnation of the process that this end last met.
+// PeerIncarnation returns the incarnation of the peer that this end last connected to, or 0.
 func (q *QueuePair) PeerIncarnation() uint64 {
 	if q.met == nil {
 		return 0
@@ -83,7 +89,7 @@ func (q *QueuePair) PeerIncarnation() uint64 {
 	return q.met.incarnation
 }
 
-// RemoteSize is the size of the peer's region; 0 until ready.
+// RemoteSize returns the size of the peer's region, or 0 if the pair is not ready.
 func (q *QueuePair) RemoteSize() uint64 {
 	if q.state != rdmaio.StateReady {
 		return 0
@@ -91,11 +97,11 @@ func (q *QueuePair) RemoteSize() uint64 {
 	return uint64(len(q.met.regions[q.pd]))
 }
 
-// Access is what the present incarnation of the peer may do to our region.
+// Access returns the permissions of the peer's current incarnation for this process's region.
 func (q *QueuePair) Access() rdmaio.Access { return q.access }
 
-// ModifyAccess takes effect at once: a request that has not been placed by now finds the new
-// rights.
+// ModifyAccess sets the peer's permissions. They apply at once, also to requests that are in
+// flight.
 func (q *QueuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	if p.dead {
@@ -118,7 +124,7 @@ func (q *QueuePair) ModifyAccess(a rdmaio.Access) error {
 	return nil
 }
 
-// Reset drops what was posted and seeks the peer anew.
+// Reset flushes the outstanding requests and starts to connect to the peer again.
 func (q *QueuePair) Reset() error {
 	if q.owner.dead {
 		return rdmaio.ErrClosed
@@ -139,7 +145,7 @@ func (q *QueuePair) Reset() error {
 	return nil
 }
 
-// PostSend puts a request on the wire.
+// PostSend queues a request, and schedules its arrival at the peer.
 func (q *QueuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	p, n := q.owner, q.owner.net
 	if p.dead {
@@ -176,7 +182,7 @@ func (q *QueuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return nil
 }
 
-// grow doubles the ring, up to Config.SendQueue.
+// grow doubles the size of the ring buffer, up to Config.SendQueue.
 func (q *QueuePair) grow() {
 	size := min(max(16, 2*len(q.ring)), q.owner.net.cfg.SendQueue)
 	ring := make([]request, size)
@@ -186,8 +192,8 @@ func (q *QueuePair) grow() {
 	q.ring = ring
 }
 
-// fail ends everything posted: the oldest unanswered request with first, the others Flushed. The
-// pair is in StateError.
+// fail puts the pair into StateError. It completes the oldest unanswered request with the status
+// first, and all later requests as Flushed.
 func (q *QueuePair) fail(first rdmaio.Status) {
 	if !q.refused {
 		q.owner.net.strand(q)
@@ -204,7 +210,7 @@ func (q *QueuePair) fail(first rdmaio.Status) {
 	q.state = rdmaio.StateError
 }
 
-// retire frees the places of the unsignaled requests before the one with the number.
+// retire frees the slots of the unsignaled requests that precede the position before.
 func (q *QueuePair) retire(before uint64) {
 	q.cq.reserved -= int(before - q.head)
 	q.head = before
@@ -215,7 +221,7 @@ func (q *QueuePair) complete(r *request, status rdmaio.Status) {
 	q.cq.done.Put(r.id, q.peer, q.pd, r.opcode, status)
 }
 
-// completionQueue keeps a place for every request posted, so that a completion always finds room.
+// completionQueue reserves a slot for every posted request, so that a completion always finds room.
 type completionQueue struct {
 	owner    *Provider
 	done     contract.Completions
@@ -223,7 +229,7 @@ type completionQueue struct {
 	reserved int
 }
 
-// Poll hands out completions.
+// Poll moves completions into dst and returns their count. It returns 0 if the process is dead.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	if c.owner.dead {
 		return 0

@@ -2,10 +2,16 @@ package sim
 
 import "exchange/rdmaio"
 
-// How processes find and lose each other: introduce and reunite plan it, the notices tell the
-// process, meet and part move its pairs.
+// Processes learn of each other's start and death in three steps:
+//
+//  1. A start, a crash or a healed link schedules notices, with noticeUp and noticeDown.
+//  2. When a notice arrives, the receiving process queues PeerUp or PeerDown. After a death, its
+//     pairs to the dead process fail.
+//  3. Each end in StateInit schedules an attempt to connect. The attempt succeeds if the other end
+//     exists and can be reached.
 
-// introduce lets a new process and those that run learn of each other.
+// introduce schedules the notices by which a new process and the running processes learn of each
+// other.
 func (n *Network) introduce(id rdmaio.NodeID) {
 	p := n.procs[id]
 	for _, other := range n.procs {
@@ -16,8 +22,8 @@ func (n *Network) introduce(id rdmaio.NodeID) {
 	}
 }
 
-// reunite lets what the cut between two processes held up happen: notices about from to to, and the
-// meeting of pairs.
+// reunite repeats what a cut link has prevented. It notifies process to of the start or death of
+// process from, and lets to's pairs try to connect again.
 func (n *Network) reunite(from, to rdmaio.NodeID) {
 	p, other := n.procs[from], n.procs[to]
 	if p == nil || other == nil || other.dead {
@@ -37,7 +43,7 @@ func (n *Network) reunite(from, to rdmaio.NodeID) {
 	}
 }
 
-// noticeUp plans that a process learns of the start of p.
+// noticeUp schedules the notice that tells process to that p has started.
 func (n *Network) noticeUp(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !p.dead && !to.dead && n.connected(p.id, to.id) {
@@ -46,7 +52,7 @@ func (n *Network) noticeUp(at int64, p, to *Provider) {
 	})
 }
 
-// noticeDown plans that a process learns of the death of p.
+// noticeDown schedules the notice that tells process to that p has died.
 func (n *Network) noticeDown(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !to.dead && !n.cut[p.id][to.id] {
@@ -55,8 +61,8 @@ func (n *Network) noticeDown(at int64, p, to *Provider) {
 	})
 }
 
-// learn tells of a process that runs. An earlier incarnation of it that was not told dead is so
-// told first.
+// learn queues PeerUp for a new incarnation of a peer. If the death of the previous incarnation has
+// not been reported yet, it reports that death first.
 func (p *Provider) learn(of *Provider) {
 	known := &p.peers[of.id]
 	if known.incarnation >= of.incarnation {
@@ -69,7 +75,8 @@ func (p *Provider) learn(of *Provider) {
 	p.async.Add(rdmaio.PeerUp, of.id, of.incarnation)
 }
 
-// lose tells of a death, once, and fails the pairs that hang on the dead process.
+// lose queues PeerDown, once for each incarnation. It revokes the dead process's permissions, and
+// fails the pairs that are connected to it.
 func (p *Provider) lose(id rdmaio.NodeID, incarnation uint64) {
 	known := &p.peers[id]
 	if known.incarnation != incarnation || known.down {
@@ -88,7 +95,7 @@ func (p *Provider) lose(id rdmaio.NodeID, incarnation uint64) {
 	p.async.Add(rdmaio.PeerDown, id, incarnation)
 }
 
-// seek plans an attempt of this end to meet the other.
+// seek schedules an attempt to connect q to the other end, one round trip from now.
 func (n *Network) seek(q *QueuePair) {
 	if q.state == rdmaio.StateInit && !q.seeking {
 		q.seeking = true
@@ -96,12 +103,13 @@ func (n *Network) seek(q *QueuePair) {
 	}
 }
 
-// meet makes an end ready if the other end is there for it. Whatever it is that is missing, its
-// coming seeks again.
+// meet makes q ready if the other end exists and can be reached. A failed attempt needs no timer:
+// Connect, Reset and Heal each schedule a new attempt.
 func (n *Network) meet(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]
-	if p.dead || q.state != rdmaio.StateInit || other == nil || other.dead || !n.connected(p.id, q.peer) || n.blocked[p.id][q.peer] {
+	if p.dead || q.state != rdmaio.StateInit || other == nil || other.dead ||
+		!n.connected(p.id, q.peer) || n.blocked[p.id][q.peer] {
 		return
 	}
 	end := other.pairs[p.id][q.pd]
@@ -117,7 +125,7 @@ func (n *Network) meet(q *QueuePair) {
 	n.seek(end)
 }
 
-// adopt takes another process as the one at the other end. A new incarnation starts without rights.
+// adopt records p as the process at the other end. A new incarnation starts without permissions.
 func (q *QueuePair) adopt(p *Provider) {
 	if q.met != p {
 		q.met, q.access = p, 0

@@ -7,8 +7,8 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Provider is one process on the Network, in one incarnation. Once it has crashed or was closed,
-// its calls return rdmaio.ErrClosed and its queues give nothing.
+// Provider is one incarnation of one process on the Network. After a crash or Close, its calls
+// return rdmaio.ErrClosed, and Poll and PollAsync return nothing.
 type Provider struct {
 	net         *Network
 	id          rdmaio.NodeID
@@ -20,35 +20,35 @@ type Provider struct {
 	async       contract.Events
 
 	dead     bool
-	silent   bool  // no peer is told of the death until a new incarnation appears
-	silentAt int64 // the first notice of the death: from then on nothing of ours lands anywhere
+	silent   bool  // peers learn of the death only when a new incarnation appears
+	silentAt int64 // when a peer is first notified of the death; no stray WRITE is placed from then on
 }
 
-// peerKnowledge is what a process has been told of another.
+// peerKnowledge is what a process knows about one peer.
 type peerKnowledge struct {
-	incarnation uint64 // last one told up; 0: none
-	down        bool   // and told down since
+	incarnation uint64 // the incarnation in the last PeerUp, or 0
+	down        bool   // PeerDown has been queued for that incarnation
 }
 
 const pageSize = 4096
 
-// newPages makes zeroed, page-aligned memory.
+// newPages returns zeroed, page-aligned memory.
 func newPages(size int) []byte {
 	b := make([]byte, size+pageSize)
 	skip := -int(uintptr(unsafe.Pointer(&b[0]))) & (pageSize - 1)
 	return b[skip : skip+size : skip+size]
 }
 
-// Name is "sim".
+// Name returns "sim".
 func (p *Provider) Name() string { return "sim" }
 
-// Local is the process's id.
+// Local returns the process's id.
 func (p *Provider) Local() rdmaio.NodeID { return p.id }
 
-// Incarnation is the process's incarnation.
+// Incarnation returns the process's incarnation.
 func (p *Provider) Incarnation() uint64 { return p.incarnation }
 
-// Register makes the region of a protection domain.
+// Register creates the region of a protection domain.
 func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error) {
 	return p.setup.Register(pd, size, func(size int) ([]byte, error) {
 		p.regions[pd] = newPages(size)
@@ -56,12 +56,12 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// AllocLocal gives memory that no peer can reach, at most MaxLocalAllocs times.
+// AllocLocal returns memory that no peer can access. It succeeds at most MaxLocalAllocs times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) { return newPages(size), nil })
 }
 
-// CreateCQ makes a completion queue.
+// CreateCQ creates a completion queue.
 func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	if err := p.setup.CheckCQ(depth); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	return &completionQueue{owner: p, done: contract.NewCompletions(depth), depth: depth}, nil
 }
 
-// Connect makes our end of a pair.
+// Connect creates this process's end of a pair, and starts to connect it.
 func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
 	queue, ok := cq.(*completionQueue)
 	if err := p.setup.CheckConnect(peer, pd, ok && queue.owner == p); err != nil {
@@ -82,7 +82,7 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	return qp, nil
 }
 
-// PollAsync hands out events of peers.
+// PollAsync moves the waiting PeerUp and PeerDown events into dst, and returns their count.
 func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	if p.dead {
 		return 0
@@ -90,7 +90,7 @@ func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	return p.async.Take(dst)
 }
 
-// Close ends the process as its exit would: peers are told.
+// Close ends the process. As after Crash, its peers get PeerDown.
 func (p *Provider) Close() error {
 	if !p.dead {
 		p.net.end(p, true)

@@ -5,25 +5,27 @@ import (
 	"sort"
 )
 
-// event is something due at a virtual time: a call, or the next step of a pair's requests. Steps
-// are so frequent that they must not allocate a closure.
+// event is an action that is due at a virtual time. It is either a function to call, or the next
+// step for a pair's requests. Steps have their own fields because they are too frequent to allocate
+// a closure for each.
 type event struct {
 	at   int64
 	call func()
 	step func(*Network, *QueuePair)
 	pair *QueuePair
-	gen  uint64 // of the pair, when made; a step of an earlier generation is void
+	gen  uint64 // the pair's generation at scheduling; the step is skipped if that has changed
 }
 
-// push puts an event into the queue, which has the next event last. Events of one time run in the
-// order in which they were made. A time that has passed becomes the present.
+// push inserts an event into the queue, which is sorted so that the next event is the last element.
+// Events with equal times run in the order of insertion. A time in the past is replaced by the
+// current time.
 func (n *Network) push(e event) {
 	e.at = max(e.at, n.now)
 	place := sort.Search(len(n.queue), func(i int) bool { return n.queue[i].at <= e.at })
 	n.queue = slices.Insert(n.queue, place, e)
 }
 
-// plan schedules a step of a pair, unless planned says that it is in the queue already.
+// plan schedules a step for a pair and sets *planned. It does nothing if *planned is already set.
 func (n *Network) plan(planned *bool, q *QueuePair, at int64, step func(*Network, *QueuePair)) {
 	if !*planned {
 		*planned = true
@@ -35,7 +37,8 @@ func (n *Network) plan(planned *bool, q *QueuePair, at int64, step func(*Network
 func (n *Network) runNext() {
 	last := len(n.queue) - 1
 	e := n.queue[last]
-	n.queue, n.now = slices.Delete(n.queue, last, last+1), e.at
+	n.queue = slices.Delete(n.queue, last, last+1)
+	n.now = e.at
 	if e.step == nil {
 		e.call()
 	} else if e.gen == e.pair.gen {

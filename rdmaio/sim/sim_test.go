@@ -10,7 +10,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// process is a provider with one region, its pairs and everything it was told.
+// process is a Provider with one region, its pairs, and all completions and events that it has
+// polled.
 type process struct {
 	*Provider
 	mem    []byte
@@ -53,7 +54,8 @@ func (p *process) poll() {
 	p.events = append(p.events, e[:p.PollAsync(e[:])]...)
 }
 
-// group starts processes 1..size, all connected with all, and waits until they are ready.
+// group starts the processes 1 to size, connects each to all others, and waits until the pairs are
+// ready.
 func group(t testing.TB, n *Network, size rdmaio.NodeID) []*process {
 	t.Helper()
 	ps := make([]*process, size+1)
@@ -116,8 +118,8 @@ func TestWriteIsPlacedLater(t *testing.T) {
 	}
 }
 
-// busyRun drives three processes that write to each other through faults, and hashes all that can
-// be seen.
+// busyRun lets three processes write to each other while faults occur. It returns a hash of
+// everything that the processes can observe.
 func busyRun(t *testing.T, seed uint64) uint64 {
 	cfg := wan
 	cfg.Seed = seed
@@ -178,7 +180,7 @@ func TestCrashIsToldAndNothingLandsAfterwards(t *testing.T) {
 	landed, torn := 0, 0
 	for seed := range uint64(300) {
 		cfg := wan
-		// often sooner than the writes in flight
+		// With this setting, the notice of the death often arrives before the WRITEs in flight.
 		cfg.Seed, cfg.MinNotice, cfg.MaxNotice = seed, 0, 60_000
 		n := New(cfg)
 		ps := group(t, n, 3)
@@ -288,8 +290,9 @@ func TestShortCutIsRetransmitted(t *testing.T) {
 	}
 }
 
-// TestRevocationRacesWithWrites revokes at every moment of a write's way: what had been placed by
-// then stays, nothing follows, and a write not placed in full is refused.
+// TestRevocationRacesWithWrites revokes the permission at many different moments while a WRITE is
+// in flight. Bytes that were written by then must stay, and no further byte may be written. A WRITE
+// that was not complete must be refused.
 func TestRevocationRacesWithWrites(t *testing.T) {
 	whole, part, none := 0, 0, 0
 	for seed := range uint64(400) {

@@ -5,14 +5,16 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// The way of a request:
-//  1. PostSend gives it a time of arrival, not before that of the one posted before it.
-//  2. placeHead: at that time the owner's rights decide. Allowed, its bytes are placed, in one step
-//     or two; refused, nothing behind it is placed any more. A cut link holds it up; a dead peer
-//     never answers.
-//  3. answerHead: the answer arrives and the request completes.
-//  4. retryExpired: no answer came in time, and the pair fails.
-// What was in flight when the pair failed goes on as strays.
+// A request goes through these steps:
+//
+//  1. PostSend gives it an arrival time, which is not before that of the previous request.
+//  2. At that time, placeHead checks the permission. If the request is allowed, placeHead places
+//     it, which means that it copies the bytes, in one or two steps. If the request is refused, no
+//     later request is placed. A cut link delays the request, and a dead peer never answers.
+//  3. When the answer arrives, answerHead completes the request.
+//  4. If no answer arrives in time, retryExpired fails the pair.
+//
+// WRITEs that are in flight when the pair fails may continue on their own, as strays.
 
 func (n *Network) schedulePlacing(q *QueuePair, at int64) {
 	if !q.refused {
@@ -35,7 +37,7 @@ func (n *Network) retransmitAt() int64 {
 func (n *Network) placeHead(q *QueuePair) {
 	q.placing = false
 	if q.met.dead {
-		return // the retry timer or the notice of death ends it
+		return // the retry timeout or the notice of the peer's death will fail the request
 	}
 	if n.cut[q.owner.id][q.peer] || n.blocked[q.owner.id][q.peer] {
 		n.schedulePlacing(q, n.retransmitAt())
@@ -48,7 +50,7 @@ func (n *Network) placeHead(q *QueuePair) {
 	}
 	dst := q.target(r.opcode, r.grant, r.remote, len(r.local))
 	switch {
-	case r.early: // its bytes are there already, and may have been written over since
+	case r.early: // The WRITE was placed early, and must not be placed a second time.
 	case dst == nil:
 		r.status = rdmaio.RemoteAccessError
 		q.refused = true
@@ -74,7 +76,8 @@ func (n *Network) placeHead(q *QueuePair) {
 	}
 }
 
-// placeTorn decides by chance whether a WRITE becomes visible in two steps, and does the first.
+// placeTorn decides at random whether a WRITE becomes visible in two steps. If so, it does the
+// first step and returns true.
 func (n *Network) placeTorn(q *QueuePair, r *request, dst []byte) bool {
 	r.half = len(r.local) > 8 && n.cfg.TornWrite > 0 && n.rng.Float64() < n.cfg.TornWrite
 	if r.half {
@@ -85,7 +88,8 @@ func (n *Network) placeTorn(q *QueuePair, r *request, dst []byte) bool {
 	return r.half
 }
 
-// target is the peer's memory that a request is for, or nil if the peer's owner does not allow it.
+// target returns the bytes of the peer's region that a request accesses, or nil if the peer does
+// not allow the request.
 func (q *QueuePair) target(op rdmaio.Opcode, grant, offset uint64, length int) []byte {
 	end := q.met.pairs[q.owner.id][q.pd]
 	need := rdmaio.RemoteWrite
@@ -143,10 +147,11 @@ func (n *Network) retryExpired(q *QueuePair) {
 	q.fail(rdmaio.RetryExceeded)
 }
 
-// stray is a WRITE that outlived its pair. It lands unless the contract forbids it by then.
+// stray is a WRITE that is still in flight after its pair has failed. It takes effect when it
+// arrives, unless the contract forbids that by then.
 type stray struct {
 	pair   *QueuePair
-	gen    uint64 // of the pair once failed; the pair's next connection makes it void
+	gen    uint64 // the failed pair's generation; the stray is dropped once the pair has reconnected
 	to     *Provider
 	grant  uint64
 	remote uint64
@@ -155,8 +160,8 @@ type stray struct {
 	words  wordSet
 }
 
-// strand lets a random number of the unplaced requests of a failing pair go on by themselves, the
-// last perhaps in part.
+// strand turns the unplaced WRITEs of a failing pair into strays, up to a random position. The last
+// stray may write only some of its words. The remaining requests are lost.
 func (n *Network) strand(q *QueuePair) {
 	waiting := q.tail - q.placed
 	if waiting == 0 || q.met == nil || q.met.dead {
@@ -177,13 +182,17 @@ func (n *Network) strand(q *QueuePair) {
 			if !partly || r.half {
 				break
 			}
-			words, r.tear = earlierWords, n.newTear(len(r.local))
+			words = earlierWords
+			r.tear = n.newTear(len(r.local))
 			n.torn[q.pd]++
 		}
 		if r.opcode != rdmaio.Write {
 			continue
 		}
-		s := &stray{pair: q, gen: q.gen + 1, to: q.met, grant: r.grant, remote: r.remote, data: append([]byte(nil), r.source()...), tear: r.tear, words: words}
+		s := &stray{
+			pair: q, gen: q.gen + 1, to: q.met, grant: r.grant, remote: r.remote,
+			data: append([]byte(nil), r.source()...), tear: r.tear, words: words,
+		}
 		n.Schedule(r.due, func() { n.placeStray(s) })
 	}
 }
@@ -195,7 +204,8 @@ func (n *Network) placeStray(s *stray) {
 		return
 	}
 	if n.cut[writer.id][q.peer] || n.blocked[writer.id][q.peer] {
-		// and with it what was posted behind it: writes of a pair are placed in order
+		// The stray is lost. All later strays of this failure must be lost too, because the WRITEs
+		// of a pair take effect in order.
 		q.strayLost = s.gen
 		return
 	}
@@ -207,10 +217,11 @@ func (n *Network) placeStray(s *stray) {
 	}
 }
 
-// tear parts the words of a write in two: those before a point, or a scattered half.
+// tear describes how the 8-byte words of a torn WRITE are divided between its two steps. The first
+// step writes either a prefix, or a random half of the words.
 type tear struct {
 	seed   uint64
-	prefix int // words; 0: scattered
+	prefix int // the length of the prefix in words, or 0 for a random half
 }
 
 type wordSet uint8
@@ -237,7 +248,8 @@ func (t tear) early(word int) bool {
 	return (x^x>>29)*0xbf58476d1ce4e5b9>>63 == 0
 }
 
-// place copies those aligned 8-byte words of src that belong to the set.
+// place copies those words of src that belong to the set. Words are aligned to the region, in which
+// dst begins at offset.
 func place(dst []byte, offset uint64, src []byte, t tear, set wordSet) {
 	for from, word := 0, 0; from < len(src); word++ {
 		to := min(len(src), from+8-int((offset+uint64(from))%8))

@@ -8,8 +8,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// BenchmarkWrite is one write of 64 bytes until it is complete; BenchmarkEcho is the same round
-// trip with plain sockets, its floor.
+// BenchmarkWrite measures a WRITE of 64 bytes until its completion. Its baseline is BenchmarkEcho,
+// which makes the same round trip with plain sockets.
 func BenchmarkWrite(b *testing.B) {
 	at := freeAddresses(b, 2)
 	w := makeSide(b, Config{Cluster: "test", Local: 1, Incarnation: 1, Listen: at[1], Peers: at})

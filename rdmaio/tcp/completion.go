@@ -5,8 +5,9 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// completionQueue has the completions of its pairs. Each request that was posted holds a place in
-// it until it is polled, or retired unsignaled, so that a failure of all of them always finds room.
+// completionQueue holds the completions of its pairs. Each posted request reserves a slot, so there
+// is room even if all requests fail. The slot is freed when the completion is polled. An unsignaled
+// request frees its slot when a later signaled request succeeds.
 type completionQueue struct {
 	owner *Provider
 	done  contract.Completions
@@ -17,8 +18,8 @@ type completionQueue struct {
 
 func (c *completionQueue) full() bool { return c.held == c.depth }
 
-// Poll sends what was posted, takes what was answered, gives up who is silent, and hands out
-// completions.
+// Poll sends the posted requests, reads the responses, and fails the pairs whose peer has timed
+// out. It then moves completions into dst and returns their count.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	for _, q := range c.pairs {
 		if q.outstanding() {

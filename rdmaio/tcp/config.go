@@ -14,72 +14,77 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Config says who this process is and where the others are.
+// Config identifies this process and its cluster, and lists the addresses of its peers.
 type Config struct {
-	// Cluster is the cluster's name, at most 64 bytes. Processes of another name are refused.
+	// Cluster is the cluster's name, of at most 64 bytes. Processes with another name are refused.
 	Cluster string
-	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes
-	// with another id are refused. Goroutines of the provider call it.
+	// ClusterID, if not nil, returns the cluster's id, or "" while the id is not known. Processes
+	// with another id are refused. Background goroutines call it.
 	ClusterID func() string
-	// Epoch numbers the lives of the cluster's memory: processes of another one are refused. 0 and
-	// 1 are the first.
+	// Epoch is the cluster's epoch, which rises after each loss of a majority. Processes in another
+	// epoch are refused. Both 0 and 1 mean the first epoch.
 	Epoch uint64
 	// Local is this process's id.
 	Local rdmaio.NodeID
-	// Incarnation is above that of every earlier process with this id.
+	// Incarnation must be higher than that of every earlier process with this id.
 	Incarnation uint64
-	// Listen is the address, HOST:PORT, on which peers reach this process's memory. Port 0 lets the
-	// system choose; see Provider.Addr.
+	// Listen is the address, as HOST:PORT, on which peers connect to this process. With port 0, the
+	// system chooses a port, and Provider.Addr returns it.
 	Listen string
-	// Peers are the others' Listen addresses. Local may be among them and is passed over.
+	// Peers has the Listen address of each other process. An entry for Local is ignored.
 	Peers map[rdmaio.NodeID]string
-	// Unreachable is how long a peer may leave requests, or the pings on an idle pair, without any
-	// sign of life before the pair is called broken. What it takes in of a long write is one, so
-	// that may take any time. 0: DefaultUnreachable.
+	// Unreachable is the timeout after which a pair fails, if the peer has answered neither
+	// requests nor pings. Progress in a long WRITE counts as an answer, so such a WRITE may take
+	// longer. 0 means DefaultUnreachable.
 	Unreachable time.Duration
-	// TLS, if not nil, is used for all connections: a certificate for MemberName(Local, Cluster),
-	// RootCAs and ClientCAs. Both ends verify.
+	// TLS, if not nil, is used for all connections. It needs RootCAs, ClientCAs, and a certificate
+	// for MemberName(Local, Cluster). Each end verifies the other's certificate.
 	TLS *tls.Config
-	// Notice, if not nil, is told when a connection to a peer fails or is refused, once for each
-	// reason in a row. It is called by goroutines of the provider.
+	// Notice, if not nil, receives the reason why a connection with a peer failed or was refused.
+	// It is not called again while the reason stays the same. Background goroutines and the owner
+	// loop call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
-// Defaults and bounds.
+// These constants are the transport's defaults and limits.
 const (
-	// DefaultUnreachable is long enough for a busy shared machine.
+	// DefaultUnreachable is the default for Config.Unreachable. It is long enough for a busy shared
+	// machine.
 	DefaultUnreachable = 250 * time.Millisecond
-	// SendQueueDepth is how many requests of one pair may be outstanding, or done and not retired.
+	// SendQueueDepth is the number of slots in a pair's send queue. A request keeps its slot until
+	// it completes. An unsignaled request keeps it until a later signaled request completes.
 	SendQueueDepth = 256
-	// MaxPiece is the most that is placed of a write, or read, under one hold of the region's lock,
-	// in bytes.
+	// MaxPiece is the maximum number of bytes that are written or read while the region's lock is
+	// held. Longer requests are split into pieces of this size.
 	MaxPiece = 64 << 10
-	// MaxLocalAllocs bounds how often AllocLocal may be called.
+	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
 	MaxLocalAllocs = contract.MaxLocalAllocs
-	// MaxRegion bounds a region and a local allocation, in bytes.
+	// MaxRegion is the maximum size of a region or a local allocation, in bytes.
 	MaxRegion = 1 << 32
-	// maxInbound bounds the connections served at one time, those in the handshake included.
+	// maxInbound limits the inbound connections that are served at once, including those still in
+	// the handshake.
 	maxInbound = 4 * rdmaio.MaxNodes * rdmaio.MaxPDs
 
 	maxClusterName   = 64
-	maxMemoryName    = maxClusterName + 21 // with the epoch
+	maxMemoryName    = maxClusterName + 21 // leaves room for "#" and the epoch
 	handshakePatient = 2 * time.Second
 	backOffFirst     = time.Millisecond
 	backOffMost      = 100 * time.Millisecond
-	probeLast        = 128 * time.Millisecond // the last wait of a probe
-	// an idle pair is pinged after this part of Unreachable
+	probeLast        = 128 * time.Millisecond // the longest pause between the dials of one probe
+	// An idle pair sends a ping after Config.Unreachable / pingAfter of silence.
 	pingAfter        = 3
-	looksPerLimit    = 6 // looks that it takes at least to find a peer silent
+	looksPerLimit    = 6 // a gap between two checks counts for at most this fraction of the timeout
 	lookEvery        = int64(time.Millisecond)
 	leastUnreachable = time.Millisecond
 )
 
-// MemberName is the DNS name that a member's certificate must be for.
+// MemberName returns the DNS name that a member's certificate must have.
 func MemberName(id rdmaio.NodeID, cluster string) string {
 	return fmt.Sprintf("replica-%d.%s", id, cluster)
 }
 
-// memory names the cluster and the epoch to the other processes.
+// memory returns the cluster's name as it is sent in a hello. After the first epoch the name
+// includes the epoch, so that processes of different epochs refuse each other.
 func (c *Config) memory() string {
 	if c.Epoch > 1 {
 		return fmt.Sprintf("%s#%d", c.Cluster, c.Epoch)
@@ -103,7 +108,8 @@ func (c *Config) complete() error {
 	if c.Unreachable < leastUnreachable {
 		return fmt.Errorf("tcp: unreachable after %v: choose at least 1ms", c.Unreachable)
 	}
-	if c.TLS != nil && (len(c.TLS.Certificates) == 0 && c.TLS.GetCertificate == nil || c.TLS.RootCAs == nil || c.TLS.ClientCAs == nil) {
+	if c.TLS != nil && (len(c.TLS.Certificates) == 0 && c.TLS.GetCertificate == nil ||
+		c.TLS.RootCAs == nil || c.TLS.ClientCAs == nil) {
 		return errors.New("tcp: TLS needs a certificate, RootCAs and ClientCAs")
 	}
 	return nil

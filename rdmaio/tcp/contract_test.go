@@ -10,7 +10,7 @@ import (
 	"exchange/testnet"
 )
 
-// freeAddresses gives loopback addresses that nobody listens on.
+// freeAddresses returns unused loopback addresses for the processes 1 to n.
 func freeAddresses(t testing.TB, n rdmaio.NodeID) map[rdmaio.NodeID]string {
 	t.Helper()
 	all := map[rdmaio.NodeID]string{}
@@ -30,7 +30,8 @@ func open(t testing.TB, c Config) *Provider {
 	return p
 }
 
-// TestContract runs the suite on several providers of this process, each on an address of its own.
+// TestContract runs the contract suite on several Providers in this process, each with its own
+// address.
 func TestContract(t *testing.T) {
 	rdmaiotest.Run(t, func(t testing.TB) *rdmaiotest.Fabric {
 		addresses := freeAddresses(t, 3)
@@ -39,8 +40,8 @@ func TestContract(t *testing.T) {
 				return open(t, Config{Cluster: "test", Local: id, Incarnation: incarnation, Listen: addresses[id], Peers: addresses, Unreachable: 5 * time.Second})
 			},
 			Kill: func(p rdmaio.Provider) { p.Close() },
-			// A loop that sleeps lets the runtime look for what came over the network; one that
-			// spins on all processors does not.
+			// Sleeping lets the Go runtime poll the network. Goroutines that spin on all processors
+			// would delay that.
 			Advance:    func() { time.Sleep(10 * time.Microsecond) },
 			Patience:   200_000,
 			Settle:     200,

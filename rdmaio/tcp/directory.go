@@ -7,7 +7,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// SetPeer adds a peer or changes its address: see rdmaio.Directory.
+// SetPeer adds a peer or changes its address. It implements rdmaio.Directory.
 func (p *Provider) SetPeer(peer rdmaio.NodeID, address string) error {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		return fmt.Errorf("tcp: address %q of peer %d is not HOST:PORT", address, peer)
@@ -19,14 +19,16 @@ func (p *Provider) SetPeer(peer rdmaio.NodeID, address string) error {
 	return nil
 }
 
-// RemovePeer forgets a peer: see rdmaio.Directory.
+// RemovePeer closes the outbound connections to a peer, and refuses new connections. It implements
+// rdmaio.Directory.
 func (p *Provider) RemovePeer(peer rdmaio.NodeID) {
 	if peer <= rdmaio.MaxNodes {
 		p.readdress(peer, "")
 	}
 }
 
-// readdress ends the connections to a peer's earlier address.
+// readdress sets a peer's address, where "" removes the peer. If the address has changed, the ready
+// pairs to the peer fail, and the pairs that are still connecting dial the new address.
 func (p *Provider) readdress(peer id, address string) {
 	if p.listed(peer) == address || p.closing.Load() {
 		return
@@ -45,7 +47,7 @@ func (p *Provider) readdress(peer id, address string) {
 	}
 }
 
-// listed is the address of a peer; empty: it is none.
+// listed returns the configured address of a peer, or "" if the id is not in the list of peers.
 func (p *Provider) listed(peer id) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

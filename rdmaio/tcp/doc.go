@@ -1,68 +1,77 @@
-// Package tcp is a provider for processes on any hosts: software queue pairs over TCP, with the
-// contract of package rdmaio.
+// Package tcp is a transport for processes on any hosts. It implements the queue pairs of package
+// rdmaio in software, over TCP.
 //
 // # How it works
 //
-//  1. Each end of a queue pair has its own connection, on which it posts; the peer's end has
-//     another one. Two protection domains never share a connection, so small control writes do not
-//     wait behind large ones.
-//  2. PostSend encodes the request into the pair's buffer. The next Poll or PollAsync of the owner
-//     loop passes all posted requests to the system in one write and reads the answers that have
-//     arrived. The loop does this itself, without blocking and without another goroutine: to hand a
-//     request to one costs 5 to 20 µs on two busy cores, as much as the round trip. (With TLS, two
-//     goroutines for each connection do it through bounded buffers.)
-//  3. At the other end a goroutine of the provider, not the owner loop, reads the requests, writes
-//     them to the region and answers with the number of completed requests. So the owner loop may
-//     sleep or work meanwhile, as with a card. But the process must run: nobody answers for a
-//     stopped process, and its peers get RetryExceeded after Config.Unreachable, where a card would
-//     continue to write. That is safe, because no request is reported complete that was not.
+//  1. Each end of a queue pair opens its own connection, on which it sends its requests. Two
+//     protection domains never share a connection, so small control writes do not wait for large
+//     writes.
+//  2. PostSend encodes the request into the pair's buffer. The owner loop's next Poll or PollAsync
+//     sends all posted requests in one system call, and reads the responses that have arrived. The
+//     loop does this itself, without blocking. Passing a request to another goroutine would cost 5
+//     to 20 µs on two busy cores, which is as much as the round trip. (With TLS, each connection
+//     does need two goroutines, which share bounded buffers with the loop.)
+//  3. At the other end, a background goroutine reads the requests, executes them on the region, and
+//     responds with the count of completed requests. So that process's owner loop may sleep or work
+//     meanwhile, as with a card. But the process must be running. If it is stopped, its peers get
+//     RetryExceeded after Config.Unreachable, whereas a card would continue to write. That is safe,
+//     because no unfinished request is reported as successful.
 //
 // # Fencing
 //
-// One lock for each region protects both the writing of a piece and ModifyAccess. Under that lock,
-// a piece is written only if
+// A WRITE is sent in pieces of at most MaxPiece bytes. Each region has a lock, which is held both
+// to write a piece and in ModifyAccess. Under that lock, a piece is written only if all these
+// conditions hold:
 //
-//   - its connection is the pair's current one,
-//   - the writer's incarnation is the one that got the permission, and still has it,
-//   - the piece was posted in the present epoch. Each revocation begins a new epoch. The writer is
-//     notified of it, and marks requests with the new epoch only after that.
+//   - It arrived on the pair's current connection.
+//   - The writer's incarnation is the one that was granted the permission, and still has it.
+//   - The piece carries the current write epoch. Each revocation begins a new write epoch, and the
+//     writer uses the new epoch only after it has been notified. (This epoch is not related to
+//     Config.Epoch.)
 //
-// So when ModifyAccess has returned, nothing that was posted before is written any more, even after
-// the permission was granted again. Data in a socket's buffer is checked when it is read. A refused
-// request is answered with a NAK: the writer's pair goes to StateError with RemoteAccessError, and
-// its Reset makes a new connection. A connection that breaks, or on which nothing is answered for
-// Config.Unreachable, gives RetryExceeded.
+// So when ModifyAccess has returned, no WRITE that was posted before can write, even if the
+// permission is granted again. Data that waits in a socket's buffer is checked when it is read. If
+// the owner refuses a request, the writer's pair goes to StateError with RemoteAccessError, and its
+// Reset opens a new connection. If a connection breaks, or has no response for Config.Unreachable,
+// the status is RetryExceeded.
 //
 // # Silence
 //
-// The owner's goroutine answers a request when it is complete, and sends signs of life while a
-// longer one arrives. So a write may take any time, and fails only when none of it arrives. An
-// acknowledgement by the peer's TCP stack is no sign of life, because a stopped process has those
-// too. Poll and PollAsync both check the time, and count only the time between their calls: a loop
-// that stood still asks its peer again before it gives it up. A peer that is 5 ms or more
-// away gets a second longer, and eight round trips.
+// The owner responds to a request when it is complete, and sends signs of life while a long request
+// is arriving. So a WRITE may take any time, and times out only if it makes no progress. An
+// acknowledgement by the peer's TCP stack is not a sign of life, because the kernel also sends
+// those for a stopped process.
 //
-// A new connection of a pair ends the older one under the same lock, before it is ready. So what
-// was posted before a Reset cannot take effect after it.
+// Poll and PollAsync both check the timeout. A long gap between two calls counts only in part, so a
+// loop that was itself paused does not blame its peer. If the round trip to a peer takes 5 ms or
+// more, the timeout grows by one second plus eight round trips, and by at most 5 s.
+//
+// A pair's new connection replaces the old connection under the region's lock, before the pair
+// becomes ready. So a request that was posted before a Reset cannot take effect after the pair is
+// ready again.
 //
 // # Death
 //
-// PeerDown is reported only when the provider knows that the process ended: when the process says
-// that it closes, when a newer incarnation of it appears, or when all its connections have ended
-// and its host refuses a new one. (A process keeps its listening socket as long as it runs.) A
-// network device that refuses connections in the host's name can make the last case wrong.
-// Therefore the peer's permissions are revoked, as by ModifyAccess, and the peer is reported up
-// again, with the same incarnation, when it answers.
+// PeerDown is reported only when the transport knows that the process has ended. There are three
+// cases:
+//
+//   - The process announces that it is closing.
+//   - A newer incarnation of the process appears.
+//   - All connections with the process have ended, and its host refuses a new connection. A process
+//     keeps its listening socket open as long as it runs.
+//
+// The last case can be wrong if a network device refuses connections on behalf of the host. So the
+// transport also revokes the peer's permissions, as ModifyAccess does. If the peer answers again,
+// it gets a new PeerUp with the same incarnation.
 //
 // # Memory
 //
-// Whole aligned words are written with atomic stores. Longer data may be seen torn at any word
-// boundary. A write is split into pieces of at most MaxPiece bytes; a revocation may come between
-// two pieces.
+// Each aligned 8-byte word is written with one store. Longer data may be seen torn at any word
+// boundary. A revocation may come between two pieces of a WRITE.
 //
 // # TLS
 //
-// With Config.TLS both ends show certificates, and a member is accepted only with the certificate
-// for its own name: MemberName. Without TLS anybody who can reach the port can take a member's
-// place, so use that only on networks that only the members can reach.
+// With Config.TLS, both ends present certificates, and a member is accepted only with a certificate
+// for its own name (see MemberName). Without TLS, anybody who can reach the port can pose as a
+// member. So omit TLS only on a network that only the members can reach.
 package tcp

@@ -10,7 +10,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// side is a provider with one region and a pair to each peer.
+// side is a Provider with one region and a pair to each peer.
 type side struct {
 	*Provider
 	mem   []byte
@@ -77,8 +77,7 @@ func (s *side) wasTold(k rdmaio.EventKind, peer rdmaio.NodeID, incarnation uint6
 	return false
 }
 
-// patience is how long a test waits before it calls something hung; only a test that fails uses it
-// up.
+// patience is the timeout for waits in tests. Only a failing test waits that long.
 const patience = time.Minute
 
 func until(t testing.TB, what string, ok func() bool) {
@@ -90,7 +89,7 @@ func until(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// write posts one request and waits for its outcome.
+// write posts one WRITE and waits for its status.
 func (s *side) write(t testing.TB, peer rdmaio.NodeID, offset uint64, text []byte) rdmaio.Status {
 	t.Helper()
 	s.post(t, peer, offset, text)
@@ -114,8 +113,8 @@ func (s *side) outcome(t testing.TB) rdmaio.Status {
 	return c[0].Status
 }
 
-// writeForever counts through the words of the peer's memory as fast as it can. Whatever ends the
-// pair, it begins again.
+// writeForever writes a rising counter to the words of the peer's region, as fast as it can, until
+// stop is set. If the pair fails, it resets the pair and continues.
 func (s *side) writeForever(peer rdmaio.NodeID, stop *atomic.Bool) {
 	var c [64]rdmaio.Completion
 	qp := s.pairs[peer]
@@ -125,7 +124,7 @@ func (s *side) writeForever(peer rdmaio.NodeID, stop *atomic.Bool) {
 		case rdmaio.StateError:
 			_ = qp.Reset()
 		case rdmaio.StateReady:
-			for range 16 { // several on their way at a time
+			for range 16 { // keep several WRITEs in flight
 				if qp.PostSend(&rdmaio.WorkRequest{ID: i, Opcode: rdmaio.Write, RemoteOffset: 8 * (i % writtenWords), Local: bytesOf(&i)}) == nil {
 					i++
 				}
@@ -151,8 +150,8 @@ func (s *side) snapshot() (all [writtenWords]uint64) {
 	return all
 }
 
-// revokeFromRunner grants and revokes again and again from a peer that writes as fast as it can,
-// and counts what changes after a revocation.
+// revokeFromRunner repeatedly grants and revokes the permission of a peer that writes as fast as it
+// can. It fails the test if the memory changes after a revocation.
 func revokeFromRunner(t *testing.T, o *side, rounds int) {
 	t.Helper()
 	late := 0

@@ -9,17 +9,19 @@ import (
 	"exchange/rdmaio"
 )
 
-// All integers are little-endian.
+// The protocol has four kinds of frame. The writer, which is the process that dials, sends a hello,
+// and the region's owner sends an answer. After that, the writer sends requests and the owner sends
+// responses. Field sizes are in bytes, and all integers are little-endian.
 //
-//	hello     writer -> owner  magic 4, version 1, from 1, to 1, pd 1, incarnation 8, length of name 1, cluster name
-//	answer    owner -> writer  verdict 1, length of text 1, 6 unused, incarnation 8, region size 8, epoch 8, text
-//	request   writer -> owner  kind 1, last 1, upper 2 and lower 4 bytes of the length, offset 8, epoch 8, and the bytes of a write
-//	response  owner -> writer  kind 1, 3 unused, length 4, value 8, and the bytes of a read
+//	hello     magic 4, version 1, from 1, to 1, pd 1, incarnation 8, length of name 1, cluster name
+//	answer    verdict 1, length of text 1, unused 6, incarnation 8, region size 8, epoch 8, text
+//	request   kind 1, last 1, length (upper 2, lower 4), offset 8, epoch 8, the data of a WRITE
+//	response  kind 1, unused 3, length 4, value 8, the data of a READ
 //
-// A write longer than MaxPiece is several requests, of which the last says so. A read is one
-// request, answered by as many data responses as it needs. Requests are answered in order: done
-// counts those completed on this connection since it began. While a long write is coming in, the
-// same count is repeated, to say that the owner is there.
+// A WRITE that is longer than MaxPiece is sent as several requests, and only the final request has
+// last set. A READ is one request, which gets as many tellData responses as it needs. Requests are
+// executed in order. The value of tellDone is the count of work requests completed on this
+// connection. While a long WRITE is arriving, the owner repeats the same count as a sign of life.
 const (
 	magic   = uint32(0x51_4d_44_52)
 	version = 1
@@ -30,22 +32,22 @@ const (
 	responseBytes = 16
 )
 
-// Verdicts on a hello.
+// These are the verdicts in the answer to a hello.
 const (
 	welcome = iota
-	notYet  // the other end is not made, or still bound to an earlier incarnation
-	refused // for a reason that time does not mend
+	notYet  // the owner's end does not exist yet, or is tied to an earlier incarnation
+	refused // the hello is not acceptable, and the answer's text says why
 )
 
-// Kinds of request.
+// These are the kinds of request.
 const (
 	askWrite = 1 + iota
 	askRead
-	askPing // not counted; answered with done
-	askBye  // the process closes
+	askPing // answered with tellDone, but not counted as a request
+	askBye  // the writer's process is closing
 )
 
-// Kinds of response.
+// These are the kinds of response.
 const (
 	tellDone = 1 + iota
 	tellData
@@ -79,9 +81,13 @@ func readHello(r io.Reader) (h hello, err error) {
 		return h, errors.New("the greeting is not from a member of a cluster")
 	}
 	if b[4] != version {
-		return h, fmt.Errorf("it has version %d of the protocol, this process has %d: run the same release for both", b[4], version)
+		return h, fmt.Errorf("it has version %d of the protocol, this process has %d: run the same release for both",
+			b[4], version)
 	}
-	h = hello{from: rdmaio.NodeID(b[5]), to: rdmaio.NodeID(b[6]), pd: rdmaio.PD(b[7]), incarnation: binary.LittleEndian.Uint64(b[8:])}
+	h = hello{
+		from: rdmaio.NodeID(b[5]), to: rdmaio.NodeID(b[6]), pd: rdmaio.PD(b[7]),
+		incarnation: binary.LittleEndian.Uint64(b[8:]),
+	}
 	name := make([]byte, b[16])
 	if len(name) > maxMemoryName {
 		return h, fmt.Errorf("its cluster name has %d bytes", len(name))
@@ -113,7 +119,10 @@ func readAnswer(r io.Reader) (a answer, err error) {
 		return a, err
 	}
 	a = answer{
-		verdict: b[0], incarnation: binary.LittleEndian.Uint64(b[8:]), size: binary.LittleEndian.Uint64(b[16:]), epoch: binary.LittleEndian.Uint64(b[24:]),
+		verdict:     b[0],
+		incarnation: binary.LittleEndian.Uint64(b[8:]),
+		size:        binary.LittleEndian.Uint64(b[16:]),
+		epoch:       binary.LittleEndian.Uint64(b[24:]),
 	}
 	text := make([]byte, b[1])
 	_, err = io.ReadFull(r, text)
@@ -123,7 +132,7 @@ func readAnswer(r io.Reader) (a answer, err error) {
 
 type request struct {
 	kind, last byte
-	length     uint64 // 48 bits: a read may be as long as a region
+	length     uint64 // 48 bits on the wire, because a READ may be as long as a region
 	offset     uint64
 	epoch      uint64
 }
@@ -138,7 +147,8 @@ func (q *request) put(b []byte) {
 
 func takeRequest(b []byte) request {
 	return request{
-		kind: b[0], last: b[1], length: uint64(binary.LittleEndian.Uint16(b[2:]))<<32 | uint64(binary.LittleEndian.Uint32(b[4:])),
+		kind: b[0], last: b[1],
+		length: uint64(binary.LittleEndian.Uint16(b[2:]))<<32 | uint64(binary.LittleEndian.Uint32(b[4:])),
 		offset: binary.LittleEndian.Uint64(b[8:]), epoch: binary.LittleEndian.Uint64(b[16:]),
 	}
 }

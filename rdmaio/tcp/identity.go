@@ -8,20 +8,21 @@ import (
 	"net"
 )
 
-// A process that knows its cluster's id sends it before its hello, as a hello to member 0 with the
-// id in place of the name. The answer is sameCluster, or otherCluster with the reason. An earlier
-// program refuses that hello and hangs up, and is then greeted without it.
+// A process that knows its cluster's id sends the id before its hello. The id is encoded as a hello
+// to member 0, with the id in place of the cluster's name. The answer is sameCluster, or
+// otherCluster with a reason. An older release refuses that frame and closes the connection. The
+// process then dials again, and sends only the hello.
 
-// Verdicts on an id. They follow those on a hello.
+// These are the verdicts on a cluster id. Their values continue after the verdicts on a hello.
 const (
 	sameCluster = refused + 1 + iota
 	otherCluster
 )
 
-// errNoIDs: the peer runs an earlier program.
+// errNoIDs means that the peer runs an older release, which does not know cluster ids.
 var errNoIDs = errors.New("its program knows no ids of clusters")
 
-// clusterID is empty if it is not known.
+// clusterID returns the cluster's id, or "" if it is not known.
 func (c *Config) clusterID() string {
 	if c.ClusterID == nil {
 		return ""
@@ -29,7 +30,8 @@ func (c *Config) clusterID() string {
 	return c.ClusterID()
 }
 
-// showID is the writer's part.
+// showID sends the cluster's id on a new outbound connection, and checks the answer. It does
+// nothing if the id is not known.
 func (p *Provider) showID(conn io.ReadWriter) error {
 	h := hello{from: p.cfg.Local, cluster: p.cfg.clusterID()}
 	if h.cluster == "" {
@@ -48,7 +50,8 @@ func (p *Provider) showID(conn io.ReadWriter) error {
 	return errNoIDs
 }
 
-// readGreeting is the owner's part. It returns the hello that follows an id of its own cluster.
+// readGreeting reads the hello of an inbound connection. If the peer sends a cluster id first,
+// readGreeting answers that frame, and returns an error if the id belongs to another cluster.
 func (p *Provider) readGreeting(conn net.Conn) (hello, error) {
 	h, err := readHello(conn)
 	if err != nil || h.to != 0 {
@@ -56,7 +59,8 @@ func (p *Provider) readGreeting(conn net.Conn) (hello, error) {
 	}
 	a := answer{verdict: sameCluster}
 	if own := p.cfg.clusterID(); own != "" && own != h.cluster {
-		a = answer{verdict: otherCluster, text: fmt.Sprintf("this port belongs to the cluster with the id %s, not to %.16q", own, h.cluster)}
+		reason := fmt.Sprintf("this port belongs to the cluster with the id %s, not to %.16q", own, h.cluster)
+		a = answer{verdict: otherCluster, text: reason}
 		err = errors.New(a.text)
 		p.notice(0, fmt.Sprintf("a process of another cluster was refused: %v", err))
 	}

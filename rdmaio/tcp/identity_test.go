@@ -8,8 +8,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// A process of another cluster with the same name and a later incarnation displaces no member. One
-// that does not know its id yet is let in.
+// TestIDsOfClusters checks that a process of another cluster cannot displace a member, even with
+// the same cluster name and a higher incarnation. A process that does not know its cluster's id yet
+// must be accepted.
 func TestIDsOfClusters(t *testing.T) {
 	at := freeAddresses(t, 3)
 	peers := map[rdmaio.NodeID]string{1: at[1], 2: at[2]}

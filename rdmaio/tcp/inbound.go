@@ -15,31 +15,42 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// This file has the owner's side of a pair. Each inbound connection has a goroutine:
+//
+//  1. It reads the peer's hello and answers it. An accepted connection replaces the pair's previous
+//     connection.
+//  2. It reads requests, and executes them on the region under the region's lock.
+//  3. After each batch of requests, it responds with the count of completed requests. After a
+//     denied request, it sends tellDenied and closes the connection.
+//
+// The owner loop also writes to the connection, to announce a new write epoch after a revocation.
+
 var (
 	errBadFrame = errors.New("received data is not a frame of this protocol")
 	errBye      = errors.New("the peer is closing")
 	errSilent   = errors.New("no answer within the time allowed")
 )
 
-// inbound is a connection on which a peer posts to our region. Its goroutine serves it.
+// inbound is a connection on which a peer sends requests for one region of this process.
 type inbound struct {
 	owner       *Provider
 	conn        net.Conn
 	region      *region
 	from        rdmaio.NodeID
 	incarnation uint64
-	done        uint64 // requests completed
-	toldAt      int64  // when the writer was told of something last
+	done        uint64 // the number of work requests completed on this connection
+	toldAt      int64  // when the last response was sent
 	in, out     []byte
 
 	writing sync.Mutex
-	epoch   atomic.Uint64 // to be told, 0: nothing
+	epoch   atomic.Uint64 // a new write epoch that must be sent to the peer, or 0
 }
 
-// serve greets and then answers until the connection ends.
+// serve handles one inbound connection: it completes the handshake, and then executes requests
+// until the connection ends.
 func (p *Provider) serve(conn net.Conn) {
 	if p.closing.Load() {
-		return // a peer that has our good-bye must not find us alive again
+		return // a peer that has received askBye must not see this process as alive again
 	}
 	in, err := p.greet(conn)
 	if err != nil || in == nil {
@@ -53,7 +64,8 @@ func (p *Provider) serve(conn net.Conn) {
 	in.serve()
 }
 
-// greet reads the hello and answers it. nil without an error: the peer was asked to come again.
+// greet reads the peer's hello and answers it. If the answer is refused or notYet, greet returns
+// nil and no error.
 func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	tune(conn)
 	_ = conn.SetDeadline(time.Now().Add(handshakePatient))
@@ -73,7 +85,7 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 		return nil, err
 	}
 	in := &inbound{owner: p, conn: secure, from: h.from, incarnation: h.incarnation, toldAt: p.now()}
-	in.writing.Lock() // the notice of a revocation must not come before the answer
+	in.writing.Lock() // a new write epoch must not be sent before the answer to the hello
 	defer in.writing.Unlock()
 	a := p.judge(&h, secure, in)
 	if a.verdict == refused {
@@ -85,7 +97,8 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	return in, conn.SetDeadline(time.Time{})
 }
 
-// judge decides on a hello and, where it is welcome, makes the connection the pair's current one.
+// judge checks a hello and returns the answer. If it accepts the hello, it makes in the pair's
+// current connection, and closes the previous connection.
 func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 	a := answer{verdict: refused, incarnation: p.cfg.Incarnation}
 	member := p.listed(h.from) != ""
@@ -116,7 +129,8 @@ func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 		return a
 	}
 	in.region = region
-	in.in, in.out = make([]byte, 0, 2*(MaxPiece+requestBytes)), make([]byte, 0, 2*(MaxPiece+responseBytes))
+	in.in = make([]byte, 0, 2*(MaxPiece+requestBytes))
+	in.out = make([]byte, 0, 2*(MaxPiece+responseBytes))
 	var before *inbound
 	a.verdict, a.size = welcome, region.size
 	a.epoch, before = region.admit(in)
@@ -126,13 +140,12 @@ func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 	return a
 }
 
-// progressEvery is how often a writer is told, at most, that more of a request has come that is not
-// complete. It is the least that Config.Unreachable may be, since a request may take longer than
-// that to come in.
+// progressEvery is the minimum time between two signs of life while a long request is arriving. It
+// equals the lowest allowed Config.Unreachable, so that it suits every writer's timeout.
 const progressEvery = leastUnreachable
 
-// serve answers requests: all that have come are done before what is to be said of them is written,
-// in one piece.
+// serve executes requests until the connection ends. It executes all requests that have arrived,
+// and then sends their responses together.
 func (in *inbound) serve() {
 	for {
 		done := in.done
@@ -158,7 +171,8 @@ func (in *inbound) serve() {
 	}
 }
 
-// work does the whole requests that have come and gives what is left over.
+// work executes the complete requests in in.in, and queues the response. It returns the bytes of
+// the incomplete request that follows them.
 func (in *inbound) work() (rest []byte, err error) {
 	rest = in.in
 	answered := in.done
@@ -203,7 +217,7 @@ func (in *inbound) do(q *request, data []byte, answered *uint64) error {
 		}
 		in.done++
 	case askPing:
-		*answered = ^uint64(0) // answer in any case
+		*answered = ^uint64(0) // makes work respond even if no request has completed
 	case askBye:
 		in.owner.saidBye(in.from, in.incarnation)
 		return errBye
@@ -213,7 +227,8 @@ func (in *inbound) do(q *request, data []byte, answered *uint64) error {
 	return nil
 }
 
-// read answers with data, piece by piece. Each piece is fetched under the lock.
+// read executes a READ, and queues its data in pieces of at most MaxPiece bytes. It takes the
+// region's lock for each piece.
 func (in *inbound) read(q *request) error {
 	for sent := uint64(0); sent < q.length; {
 		piece := min(q.length-sent, MaxPiece)
@@ -236,7 +251,7 @@ func (in *inbound) read(q *request) error {
 
 func (in *inbound) tell(r response) {
 	if len(in.out)+responseBytes > cap(in.out) {
-		_ = in.flush() // a failure shows again at the next
+		_ = in.flush() // if this fails, the next flush reports the error
 	}
 	at := len(in.out)
 	in.out = in.out[:at+responseBytes]
@@ -257,10 +272,11 @@ func (in *inbound) flush() error {
 	return nil
 }
 
-// tellEpoch tells the writer that its right was taken: what it posts before it has heard of that is
-// refused. Called by the owner loop, which does not wait for a writer that takes nothing: when the
-// serving goroutine is in the middle of a write, it will tell; a connection whose buffer is full is
-// closed.
+// tellEpoch notifies the writer of the new write epoch after a revocation. The writer's WRITEs are
+// refused until they carry that epoch.
+//
+// The owner loop calls it, so it must not block. If the connection's goroutine is writing, that
+// goroutine sends the epoch afterwards. If the socket's buffer is full, the connection is closed.
 func (in *inbound) tellEpoch(epoch uint64) {
 	in.epoch.Store(epoch)
 	in.sendEpoch(true)
@@ -286,8 +302,8 @@ func (in *inbound) writeInTime(b []byte) error {
 	return err
 }
 
-// hasRoom tells whether a few bytes can be written without waiting. A short deadline cannot tell:
-// on a busy machine it passes before the write begins.
+// hasRoom reports whether a few bytes can be written without blocking. A short write deadline would
+// not work as a test, because on a busy machine it can expire before the write begins.
 func hasRoom(conn net.Conn) (room bool) {
 	socket, ok := withoutTLS(conn).(syscall.Conn)
 	if !ok {
@@ -296,15 +312,15 @@ func hasRoom(conn net.Conn) (room bool) {
 	if raw, err := socket.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
 			out := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}
-			_, _ = unix.Poll(out, 0) // a signal interrupts it only if there is no room
+			_, _ = unix.Poll(out, 0) // EINTR can be ignored: it occurs only if there is no room
 			room = out[0].Revents&unix.POLLOUT != 0
 		})
 	}
 	return room
 }
 
-// hangUp closes a connection at once. TLS would first tell the other end, and wait up to 5 s for
-// room in the socket's buffer: the owner loop hangs up, too.
+// hangUp closes a connection without blocking, so that the owner loop can call it. Closing the TLS
+// layer would first send an alert, and wait up to 5 s for room in the socket's buffer.
 func hangUp(conn net.Conn) { withoutTLS(conn).Close() }
 
 func withoutTLS(conn net.Conn) net.Conn {
@@ -314,7 +330,7 @@ func withoutTLS(conn net.Conn) net.Conn {
 	return conn
 }
 
-// tune sets what a connection of small urgent messages needs.
+// tune turns off Nagle's algorithm for low latency, and turns on TCP keep-alive.
 func tune(conn net.Conn) {
 	if t, ok := conn.(*net.TCPConn); ok {
 		_ = t.SetNoDelay(true)

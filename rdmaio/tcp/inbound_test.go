@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// preempted is a connection whose user loses the processor before each write.
+// preempted is a connection that sleeps before each write, as if the thread had been preempted.
 type preempted struct{ *net.TCPConn }
 
 func (c preempted) Write(b []byte) (int, error) {

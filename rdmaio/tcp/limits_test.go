@@ -13,8 +13,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// A long write to a peer that takes it in all the time arrives, however slow the network: here it
-// takes longer than a peer may be silent.
+// TestLongWriteOverASlowNetwork checks that a WRITE which takes longer than the timeout still
+// succeeds, as long as its data keeps arriving.
 func TestLongWriteOverASlowNetwork(t *testing.T) {
 	w, o, net := relayed(t)
 	gate := make(chan struct{})
@@ -24,7 +24,7 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 		w.local[i] = byte(i>>10 ^ i)
 	}
 	w.post(t, 2, 0, w.local)
-	// Behind each piece the peer is silent for half as long as it may be.
+	// After each piece, the test pretends that the peer has been silent for half the timeout.
 	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(patience)/2, true, 0
 	var c [1]rdmaio.Completion
 	until(t, "the write is done", func() bool {
@@ -33,7 +33,8 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 			q.silent, taken = half, true
 		}
 		if taken {
-			time.Sleep(2 * time.Duration(progressEvery)) // it does not say more often that it takes something
+			// the peer sends at most one sign of life in each progressEvery
+			time.Sleep(2 * time.Duration(progressEvery))
 			select {
 			case gate <- struct{}{}:
 				taken = false
@@ -48,7 +49,8 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 	}
 }
 
-// Who waits by Poll alone is told of a peer that is silent, too.
+// TestPollAloneFindsASilentPeer checks that a request to a silent peer times out, even if the
+// caller uses only Poll.
 func TestPollAloneFindsASilentPeer(t *testing.T) {
 	w, _, net := relayed(t)
 	net.cut[0].Store(true)
@@ -61,8 +63,8 @@ func TestPollAloneFindsASilentPeer(t *testing.T) {
 	}
 }
 
-// A loop that stood still itself does not take that for the silence of its peer, and then finds a
-// silent one all the same.
+// TestPauseOfTheLoopIsNoSilence checks that one long pause of the owner loop does not cause a
+// timeout. If the peer stays silent over further checks, the pair must still fail.
 func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 	w, _, net := relayed(t)
 	net.cut[0].Store(true)
@@ -82,8 +84,9 @@ func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 	}
 }
 
-// answeringAll plays process 2: it lets 1 in and says of each request that it is done, and nothing
-// else. It gives the requests.
+// answeringAll simulates process 2, which reports every request as done but never sends data. It
+// returns process 1, connected to that peer, and a channel with the requests that the peer
+// receives.
 func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -122,10 +125,11 @@ func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 	return w, requests
 }
 
-// A read of the longest region asks for all of it, and one whose bytes have not come is no success.
+// TestLongestRead checks that a READ of MaxRegion bytes is sent with its full length. The READ must
+// fail if the peer reports it as done without sending the data.
 func TestLongestRead(t *testing.T) {
 	w, asked := answeringAll(t, MaxRegion)
-	local, err := w.AllocLocal(MaxRegion) // never touched
+	local, err := w.AllocLocal(MaxRegion) // the test never touches these pages, so they use no memory
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,8 +144,8 @@ func TestLongestRead(t *testing.T) {
 	}
 }
 
-// A process that was killed is told dead though connections of an earlier incarnation still stand,
-// as those of a host without power do.
+// TestConnectionsOfTheDeadSayNothing checks that a killed process is reported dead, even while a
+// connection of an earlier incarnation is still open. That can happen after a host loses power.
 func TestConnectionsOfTheDeadSayNothing(t *testing.T) {
 	at := freeAddresses(t, 2)
 	o := makeOwner(t, at)
@@ -165,8 +169,8 @@ func TestConnectionsOfTheDeadSayNothing(t *testing.T) {
 	until(t, "the death is told", func() bool { return o.wasTold(rdmaio.PeerDown, 1, 2) })
 }
 
-// A name may stand for several addresses. That nobody listens on another than the peer's is no word
-// of its death.
+// TestRefusalOfAnotherAddress checks that a refused connection counts as a death only at the
+// address where the peer was listening. A host name may have several addresses.
 func TestRefusalOfAnotherAddress(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	there, elsewhere := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: 7}, &net.TCPAddr{IP: net.IPv6loopback, Port: 7}
@@ -190,11 +194,12 @@ func TestRefusalOfAnotherAddress(t *testing.T) {
 	}
 }
 
-// A peer may start and greet between its host's refusal and the moment in which that is judged.
+// TestRefusalBeforeThePeerStarted lets a peer start after its host has refused a connection, but
+// before that refusal is evaluated. The new incarnation must not be reported dead.
 func TestRefusalBeforeThePeerStarted(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	refusal := &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{Port: 7}, Err: syscall.ECONNREFUSED}
-	for known := range uint64(2) { // its first start, and its second
+	for known := range uint64(2) { // test the peer's first start, and then a restart
 		p.meet(2, known+1)
 		p.queue = nil
 		p.judgeRefusal(2, known, refusal)
@@ -204,8 +209,8 @@ func TestRefusalBeforeThePeerStarted(t *testing.T) {
 	}
 }
 
-// The death of a peer that is configured by a name is told, though the name stands for addresses
-// where it never listened.
+// TestDeathOfANamedPeer checks that a peer's death is reported if its address is a host name. The
+// name may also have addresses on which the peer never listened.
 func TestDeathOfANamedPeer(t *testing.T) {
 	at := freeAddresses(t, 2)
 	_, port, err := net.SplitHostPort(at[1])
@@ -221,7 +226,8 @@ func TestDeathOfANamedPeer(t *testing.T) {
 	until(t, "the death is told", func() bool { return o.wasTold(rdmaio.PeerDown, 1, 1) })
 }
 
-// Who is suspected during a probe is probed again: the one under way may have found it alive.
+// TestSuspicionDuringAProbe checks that suspecting a peer during a probe causes exactly one more
+// probe.
 func TestSuspicionDuringAProbe(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	p.peers[2].probing = true
@@ -231,7 +237,7 @@ func TestSuspicionDuringAProbe(t *testing.T) {
 	}
 }
 
-// countingConn counts what is written.
+// countingConn counts the calls of Write.
 type countingConn struct {
 	net.Conn
 	writes atomic.Int32
@@ -242,7 +248,8 @@ func (c *countingConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// The owner loop hangs up without a word, which would have to wait for room in the socket.
+// TestHangingUpWritesNothing checks that closing a TLS stream sends nothing. A write could block
+// the owner loop if the socket's buffer were full.
 func TestHangingUpWritesNothing(t *testing.T) {
 	a := newAuthority(t)
 	near, far := net.Pipe()
@@ -265,7 +272,7 @@ func TestHangingUpWritesNothing(t *testing.T) {
 	}
 }
 
-// closableStream knows whether it was closed.
+// closableStream is a stream that records whether it was closed.
 type closableStream struct {
 	stream
 	closed atomic.Bool
@@ -273,7 +280,8 @@ type closableStream struct {
 
 func (s *closableStream) close() { s.closed.Store(true) }
 
-// A connection that is made while the provider closes is closed with it.
+// TestCloseWhileConnecting checks that Close also closes a connection whose dial finishes during
+// Close.
 func TestCloseWhileConnecting(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	s := new(closableStream)

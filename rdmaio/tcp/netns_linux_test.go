@@ -10,8 +10,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// The test below gives each process a network of its own: two namespaces with a cable between them.
-// That takes root and iproute2, so it runs only where netnsVariable asks for it. It starts this
+// TestNetworkNamespaces puts two processes into separate network namespaces, which a veth pair
+// connects. It needs root and iproute2, so it runs only if netnsVariable is set. It starts this
 // binary again inside the first namespace.
 const (
 	netnsVariable  = "EXCHANGE_NETNS"
@@ -47,10 +47,10 @@ func TestNetworkNamespaces(t *testing.T) {
 	}
 }
 
-// cable makes two namespaces and a cable between them.
+// cable creates two network namespaces, and connects them with a veth pair.
 func cable(t *testing.T) {
 	for _, ns := range []string{hereNS, thereNS} {
-		_ = exec.Command("ip", "netns", "del", ns).Run() // of a run that was killed
+		_ = exec.Command("ip", "netns", "del", ns).Run() // a killed run may have left it behind
 		ip(t, "netns add "+ns)
 		t.Cleanup(func() { _ = exec.Command("ip", "netns", "del", ns).Run() })
 	}
@@ -62,8 +62,8 @@ func cable(t *testing.T) {
 	}
 }
 
-// acrossTheCable has a process at the other end write to this one's memory while the cable is cut
-// and mended.
+// acrossTheCable lets a process in the other namespace write to this process's memory, while the
+// test cuts and repairs the network in several ways.
 func acrossTheCable(t *testing.T) {
 	at := map[rdmaio.NodeID]string{1: thereIP + ":7701", 2: hereIP + ":7702"}
 	o := makeOwner(t, at)

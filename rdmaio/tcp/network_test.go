@@ -12,19 +12,20 @@ import (
 	"exchange/rdmaio"
 )
 
-// cuts says which direction of some connections is cut: requests, answers.
+// cuts says which directions of a connection are cut. Index 0 is for requests, and index 1 is for
+// responses.
 type cuts [2]atomic.Bool
 
-// relay is a network between two addresses that a test cuts: what is sent into a cut direction
-// stays there and is lost with the connection.
+// relay is a TCP proxy with which a test can cut the network. It holds back data in a cut direction
+// until the cut ends. That data is lost if the connection is closed first.
 type relay struct {
 	listener   net.Listener
 	to         string
 	mu         sync.Mutex
-	cut        *cuts // of connections made from now on
+	cut        *cuts // applies to the connections that are accepted from now on
 	conns      []net.Conn
 	shut       atomic.Bool
-	gate       atomic.Pointer[chan struct{}] // if there is one, it lets the pieces of requests pass one by one
+	gate       atomic.Pointer[chan struct{}] // if set, each chunk of requests waits for a value from this channel
 	background sync.WaitGroup
 }
 
@@ -87,7 +88,7 @@ func (r *relay) carry(from, to net.Conn, cut *atomic.Bool, gate *atomic.Pointer[
 	}
 }
 
-// drop ends all connections.
+// drop closes all connections of the relay.
 func (r *relay) drop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,8 +98,8 @@ func (r *relay) drop() {
 	r.conns = nil
 }
 
-// relayed starts processes 1 and 2, where 1 reaches 2 through the relay. Each waits long for the
-// other, however busy the host is; silence makes that short.
+// relayed starts processes 1 and 2, where 1 reaches 2 through a relay. Their timeouts are long, so
+// that a busy host does not fail the test. A test that needs a timeout calls silence.
 func relayed(t *testing.T) (w, o *side, net *relay) {
 	at := freeAddresses(t, 2)
 	net = newRelay(t, at[2])
@@ -113,14 +114,15 @@ func relayed(t *testing.T) (w, o *side, net *relay) {
 	return w, o, net
 }
 
-// silence makes it as if nothing had come from the peer for as long as it may be silent.
+// silence pretends that the peer has been silent for the whole timeout, and returns the pair.
 func (s *side) silence(peer rdmaio.NodeID) *queuePair {
 	q := s.pairs[peer].(*queuePair)
 	q.silent = int64(s.cfg.Unreachable)
 	return q
 }
 
-// A cut in either direction is noticed, is no denial and no death, and heals.
+// TestCut cuts each direction of a connection in turn. The WRITE must fail with RetryExceeded, no
+// peer may be reported dead, and the pair must work again after the network is repaired.
 func TestCut(t *testing.T) {
 	for direction, name := range []string{"requests are lost", "answers are lost"} {
 		t.Run(name, func(t *testing.T) {
@@ -156,7 +158,8 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// What was posted before a Reset and comes late does not land on what was written after it.
+// TestLateBytesOfAnEarlierConnection checks that a delayed WRITE from before a Reset does not
+// overwrite data that was written after the Reset.
 func TestLateBytesOfAnEarlierConnection(t *testing.T) {
 	w, o, net := relayed(t)
 	net.cut[0].Store(true)
@@ -165,7 +168,7 @@ func TestLateBytesOfAnEarlierConnection(t *testing.T) {
 	if s := w.outcome(t); s != rdmaio.RetryExceeded {
 		t.Fatalf("status %d", s)
 	}
-	// The next connection has a way of its own; the bytes still wait on the old one.
+	// The next connection is not cut, while the old connection still holds back its bytes.
 	old := net.cut
 	net.mu.Lock()
 	net.cut = new(cuts)
@@ -185,7 +188,8 @@ func TestLateBytesOfAnEarlierConnection(t *testing.T) {
 	}
 }
 
-// An idle pair to a host that vanished fails by itself: nobody need write to find out.
+// TestVanishedHostIsNoticed checks that an idle pair fails when its peer stops answering, although
+// no request is posted.
 func TestVanishedHostIsNoticed(t *testing.T) {
 	w, _, net := relayed(t)
 	net.cut[0].Store(true)
@@ -197,12 +201,13 @@ func TestVanishedHostIsNoticed(t *testing.T) {
 	})
 }
 
-// An idle pair to a living one stays: it is asked in time, and its answer begins the wait anew.
+// TestIdlePairStays checks that an idle pair to a live peer stays ready, because the answer to each
+// ping restarts the timeout.
 func TestIdlePairStays(t *testing.T) {
 	w, _, _ := relayed(t)
 	for range 10 {
 		q := w.silence(2)
-		q.silent /= 2 // later than it is asked, and earlier than it is given up
+		q.silent /= 2 // long enough for a ping, but shorter than the timeout
 		until(t, "it has answered", func() bool { return !w.ready(2) || q.silent < int64(patience)/pingAfter })
 		if q.state != rdmaio.StateReady {
 			t.Fatal("an idle pair failed")
@@ -210,7 +215,7 @@ func TestIdlePairStays(t *testing.T) {
 	}
 }
 
-// Writes and reads longer than any buffer arrive whole.
+// TestLongRequests checks that a WRITE and a READ that are longer than any buffer arrive complete.
 func TestLongRequests(t *testing.T) {
 	w, o, _ := relayed(t)
 	for i := range w.local {
@@ -227,7 +232,7 @@ func TestLongRequests(t *testing.T) {
 	}
 }
 
-// Strangers are told why they are not let in.
+// TestStrangersAreRefused checks that a misconfigured process is refused, and gets the reason.
 func TestStrangersAreRefused(t *testing.T) {
 	at := freeAddresses(t, 3)
 	makeSide(t, Config{Cluster: "test", Local: 2, Incarnation: 1, Listen: at[2], Peers: map[rdmaio.NodeID]string{1: at[1]}})
@@ -263,7 +268,8 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 }
 
-// Garbage on the port ends its own connection and nothing else.
+// TestGarbage sends invalid data to the port. Only that connection may be closed, and the pair must
+// still work.
 func TestGarbage(t *testing.T) {
 	w, o, _ := relayed(t)
 	c, err := net.Dial("tcp", o.Addr())

@@ -14,21 +14,21 @@ import (
 	"exchange/internal/names"
 )
 
-// link is a connection that was made for a pair, on its way to the owner loop.
+// link is a new outbound connection, which dial passes to the owner loop.
 type link struct {
 	pair                     *queuePair
 	serial                   uint64
 	stream                   stream
 	incarnation, size, epoch uint64
-	allowance                time.Duration // added to Config.Unreachable for a far peer
+	allowance                time.Duration // added to Config.Unreachable if the peer is far away
 }
 
-// soonTries bounds how often a peer whose end is not there yet is asked again without back-off. It
-// may take minutes to register a protection domain.
+// soonTries limits the fast retries after a notYet answer. After that, dial backs off, because a
+// peer may take minutes to register a protection domain.
 const soonTries = 100
 
-// dial makes a connection for the pair and hands it over; it goes on trying, with back-off, until
-// it has one or its attempt is no longer wanted.
+// dial connects to the pair's peer, and passes the connection to the owner loop. It retries with
+// back-off until it succeeds, the attempt is abandoned, or the peer is removed.
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
 	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.listed(q.peer) != ""; {
@@ -45,7 +45,8 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 			p.notice(q.peer, err.Error())
 		}
 		if again && soon < soonTries {
-			wait, soon = backOffFirst, soon+1
+			wait = backOffFirst
+			soon++
 		}
 		select {
 		case <-p.closed:
@@ -56,8 +57,8 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 	}
 }
 
-// connect tries once. Neither a link nor an error: the peer's end is not there yet; again says that
-// it soon may be.
+// connect makes one attempt to dial the peer and complete the handshake. If the peer is running but
+// its end of the pair is not ready, connect returns no link and no error, and again is true.
 func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err error) {
 	address := p.listed(q.peer)
 	conn, err := p.reach(q.peer, address)
@@ -114,14 +115,16 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	return l, false, nil
 }
 
-// addressOf is where the peer's present incarnation was met, or else where it should be.
+// addressOf returns the address at which the peer's current incarnation accepted a connection. If
+// there is none, it returns the configured address.
 func (p *Provider) addressOf(peer id) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return cmp.Or(p.peers[peer].at, p.peers[peer].address)
 }
 
-// reach opens a connection to a peer's host, and judges a refusal.
+// reach opens a TCP connection to a peer. If that fails, it checks whether the error shows that the
+// peer has died.
 func (p *Provider) reach(peer id, address string) (net.Conn, error) {
 	p.mu.Lock()
 	known := p.peers[peer].incarnation
@@ -133,10 +136,14 @@ func (p *Provider) reach(peer id, address string) (net.Conn, error) {
 	return conn, err
 }
 
-// judgeRefusal takes a host's word that nobody listens where a peer did, once all that peer's
-// connections have ended, as its death. It counts only for the incarnation that was known before
-// the host was asked: a later one may have started since. A name may stand for several addresses,
-// of which the peer listens on one: what the others refuse says nothing.
+// judgeRefusal queues newsRefused if a failed dial shows that the peer has probably died. All these
+// conditions must hold:
+//
+//   - The host refused the connection, and no inbound connection from the peer is open.
+//   - The peer's newest incarnation is still the one that was known before the dial. A newer
+//     incarnation may have started after the refusal.
+//   - The refusal came from the address at which the peer was listening, if that is known. A host
+//     name may have several addresses, and the peer listens on only one.
 func (p *Provider) judgeRefusal(peer id, incarnation uint64, err error) {
 	var dial *net.OpError
 	if !errors.Is(err, syscall.ECONNREFUSED) || !errors.As(err, &dial) || dial.Addr == nil {
@@ -152,8 +159,9 @@ func (p *Provider) judgeRefusal(peer id, incarnation uint64, err error) {
 	}
 }
 
-// probe asks a peer's host whether anybody still listens, several times: a dying process's sockets
-// do not all end at once, and its listening one may take a connection that nobody will ever serve.
+// probe dials a peer several times, to find out whether it still listens. One dial is not enough,
+// because the sockets of a dying process do not all close at once. Its listening socket may still
+// accept a connection for a moment.
 func (p *Provider) probe(peer id) {
 	for again := true; again; again = p.probeAgain(peer) {
 		address := p.addressOf(peer)

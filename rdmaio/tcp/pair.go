@@ -5,12 +5,26 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// queuePair is our end of a pair. All of it is the owner loop's; what other goroutines need to know
-// of it is in the provider's ends.
+// This file has the writer's side of a pair. A request goes through these steps:
 //
-// Requests go through a ring: posted counts those that came in, encoded those that are in the
-// buffer in full, done those that the owner has answered, retired those whose places are free again
-// (an unsignaled one's is freed by a later signaled one).
+//  1. PostSend stores it in the pair's ring buffer, and encode copies it into the output buffer as
+//     far as there is room.
+//  2. When the owner loop polls, send writes the output buffer to the connection.
+//  3. receive reads the responses. fill copies the data of READs, and completed queues the
+//     completions.
+//  4. If the peer refuses a request, the connection breaks, or the peer times out, end fails the
+//     pair.
+
+// queuePair is this process's end of a pair. Only the owner loop changes it. The state that
+// background goroutines need is in Provider.ends.
+//
+// Requests pass through a ring buffer, with four counters for the current connection:
+//
+//   - posted counts the requests that PostSend has accepted.
+//   - encoded counts the requests that have been fully copied to the output buffer.
+//   - done counts the requests that the peer has executed.
+//   - retired counts the requests whose slots are free again. An unsignaled request is retired when
+//     a later signaled request completes.
 type queuePair struct {
 	owner       *Provider
 	region      *region
@@ -22,28 +36,28 @@ type queuePair struct {
 	incarnation uint64
 	remoteSize  uint64
 	epoch       uint64
-	piece       []byte // of our memory that the last request's Local lay in
+	piece       []byte // the block of local memory that a request used last; it saves a search
 
 	stream  stream
 	ring    [SendQueueDepth]pending
 	posted  uint64
 	encoded uint64
-	cut     int // bytes of request number encoded that are in the buffer already
+	cut     int // the bytes of a partly encoded WRITE that have been copied so far
 	done    uint64
 	retired uint64
-	reading uint64 // the oldest request that a data response may be for
-	filled  int    // bytes of it that have come
-	out     []byte // encoded and not taken by the system yet
-	sent    int    // bytes of out that it has taken
-	in      []byte // came and not taken apart yet
+	reading uint64 // the position of the oldest request that may still receive READ data
+	filled  int    // the bytes that this READ has received so far
+	out     []byte // encoded requests, kept until all of them have been sent
+	sent    int    // the bytes at the start of out that have been sent
+	in      []byte // received bytes that have not been parsed yet
 
-	silent    int64 // ns that we have looked in vain for a sign of life: see watch
+	silent    int64 // how long the peer has been silent, in nanoseconds
 	lookedAt  int64
-	pinged    bool  // and nothing has come since
-	allowance int64 // link.allowance, ns
+	pinged    bool  // a ping has been sent, and nothing has been received since
+	allowance int64 // extra timeout for a distant peer, in nanoseconds
 }
 
-// pending is a request that was posted. An inline write's bytes are its own.
+// pending is a posted request. For a short WRITE, local points to a copy of the data in inline.
 type pending struct {
 	id       uint64
 	remote   uint64
@@ -53,28 +67,28 @@ type pending struct {
 	inline   [rdmaio.MaxInline]byte
 }
 
-// outBytes and inBytes bound a pair's buffers.
+// outBytes and inBytes are the capacities of a pair's output and input buffers.
 const (
 	outBytes = 2 * (MaxPiece + requestBytes)
 	inBytes  = MaxPiece + responseBytes
 )
 
-// Peer is the process at the other end.
+// Peer returns the id of the process at the other end.
 func (q *queuePair) Peer() rdmaio.NodeID { return q.peer }
 
-// PD is the pair's protection domain.
+// PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State is the pair's state, after what has become known of the peer.
+// State processes any news about peers, and returns the pair's state.
 func (q *queuePair) State() rdmaio.QPState {
 	q.owner.takeNews()
 	return q.state
 }
 
-// PeerIncarnation is the incarnation of the process that this end last met.
+// PeerIncarnation returns the incarnation of the peer that this end last connected to, or 0.
 func (q *queuePair) PeerIncarnation() uint64 { return q.incarnation }
 
-// RemoteSize is the size of the peer's region; 0 until ready.
+// RemoteSize returns the size of the peer's region, or 0 if the pair is not ready.
 func (q *queuePair) RemoteSize() uint64 {
 	if q.state != rdmaio.StateReady {
 		return 0
@@ -82,12 +96,12 @@ func (q *queuePair) RemoteSize() uint64 {
 	return q.remoteSize
 }
 
-// Access is what the present incarnation of the peer may do to our region.
+// Access returns the permissions of the peer's current incarnation for this process's region.
 func (q *queuePair) Access() rdmaio.Access { return q.access }
 
 func (q *queuePair) outstanding() bool { return q.posted != q.done || q.sent < len(q.out) }
 
-// PostSend queues the request; it leaves with the next Poll.
+// PostSend queues the request. The next Poll sends it.
 func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	q.owner.takeNews()
 	if q.state != rdmaio.StateReady {
@@ -106,7 +120,8 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return rdmaio.ErrQueueFull
 	}
 	if !q.outstanding() {
-		// The owner may have begun a new epoch since: with nothing under way nobody has looked.
+		// Poll does not read from an idle pair, so read now. The peer may have announced a new
+		// write epoch, which this request must carry.
 		q.receive()
 		if q.state != rdmaio.StateReady {
 			return q.notReady()
@@ -114,7 +129,9 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		q.heardFrom()
 	}
 	r := &q.ring[q.posted%SendQueueDepth]
-	r.id, r.remote, r.opcode, r.unsigned, r.local = wr.ID, wr.RemoteOffset, wr.Opcode, wr.Flags&rdmaio.Unsignaled != 0, wr.Local
+	r.id, r.remote, r.opcode = wr.ID, wr.RemoteOffset, wr.Opcode
+	r.unsigned = wr.Flags&rdmaio.Unsignaled != 0
+	r.local = wr.Local
 	if wr.Opcode == rdmaio.Write && len(wr.Local) <= rdmaio.MaxInline {
 		r.local = r.inline[:copy(r.inline[:], wr.Local)]
 	}
@@ -131,7 +148,8 @@ func (q *queuePair) notReady() error {
 	return rdmaio.ErrNotReady
 }
 
-// encode moves posted requests into the buffer as far as there is room.
+// encode copies posted requests into the output buffer while there is room. It splits a long WRITE
+// into pieces of MaxPiece bytes.
 func (q *queuePair) encode() {
 	for q.encoded != q.posted {
 		r := &q.ring[q.encoded%SendQueueDepth]
@@ -164,7 +182,7 @@ func (q *queuePair) encode() {
 	}
 }
 
-// exchange sends and receives what can be.
+// exchange sends and receives as much as it can without blocking.
 func (q *queuePair) exchange() {
 	if q.state == rdmaio.StateReady {
 		q.send()
@@ -176,7 +194,8 @@ func (q *queuePair) send() {
 	for q.sent < len(q.out) {
 		n, err := q.stream.tryWrite(q.out[q.sent:])
 		if err != nil {
-			// What the owner said before it closed tells more than that it did.
+			// Read first. The peer may have refused a request or announced its close, which
+			// explains more than the write error does.
 			q.receive()
 			q.broken(err)
 			return
@@ -192,7 +211,7 @@ func (q *queuePair) send() {
 	}
 }
 
-// receive takes what has come.
+// receive reads and handles the responses that have arrived, without blocking.
 func (q *queuePair) receive() {
 	for q.state == rdmaio.StateReady {
 		had := len(q.in)
@@ -208,12 +227,13 @@ func (q *queuePair) receive() {
 		q.heardFrom()
 		q.takeApart()
 		if had+n < cap(q.in) {
-			return // there was no more
+			return // a short read means that no more data is waiting
 		}
 	}
 }
 
-// takeApart handles whole responses and keeps the rest.
+// takeApart handles the complete responses in q.in, and keeps an incomplete response for the next
+// call.
 func (q *queuePair) takeApart() {
 	rest := q.in
 	for len(rest) >= responseBytes && q.state == rdmaio.StateReady {
@@ -256,7 +276,7 @@ func (q *queuePair) heard(r response, data []byte) {
 	}
 }
 
-// fill places a piece of what was read.
+// fill copies the data of one tellData response to the destination of the oldest unfinished READ.
 func (q *queuePair) fill(data []byte) {
 	for q.reading != q.encoded && (q.reading < q.done || q.ring[q.reading%SendQueueDepth].opcode != rdmaio.Read) {
 		q.reading++
@@ -270,11 +290,13 @@ func (q *queuePair) fill(data []byte) {
 	place(mem, at+uint64(q.filled), data)
 	q.filled += len(data)
 	if q.filled == len(r.local) {
-		q.reading, q.filled = q.reading+1, 0
+		q.reading++
+		q.filled = 0
 	}
 }
 
-// completed notes that the owner has done n requests since the connection began.
+// completed queues the completions for the requests that the peer has executed. n is the peer's
+// count of executed requests on this connection.
 func (q *queuePair) completed(n uint64) {
 	if n > q.encoded || n < q.done {
 		q.broken(errBadFrame)
@@ -282,13 +304,14 @@ func (q *queuePair) completed(n uint64) {
 	}
 	for ; q.done < n; q.done++ {
 		r := &q.ring[q.done%SendQueueDepth]
-		if r.opcode == rdmaio.Read && q.reading <= q.done { // not all of its bytes have come
+		// The peer reports a READ as done, but has not sent all its data.
+		if r.opcode == rdmaio.Read && q.reading <= q.done {
 			q.broken(errBadFrame)
 			return
 		}
 		if !r.unsigned {
 			q.complete(r, rdmaio.Success)
-			q.cq.held -= int(q.done - q.retired) // the unsignaled ones before it
+			q.cq.held -= int(q.done - q.retired) // free the slots of the preceding unsignaled requests
 			q.retired = q.done + 1
 		}
 	}
@@ -298,7 +321,8 @@ func (q *queuePair) complete(r *pending, s rdmaio.Status) {
 	q.cq.done.Put(r.id, q.peer, q.pd, r.opcode, s)
 }
 
-// broken ends a ready pair whose connection failed.
+// broken fails a ready pair whose connection has failed, and starts a probe to find out whether the
+// peer has died.
 func (q *queuePair) broken(err error) {
 	if q.state == rdmaio.StateReady {
 		q.owner.notice(q.peer, "connection lost: "+err.Error())
@@ -307,8 +331,8 @@ func (q *queuePair) broken(err error) {
 	}
 }
 
-// end puts a ready pair into StateError: the first request outstanding gets the status, all others
-// are flushed.
+// end puts a ready pair into StateError. It completes the oldest outstanding request with the
+// status first, and the others as Flushed.
 func (q *queuePair) end(first rdmaio.Status) {
 	if q.state != rdmaio.StateReady {
 		return
@@ -317,11 +341,12 @@ func (q *queuePair) end(first rdmaio.Status) {
 	q.abandon(first)
 }
 
-// abandon closes the connection and completes everything that was posted.
+// abandon closes the connection. It completes the oldest outstanding request with the status first,
+// and the others as Flushed.
 func (q *queuePair) abandon(first rdmaio.Status) {
 	q.stream.close()
 	q.stream = nil
-	q.cq.held -= int(q.done - q.retired) // done, unsignaled, and not followed by a signaled one
+	q.cq.held -= int(q.done - q.retired) // free the slots of the successful unsignaled requests
 	for ; q.done != q.posted; q.done++ {
 		q.complete(&q.ring[q.done%SendQueueDepth], first)
 		first = rdmaio.Flushed
@@ -331,7 +356,10 @@ func (q *queuePair) abandon(first rdmaio.Status) {
 
 // linked makes the pair ready on a new connection.
 func (q *queuePair) linked(l *link) {
-	q.stream, q.incarnation, q.remoteSize, q.epoch = l.stream, l.incarnation, l.size, l.epoch
+	q.stream = l.stream
+	q.incarnation = l.incarnation
+	q.remoteSize = l.size
+	q.epoch = l.epoch
 	q.allowance = int64(l.allowance)
 	q.posted, q.encoded, q.cut, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0
 	q.out, q.sent, q.in = q.out[:0], 0, q.in[:0]
@@ -339,7 +367,7 @@ func (q *queuePair) linked(l *link) {
 	q.state = rdmaio.StateReady
 }
 
-// Reset drops the connection and seeks a new one.
+// Reset closes the connection, flushes the outstanding requests, and starts to dial the peer again.
 func (q *queuePair) Reset() error {
 	if q.owner.closing.Load() {
 		return rdmaio.ErrClosed
@@ -356,15 +384,16 @@ func (q *queuePair) Reset() error {
 	return nil
 }
 
-// look is done every now and then: an idle connection's end is noticed, a silent one is given up, a
-// living one is kept known to be so.
+// look is the periodic check of a pair, also of an idle pair. It notices a closed connection, fails
+// the pair if the peer has timed out, and pings a peer that has been silent for a while.
 func (q *queuePair) look(now int64) {
 	q.exchange()
 	if q.state != rdmaio.StateReady {
 		return
 	}
 	q.watch(now)
-	if q.state == rdmaio.StateReady && !q.outstanding() && !q.pinged && q.silent > int64(q.owner.cfg.Unreachable)/pingAfter {
+	if q.state == rdmaio.StateReady && !q.outstanding() && !q.pinged &&
+		q.silent > int64(q.owner.cfg.Unreachable)/pingAfter {
 		q.out = q.out[:requestBytes]
 		(&request{kind: askPing, last: 1}).put(q.out)
 		q.pinged = true
@@ -372,12 +401,12 @@ func (q *queuePair) look(now int64) {
 	}
 }
 
-// heardFrom begins the wait for a sign of life anew.
+// heardFrom restarts the timeout for the peer's silence.
 func (q *queuePair) heardFrom() { q.silent, q.pinged, q.lookedAt = 0, false, q.owner.now() }
 
-// watch gives up a peer that owes an answer and has been silent for Config.Unreachable. Whoever
-// waits calls it, after a look at what has come. Of the time between two looks only a part counts:
-// a loop that stood still itself must not take that for the peer's silence.
+// watch fails the pair if the peer owes a response and has been silent for Config.Unreachable. Call
+// it after receive. A long gap between two calls counts only in part, so that a pause of this
+// process's own loop is not mistaken for the peer's silence.
 func (q *queuePair) watch(now int64) {
 	limit := int64(q.owner.cfg.Unreachable)
 	q.silent += min(now-q.lookedAt, limit/looksPerLimit)
@@ -387,8 +416,8 @@ func (q *queuePair) watch(now int64) {
 	}
 }
 
-// ModifyAccess sets the peer's rights. It takes the region's lock, which is held for at most one
-// piece at a time.
+// ModifyAccess sets the peer's permissions. It waits for the region's lock, which other goroutines
+// hold only while they copy one piece of a request.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	switch {

@@ -2,22 +2,32 @@ package tcp
 
 import "exchange/rdmaio"
 
+// Background goroutines find out about peers, but only the owner loop changes pairs and reports
+// events:
+//
+//  1. A goroutine that completes a handshake, or sees a connection end or be refused, updates
+//     Provider.peers. It also queues a news item.
+//  2. The owner loop processes the news in takeNews. It gives new connections to their pairs, and
+//     queues PeerUp and PeerDown.
+//  3. When a connection ends, a probe dials the peer several times. If the peer's host refuses and
+//     no other connection with the peer is left, the peer is reported dead.
+
 type id = rdmaio.NodeID
 
-// peer is what the goroutines know of another process, under the provider's lock. A new incarnation
-// inherits none of it.
+// peer is what the background goroutines know about another process. Provider.mu guards it. The
+// facts about an incarnation are cleared when a new incarnation appears.
 type peer struct {
-	address     string // empty: it is no peer at present
-	incarnation uint64 // the highest that was heard of
-	dead        bool   // that one is known to be
-	inbound     int    // that one's connections that are served
-	at          string // the address where we have met that one; empty: only it has come to us
+	address     string // the configured address, or "" if the id is not in the list of peers
+	incarnation uint64 // the highest incarnation seen so far
+	dead        bool   // that incarnation is known to be dead
+	inbound     int    // the number of open inbound connections from that incarnation
+	at          string // the address at which that incarnation accepted a connection, or ""
 	probing     bool
-	suspected   bool   // again, since the probe under way began
-	said        string // the last notice
+	suspected   bool   // another probe must follow the probe in progress
+	said        string // the last text passed to Config.Notice
 }
 
-// news is what a goroutine has to tell the owner loop.
+// news is a message from a background goroutine to the owner loop.
 type news struct {
 	kind        newsKind
 	peer        id
@@ -28,12 +38,13 @@ type news struct {
 type newsKind uint8
 
 const (
-	newsMet  newsKind = 1 + iota // an incarnation was heard of
-	newsDead                     // it closed, or a newer one appeared
-	// its host refuses connections; dead unless one of ours to it stands
+	newsMet  newsKind = 1 + iota // a new incarnation has appeared, or a peer reported dead is alive
+	newsDead                     // the peer has announced that it is closing
+	// newsRefused means that the peer's host refuses connections. The peer is dead, unless a
+	// connection with it still works.
 	newsRefused
 	newsLinked
-	newsEnded // a connection of it has ended: there may be reason to ask after it
+	newsEnded // an inbound connection has ended, so the peer may have died
 )
 
 func (p *Provider) tell(n news) {
@@ -42,13 +53,14 @@ func (p *Provider) tell(n news) {
 	p.add(n)
 }
 
-// add is tell with the lock held.
+// add queues news for the owner loop. The caller must hold p.mu.
 func (p *Provider) add(n news) {
 	p.queue = append(p.queue, n)
 	p.waiting.Store(true)
 }
 
-// meet notes an incarnation; false: it is an earlier one than was here.
+// meet records that an incarnation of the peer is alive. It returns false if the incarnation is 0,
+// or older than one that has already been seen.
 func (p *Provider) meet(peer id, incarnation uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -57,18 +69,20 @@ func (p *Provider) meet(peer id, incarnation uint64) bool {
 	case incarnation < of.incarnation || incarnation == 0:
 		return false
 	case incarnation > of.incarnation:
-		// Connections of the earlier one may stand for long, as those of a host without power do:
-		// they say nothing of this one.
-		of.incarnation, of.dead, of.inbound, of.at, of.said = incarnation, false, 0, "", ""
+		// Do not count the old incarnation's connections. They may stay open for a long time, for
+		// example if its host lost power, and they do not show that the new incarnation is alive.
+		of.incarnation = incarnation
+		of.dead, of.inbound, of.at, of.said = false, 0, "", ""
 		p.add(news{kind: newsMet, peer: peer, incarnation: incarnation})
-	case of.dead: // it was not, after all
+	case of.dead: // The peer was wrongly reported dead.
 		of.dead = false
 		p.add(news{kind: newsMet, peer: peer, incarnation: incarnation})
 	}
 	return true
 }
 
-// update changes what is known of a peer, if that is about the incarnation.
+// update calls change on the peer's record under the lock, but only if the given incarnation is
+// still the peer's newest.
 func (p *Provider) update(who id, incarnation uint64, change func(*peer)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,7 +91,7 @@ func (p *Provider) update(who id, incarnation uint64, change func(*peer)) {
 	}
 }
 
-// saidBye notes that the peer's process closes.
+// saidBye marks an incarnation as dead, because it has announced that it is closing.
 func (p *Provider) saidBye(who id, incarnation uint64) {
 	p.update(who, incarnation, func(of *peer) {
 		if !of.dead {
@@ -94,8 +108,9 @@ func (p *Provider) isDead(peer id, incarnation uint64) bool {
 	return of.dead && of.incarnation == incarnation || of.incarnation > incarnation
 }
 
-// suspect asks after a peer, behind the loop's back. Who is suspected while a probe is under way is
-// asked after once more: that probe may have found the peer alive before it died.
+// suspect starts a background probe to find out whether the peer has died. If a probe is already in
+// progress, another probe will follow it, because the first probe may have reached the peer just
+// before it died.
 func (p *Provider) suspect(peer id) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -110,16 +125,18 @@ func (p *Provider) suspect(peer id) {
 	}
 }
 
-// probeAgain ends a probe unless the peer was suspected meanwhile.
+// probeAgain is called at the end of a probe. It reports whether another probe is needed, because
+// the peer was suspected again meanwhile.
 func (p *Provider) probeAgain(peer id) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	of := &p.peers[peer]
-	of.probing, of.suspected = of.suspected && !p.closing.Load(), false
+	of.probing = of.suspected && !p.closing.Load()
+	of.suspected = false
 	return of.probing
 }
 
-// notice tells the configuration's Notice, unless it was told the same of that peer last.
+// notice passes a text to Config.Notice, unless the text equals the last notice about that peer.
 func (p *Provider) notice(peer id, what string) {
 	if p.cfg.Notice == nil || p.closing.Load() || peer > rdmaio.MaxNodes {
 		return
@@ -133,7 +150,7 @@ func (p *Provider) notice(peer id, what string) {
 	}
 }
 
-// takeNews acts on what the goroutines have told, in order. Only the owner loop calls it.
+// takeNews processes the queued news in order. Only the owner loop calls it.
 func (p *Provider) takeNews() {
 	if !p.waiting.Load() || p.closing.Load() {
 		return
@@ -160,7 +177,8 @@ func (p *Provider) takeNews() {
 	}
 }
 
-// up tells of a new incarnation, and of the death of the one before.
+// up queues PeerUp for an incarnation, unless that incarnation is already reported as alive. It
+// first reports the death of the previous incarnation.
 func (p *Provider) up(peer id, incarnation uint64) {
 	if was := p.known[peer]; was != 0 && was != incarnation {
 		p.down(peer, was)
@@ -172,7 +190,7 @@ func (p *Provider) up(peer id, incarnation uint64) {
 	p.events = append(p.events, rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: peer, Incarnation: incarnation})
 }
 
-// down tells of a death: its rights are taken, its pairs fail.
+// down revokes a dead incarnation's permissions, fails its pairs, and queues PeerDown.
 func (p *Provider) down(peer id, incarnation uint64) {
 	if p.known[peer] != incarnation || !p.alive[peer] {
 		return
@@ -183,13 +201,14 @@ func (p *Provider) down(peer id, incarnation uint64) {
 			continue
 		}
 		q.setAccess(0)
-		q.receive() // what was answered before the end counts
+		q.receive() // requests that the peer answered before it died still succeed
 		q.end(rdmaio.RetryExceeded)
 	}
 	p.events = append(p.events, rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: peer, Incarnation: incarnation})
 }
 
-// refuses takes a host's refusal for a death if none of our own connections to the peer stands.
+// refuses handles the news that a peer's host refuses connections. It reports the peer as dead if
+// no connection to or from the peer still works.
 func (p *Provider) refuses(peer id, incarnation uint64) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {
@@ -209,7 +228,8 @@ func (p *Provider) refuses(peer id, incarnation uint64) {
 	}
 }
 
-// lookAfter checks our connections to a peer one of whose own has ended.
+// lookAfter is called when an inbound connection from a peer has ended. It checks the outbound
+// connections to that peer, and starts a probe.
 func (p *Provider) lookAfter(peer id) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {
@@ -219,7 +239,8 @@ func (p *Provider) lookAfter(peer id) {
 	p.suspect(peer)
 }
 
-// link gives a pair the connection that was made for it.
+// link gives a new connection to its pair, and makes the pair ready. It closes the connection
+// instead if the pair no longer needs it, or if the peer has died meanwhile.
 func (p *Provider) link(l *link) {
 	q := l.pair
 	if !p.wanted(q, l.serial) || q.state != rdmaio.StateInit || p.isDead(q.peer, l.incarnation) {

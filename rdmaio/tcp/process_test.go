@@ -14,16 +14,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// The tests below run against a real process: this test binary, started again as a writer that
-// never ends by itself.
+// roleVariable is the environment variable that makes this test binary act as a writer that runs
+// until it is killed. Tests use it to run against a real process.
 const roleVariable = "EXCHANGE_TCP_TEST_WRITER" // "incarnation own-address peer-address"
 
-// revocationsVariable asks for more rounds of the revocation test than a quick run has.
+// revocationsVariable is the environment variable that sets the number of rounds in the revocation
+// test.
 const revocationsVariable = "EXCHANGE_REVOCATIONS"
 
 func TestMain(m *testing.M) {
 	if role := os.Getenv(roleVariable); role != "" {
-		go func() { // the parent's end of our standard input closes when it ends
+		go func() { // Exit when the parent exits, which closes this process's standard input.
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			os.Exit(3)
 		}()
@@ -75,8 +76,8 @@ func (s *side) grantWhenThere(t *testing.T, peer rdmaio.NodeID, incarnation uint
 	})
 }
 
-// A writer is stopped with writes on their way, its right is taken and the memory used otherwise;
-// woken up, it changes nothing.
+// TestStaleWriterWakesUp stops a writer with WRITEs in flight, revokes its permission, and changes
+// the memory. When the writer resumes, it must not overwrite anything.
 func TestStaleWriterWakesUp(t *testing.T) {
 	at := freeAddresses(t, 2)
 	o := makeOwner(t, at)
@@ -110,7 +111,8 @@ func TestStaleWriterWakesUp(t *testing.T) {
 	}
 }
 
-// A killed process is told dead, its right is gone, and its next incarnation has none.
+// TestKilledProcess checks that a killed process is reported dead and loses its permission, and
+// that its next incarnation starts without permissions.
 func TestKilledProcess(t *testing.T) {
 	at := freeAddresses(t, 2)
 	o := makeOwner(t, at)
@@ -131,7 +133,7 @@ func TestKilledProcess(t *testing.T) {
 	then := o.snapshot()
 	startWriter(t, 2, at)
 	until(t, "the new incarnation is told", func() bool { return o.wasTold(rdmaio.PeerUp, 1, 2) })
-	time.Sleep(20 * time.Millisecond) // it writes as soon as it can
+	time.Sleep(20 * time.Millisecond) // give the new writer time to try a WRITE
 	if o.snapshot() != then {
 		t.Error("the new incarnation wrote without a right")
 	}
@@ -142,7 +144,7 @@ func TestKilledProcess(t *testing.T) {
 	})
 }
 
-// Revocations race with a process that writes as fast as it can.
+// TestRevocationsAgainstAProcess races revocations against a process that writes as fast as it can.
 func TestRevocationsAgainstAProcess(t *testing.T) {
 	rounds := 300
 	if text := os.Getenv(revocationsVariable); text != "" {

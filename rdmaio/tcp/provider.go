@@ -19,44 +19,46 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Provider is this process's end. See rdmaio.Provider for what its methods promise.
+// Provider is this process's instance of the tcp transport. It implements rdmaio.Provider.
 type Provider struct {
 	cfg      Config
 	started  time.Time
 	listener net.Listener
 
-	// The owner loop's own.
+	// Only the owner loop uses these fields.
 	setup   contract.Setup
 	regions [rdmaio.MaxPDs]*region
 	pairs   []*queuePair
-	events  contract.Events             // appended to: each start and each death is reported
-	known   [rdmaio.MaxNodes + 1]uint64 // incarnation told up last
-	alive   [rdmaio.MaxNodes + 1]bool   // and not down
+	events  contract.Events             // filled by append, not by Add, so that no event is dropped
+	known   [rdmaio.MaxNodes + 1]uint64 // each peer's incarnation in its last PeerUp
+	alive   [rdmaio.MaxNodes + 1]bool   // no PeerDown has followed that PeerUp
 	looked  int64
 
-	// Shared with the goroutines.
+	// The owner loop shares these fields with the background goroutines, under mu. waiting is true
+	// while queue is not empty.
 	mu      sync.Mutex
 	peers   [rdmaio.MaxNodes + 1]peer
 	ends    [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]end
 	queue   []news
-	taken   []news // the other half of the double buffer; the loop's
+	taken   []news // the buffer that the owner loop swaps with queue, and then reads without the lock
 	waiting atomic.Bool
 
 	closing    atomic.Bool
 	closed     chan struct{}
-	dials      context.Context // ends with Close, which then waits for no lost host
+	dials      context.Context // Close cancels it, so that Close need not wait for a dial to time out
 	endDials   context.CancelFunc
 	background sync.WaitGroup
 }
 
-// end is what the goroutines need to know of a pair.
+// end is the part of a pair's state that background goroutines need.
 type end struct {
 	region *region
-	bound  uint64 // the incarnation that our end belongs to until it is Reset; 0: any
-	serial uint64 // of the attempt to connect that counts
+	bound  uint64 // until the next Reset, only this incarnation of the peer may connect; 0 allows any
+	serial uint64 // identifies the current attempt to connect; older attempts are abandoned
 }
 
-// Open listens and begins to answer. The owner loop must poll for anything to be sent.
+// Open starts the transport and begins to accept peers. Requests are sent only when the owner loop
+// polls.
 func Open(cfg Config) (*Provider, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
@@ -68,7 +70,8 @@ func Open(cfg Config) (*Provider, error) {
 	p := &Provider{cfg: cfg, started: time.Now(), listener: l, closed: make(chan struct{})}
 	p.dials, p.endDials = context.WithCancel(context.Background())
 	p.setup = contract.Setup{
-		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)), MaxRegion: MaxRegion, Closed: p.closing.Load,
+		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)),
+		MaxRegion: MaxRegion, Closed: p.closing.Load,
 	}
 	for id, address := range cfg.Peers {
 		p.peers[id].address = address
@@ -77,19 +80,19 @@ func Open(cfg Config) (*Provider, error) {
 	return p, nil
 }
 
-// Addr is where this process listens.
+// Addr returns the address on which this process listens.
 func (p *Provider) Addr() string { return p.listener.Addr().String() }
 
-// now is monotonic time, ns.
+// now returns the monotonic time since Open, in nanoseconds.
 func (p *Provider) now() int64 { return int64(time.Since(p.started)) }
 
-// Name is "tcp".
+// Name returns "tcp".
 func (p *Provider) Name() string { return "tcp" }
 
-// Local is this process's id.
+// Local returns this process's id.
 func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 
-// Register makes the region of a protection domain.
+// Register creates the region of a protection domain.
 func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error) {
 	return p.setup.Register(pd, size, func(size int) ([]byte, error) {
 		mem, err := newMemory(size)
@@ -100,10 +103,10 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// AllocLocal gives memory for the other side of work requests.
+// AllocLocal returns memory that work requests can use as Local.
 func (p *Provider) AllocLocal(size int) ([]byte, error) { return p.setup.AllocLocal(size, newMemory) }
 
-// newMemory gives zeroed memory that starts at a page and is whole words long.
+// newMemory returns zeroed, page-aligned memory. It rounds the size up to whole 8-byte words.
 func newMemory(size int) ([]byte, error) {
 	if size > MaxRegion {
 		return nil, fmt.Errorf("choose at most %d", uint64(MaxRegion))
@@ -111,13 +114,14 @@ func newMemory(size int) ([]byte, error) {
 	return unix.Mmap(-1, 0, (size+7)&^7, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 }
 
-// offset gives where b, which was checked to be ours, lies in its piece.
+// offset returns the offset of b within its region or block of local memory, and that block. b must
+// lie in memory from this Provider.
 func (p *Provider) offset(b []byte) (uint64, []byte) {
 	piece := p.setup.PieceOf(b)
 	return uint64(uintptr(unsafe.Pointer(&b[0])) - uintptr(unsafe.Pointer(&piece[0]))), piece
 }
 
-// CreateCQ makes a completion queue.
+// CreateCQ creates a completion queue.
 func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	if err := p.setup.CheckCQ(depth); err != nil {
 		return nil, err
@@ -125,7 +129,7 @@ func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	return &completionQueue{owner: p, done: contract.NewCompletions(depth), depth: depth}, nil
 }
 
-// Connect makes our end of a pair and begins to look for the other.
+// Connect creates this process's end of a pair, and starts to dial the peer.
 func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
 	queue, ok := cq.(*completionQueue)
 	if err := p.setup.CheckConnect(peer, pd, ok && queue.owner == p); err != nil {
@@ -133,7 +137,8 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	}
 	p.setup.AddPair(peer, pd)
 	q := &queuePair{
-		owner: p, region: p.regions[pd], peer: peer, pd: pd, cq: queue, out: make([]byte, 0, outBytes), in: make([]byte, 0, inBytes),
+		owner: p, region: p.regions[pd], peer: peer, pd: pd, cq: queue,
+		out: make([]byte, 0, outBytes), in: make([]byte, 0, inBytes),
 	}
 	p.pairs = append(p.pairs, q)
 	queue.pairs = append(queue.pairs, q)
@@ -144,7 +149,8 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	return q, nil
 }
 
-// seek begins a new attempt to connect a pair, for whatever incarnation there is.
+// seek starts a new attempt to connect a pair, and abandons any earlier attempt. The pair then
+// accepts any incarnation of the peer.
 func (p *Provider) seek(q *queuePair) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -155,7 +161,8 @@ func (p *Provider) seek(q *queuePair) {
 	p.background.Go(func() { p.dial(q, serial) })
 }
 
-// bind says that our end belongs to an incarnation until it is Reset.
+// bind ties the pair to one incarnation of the peer. Other incarnations cannot connect to the pair
+// until it is reset.
 func (p *Provider) bind(q *queuePair, incarnation uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -168,7 +175,8 @@ func (p *Provider) wanted(q *queuePair, serial uint64) bool {
 	return p.ends[q.peer][q.pd].serial == serial
 }
 
-// open gives the region that a hello asks for, if our end is there for its incarnation.
+// open returns the region that a hello asks for. It returns false if Connect has not been called
+// for the pair, or if the pair is tied to another incarnation of the peer.
 func (p *Provider) open(h *hello) (*region, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -176,8 +184,8 @@ func (p *Provider) open(h *hello) (*region, bool) {
 	return e.region, e.region != nil && (e.bound == 0 || e.bound == h.incarnation)
 }
 
-// PollAsync hands out what has happened to peers, and looks after the connections every
-// millisecond.
+// PollAsync moves the waiting PeerUp and PeerDown events into dst, and returns their count. At most
+// once per millisecond, it also sends, receives and checks the timeout on every pair.
 func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	if p.closing.Load() {
 		return 0
@@ -192,7 +200,7 @@ func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	return p.events.Take(dst)
 }
 
-// Close says good-bye to the peers and ends everything.
+// Close notifies the peers, closes all connections, and waits for the background goroutines.
 func (p *Provider) Close() error {
 	p.mu.Lock()
 	if p.closing.Swap(true) {
@@ -208,17 +216,17 @@ func (p *Provider) Close() error {
 	close(p.closed)
 	p.endDials()
 	p.background.Wait()
-	for _, n := range p.queue { // what was connected while we closed, too
+	for _, n := range p.queue { // Close the connections that the owner loop has not taken.
 		if n.link != nil {
 			n.link.stream.close()
 		}
 	}
-	// The memory stays: readers of a region that outlive the provider find it as it was.
+	// The memory stays mapped, so a goroutine may still read a region after Close.
 	return err
 }
 
-// sayBye ends a pair at its owner's close. The word is not waited for: who does not get it finds
-// out otherwise.
+// sayBye tells the peer that this process is closing, and closes the pair's connection. It does not
+// wait or retry. A peer that misses the message finds out when its next dial is refused.
 func (q *queuePair) sayBye() {
 	if q.stream != nil {
 		if q.sent == 0 {

@@ -9,23 +9,23 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// region is memory of ours that peers reach. Its lock is the fence: whoever places anything holds
-// it, and so does who changes a right.
+// region is memory of this process that peers can access. mu implements fencing: it is held for
+// every access by a peer, and for every change of a permission.
 type region struct {
-	mem  []byte // whole words
-	size uint64 // of which this much is the region
+	mem  []byte // rounded up to whole words
+	size uint64 // the size that was registered, in bytes
 
-	wake atomic.Pointer[func()] // see Provider.NotifyWrites
+	wake atomic.Pointer[func()] // set by Provider.NotifyWrites
 
 	mu     sync.Mutex
 	rights [rdmaio.MaxNodes + 1]right
 }
 
-// right is what one peer may do, and through which connection.
+// right is one peer's permissions for a region, with the connection on which the peer may use them.
 type right struct {
 	access      rdmaio.Access
-	incarnation uint64 // whose right it is
-	epoch       uint64 // counts revocations of RemoteWrite
+	incarnation uint64 // the peer's incarnation that has the permissions
+	epoch       uint64 // the write epoch: it counts the revocations of RemoteWrite
 	via         *inbound
 }
 
@@ -34,7 +34,8 @@ var (
 	errReplaced = errors.New("a newer connection replaced this one")
 )
 
-// allowed is asked with the lock held.
+// allowed returns nil if the connection may access the range with the permission need. The caller
+// must hold r.mu.
 func (r *region) allowed(in *inbound, need rdmaio.Access, offset, length uint64) error {
 	t := &r.rights[in.from]
 	switch {
@@ -46,7 +47,8 @@ func (r *region) allowed(in *inbound, need rdmaio.Access, offset, length uint64)
 	return nil
 }
 
-// write places one piece of a write.
+// write copies one piece of a WRITE into the region, if the peer has the permission and the request
+// carries the current write epoch.
 func (r *region) write(in *inbound, q *request, src []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -60,12 +62,12 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 	return nil
 }
 
-// NotifyWrites has wake called when a goroutine has placed the WRITEs that it found on its
-// connection, before it answers them.
+// NotifyWrites implements rdmaio.Notifier. A connection's goroutine calls wake after it has
+// executed a batch of requests, and before it responds to them. READs also cause a call.
 func (p *Provider) NotifyWrites(pd rdmaio.PD, wake func()) { p.regions[pd].wake.Store(&wake) }
 
-// read fetches one piece of a read. whole is the length of all of it: what lies partly outside
-// brings nothing.
+// read copies one piece of a READ into dst. whole is the remaining length of the READ, including
+// this piece. All of that range is checked, so a READ that ends outside the region returns no data.
 func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,8 +78,8 @@ func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 	return nil
 }
 
-// admit makes a connection the pair's current one and gives the epoch it begins in. What came on
-// the one before is not placed any more.
+// admit makes in the pair's current connection, so that requests on the previous connection have no
+// more effect. It returns the current write epoch and the previous connection, which may be nil.
 func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,7 +88,8 @@ func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	return t.epoch, before
 }
 
-// set changes a peer's right, and gives the connection to be told of a new epoch, if there is one.
+// set changes a peer's permissions. If that revokes RemoteWrite, a new write epoch begins, and set
+// returns the connection on which the peer must be notified. Otherwise it returns nil.
 func (r *region) set(peer rdmaio.NodeID, incarnation uint64, a rdmaio.Access) (tell *inbound, epoch uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -2,6 +2,6 @@
 
 package tcp
 
-// storesInOrder: plain stores of whole words are seen by other processors whole and in their order,
-// as atomic ones are, which take several times as long.
+// storesInOrder is true because on amd64 other processors see plain stores of aligned words whole
+// and in order. So place need not use atomic stores, which take several times as long.
 const storesInOrder = true

@@ -10,21 +10,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stream is a connection as the owner loop uses it: neither call blocks, and 0 with a nil error
-// means "not now".
+// stream is a non-blocking connection for the owner loop. tryRead and tryWrite return 0 and a nil
+// error if they would have to wait.
 type stream interface {
 	tryRead(b []byte) (int, error)
 	tryWrite(b []byte) (int, error)
 	close()
 }
 
-// socket is a plain TCP connection, read and written by the loop itself. The functions handed to
-// the system's poller are made once, so that a call allocates nothing.
+// socket is a stream over plain TCP, which the owner loop reads and writes directly. The callbacks
+// for syscall.RawConn are created once, so that a call allocates nothing.
 type socket struct {
 	conn           *net.TCPConn
 	raw            syscall.RawConn
 	reader, writer func(fd uintptr) bool
-	// Of the present call.
+	// These fields carry the buffer and the results of the current call to and from the callbacks.
 	b   []byte
 	n   int
 	err error
@@ -61,7 +61,8 @@ func (s *socket) tryWrite(b []byte) (int, error) {
 	return s.outcome(s.raw.Write(s.writer))
 }
 
-// outcome is the result of a call, given the poller's error.
+// outcome returns the result of a read or write. err is the error from syscall.RawConn. EAGAIN and
+// EINTR count as 0 bytes without an error.
 func (s *socket) outcome(err error) (int, error) {
 	if err = cmp.Or(err, s.err); err == unix.EAGAIN || err == unix.EINTR {
 		return 0, nil
@@ -73,8 +74,8 @@ func (s *socket) outcome(err error) (int, error) {
 
 func (s *socket) close() { s.conn.Close() }
 
-// pump is a connection that only a goroutine can read and write, as TLS needs; the loop meets its
-// goroutines at two bounded buffers.
+// pump is a stream over a connection that has only blocking calls, such as TLS. One goroutine reads
+// and another writes. They exchange data with the owner loop through two bounded buffers.
 type pump struct {
 	conn      net.Conn
 	mu        sync.Mutex
@@ -84,7 +85,7 @@ type pump struct {
 	room, out *sync.Cond
 }
 
-// pumpBytes bounds each of a pump's buffers.
+// pumpBytes is the limit for each of a pump's two buffers.
 const pumpBytes = 256 << 10
 
 func newPump(c net.Conn) *pump {

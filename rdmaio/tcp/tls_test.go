@@ -16,7 +16,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// authority signs members' certificates.
+// authority is a certificate authority that signs the members' certificates.
 type authority struct {
 	key  *ecdsa.PrivateKey
 	cert *x509.Certificate
@@ -43,7 +43,8 @@ func newAuthority(t *testing.T) *authority {
 	return &authority{key, cert}
 }
 
-// config gives a member's settings: its certificate from a, and trust in the authority trusts.
+// config returns a TLS configuration with a certificate for name, signed by a. The configuration
+// accepts only certificates that the authority trusts has signed.
 func (a *authority) config(t *testing.T, name string, trusts *authority) *tls.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -63,7 +64,8 @@ func (a *authority) config(t *testing.T, name string, trusts *authority) *tls.Co
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, RootCAs: pool, ClientCAs: pool, MinVersion: tls.VersionTLS13}
 }
 
-// Members with certificates of their own replicate over TLS as without.
+// TestMembersOverTLS checks that permissions and WRITEs work over TLS, when each member has its own
+// certificate.
 func TestMembersOverTLS(t *testing.T) {
 	at := freeAddresses(t, 2)
 	a := newAuthority(t)
@@ -93,7 +95,8 @@ func TestMembersOverTLS(t *testing.T) {
 	}
 }
 
-// Who has another's certificate, or one that somebody else signed, is not let in.
+// TestCertificatesOfStrangers checks that a process is refused if its certificate has the wrong
+// name, or was signed by another authority.
 func TestCertificatesOfStrangers(t *testing.T) {
 	a, foreign := newAuthority(t), newAuthority(t)
 	for _, c := range []struct {

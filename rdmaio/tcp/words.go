@@ -6,9 +6,9 @@ import (
 	"unsafe"
 )
 
-// place copies src into mem from at on. Whole aligned words are stored at once; the bytes of a word
-// that is written in part are exchanged for the new ones without touching what its owner may be
-// storing beside them. mem is 8-byte aligned, and its last word is mapped in full.
+// place copies src into mem at the offset at. It writes each whole aligned word with one store. For
+// a partial word it uses compare-and-swap, so that it does not undo a concurrent store to the
+// word's other bytes. mem must be 8-byte aligned, and its last word must be fully mapped.
 func place(mem []byte, at uint64, src []byte) {
 	for len(src) > 0 {
 		inWord := at & 7
@@ -40,7 +40,8 @@ func place(mem []byte, at uint64, src []byte) {
 	}
 }
 
-// fetch copies from mem at on into dst, each aligned word loaded at once.
+// fetch fills dst from mem, starting at the offset at. It reads each aligned word with one atomic
+// load.
 func fetch(dst []byte, mem []byte, at uint64) {
 	for len(dst) > 0 {
 		inWord := at & 7

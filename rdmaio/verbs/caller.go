@@ -13,19 +13,19 @@ import (
 	"exchange/internal/names"
 )
 
-// caller goes to one peer's host: it asks for gates on behalf of the owner loop, and finds out
-// whether the peer lives.
+// caller is the goroutine that keeps a TCP connection to one peer. It asks the peer for gates on
+// behalf of the owner loop, and detects the peer's death.
 //
-// A connection that breaks proves nothing. But when the peer's system then says that nobody listens
-// at the address where we had met it, the process is gone: it listens for as long as it lives. A
-// system that does not answer says nothing.
+// A broken connection alone does not prove a death, and neither does a host that is silent. But a
+// process listens as long as it lives. So if its host refuses a connection to the address where it
+// was listening, the process is dead.
 type caller struct {
 	owner   *Provider
 	peer    *peer
-	ctx     context.Context // ends with the provider, or when the peer gets another address
+	ctx     context.Context // cancelled by Close, and when the peer's address changes
 	address string
-	met     uint64 // incarnation that answered last
-	at      string // and the address at which it did
+	met     uint64 // the incarnation that answered last, or 0
+	at      string // the IP address and port at which it answered
 }
 
 func (c *caller) run() {
@@ -36,7 +36,7 @@ func (c *caller) run() {
 			pause = dialPause
 		} else if errors.Is(err, syscall.ECONNREFUSED) {
 			if c.met != 0 && c.refusedWhereMet() {
-				c.peer.die(c.met)
+				c.peer.markDead(c.met)
 				c.met = 0
 			}
 			err = errNobody
@@ -53,8 +53,9 @@ func (c *caller) run() {
 	}
 }
 
-// refusedWhereMet asks at the very address where the peer was met. A name may stand for several,
-// and those where it does not listen say nothing.
+// refusedWhereMet reports whether a connection is refused at the exact address where the peer last
+// answered. A host name may have several addresses, and a refusal at another address proves
+// nothing.
 func (c *caller) refusedWhereMet() bool {
 	conn, err := c.owner.dialer.DialContext(c.ctx, "tcp", c.at)
 	if err == nil {
@@ -63,10 +64,11 @@ func (c *caller) refusedWhereMet() bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// errNobody: the peer's system answers for a process that is not there.
+// errNobody means that the peer's host refused the connection, so the peer is not running.
 var errNobody = errors.New("no process listens at this address: it is not running")
 
-// call reaches the peer, exchanges greetings, and converses until the connection ends.
+// call connects to the peer, exchanges greetings, and serves the connection until it ends. greeted
+// is true if the greetings succeeded.
 func (c *caller) call() (greeted bool, err error) {
 	conn, err := names.Dial(c.ctx, &c.owner.dialer, c.address)
 	if err != nil {
@@ -85,7 +87,10 @@ func (c *caller) greet(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return err
 	}
-	hello := greeting{kind: kindHello, from: o.cfg.Local, to: c.peer.id, incarnation: o.cfg.Incarnation, cluster: o.cluster, why: o.cfg.clusterID()}
+	hello := greeting{
+		kind: kindHello, from: o.cfg.Local, to: c.peer.id, incarnation: o.cfg.Incarnation,
+		cluster: o.cluster, why: o.cfg.clusterID(),
+	}
 	f := hello.encode()
 	if _, err := conn.Write(f[:]); err != nil {
 		return err
@@ -103,14 +108,15 @@ func (c *caller) greet(conn net.Conn) error {
 	case g.kind != kindWelcome || g.from != c.peer.id || g.cluster != o.cluster:
 		return errOtherProgram
 	}
-	if err := c.peer.meet(g.incarnation); err != nil {
+	if err := c.peer.recordIncarnation(g.incarnation); err != nil {
 		return err
 	}
 	c.met, c.at = g.incarnation, conn.RemoteAddr().String()
 	return conn.SetDeadline(time.Time{})
 }
 
-// converse asks and listens until the connection breaks.
+// converse sends the requests for gates as they become due, while another goroutine reads the
+// peer's messages. It returns when the connection breaks.
 func (c *caller) converse(conn net.Conn) error {
 	c.peer.setProblem(nil)
 	c.peer.askAgain()
@@ -145,6 +151,6 @@ func (c *caller) listen(conn net.Conn) error {
 		if err != nil {
 			return err
 		}
-		c.peer.hear(c.met, &m)
+		c.peer.handleMessage(c.met, &m)
 	}
 }

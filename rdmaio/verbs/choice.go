@@ -23,7 +23,7 @@ type gidEntry struct {
 	index  int
 	gid    gid
 	roceV2 bool
-	netdev int // the index of the network interface, or 0
+	netdev int // the index of the network interface, or 0 if there is none
 }
 
 // ownAddress is the IP address on which this process listens.
@@ -36,7 +36,7 @@ type ownAddress struct {
 	hardware net.HardwareAddr
 }
 
-// choice is the port and the GID that the provider uses. The reason is for the log.
+// choice is the port and the GID that the transport uses. reason explains the choice in the log.
 type choice struct {
 	candidate
 	gidIndex int
@@ -51,7 +51,7 @@ type choice struct {
 //  3. It takes the first active port if no port has the address. The address carries no data, so
 //     it may well belong to a management network.
 //
-// A gidIndex other than 0 replaces the index that would be chosen on the port.
+// If gidIndex is not 0, it overrides the automatic choice of the GID.
 func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	owners := slices.DeleteFunc(slices.Clone(all), func(c candidate) bool { return !c.has(own) })
 	reason := fmt.Sprintf("it has the address %s", own.ip)
@@ -70,8 +70,8 @@ func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
 	return chosen, nil
 }
 
-// has reports whether the address belongs to the port. A loopback address belongs to none, so that
-// processes at 127.0.0.1 and 127.0.0.2 use the same port.
+// has reports whether the address belongs to the port. A loopback address belongs to no port, so
+// that processes at 127.0.0.1 and 127.0.0.2 choose the same port.
 func (c *candidate) has(own ownAddress) bool {
 	if !own.ip.IsValid() || own.ip.IsLoopback() || own.ip.IsUnspecified() {
 		return false
@@ -82,7 +82,7 @@ func (c *candidate) has(own ownAddress) bool {
 	return slices.ContainsFunc(c.gids, own.is)
 }
 
-// is reports whether the RoCE entry was made for the address.
+// is reports whether the entry of a RoCE GID table stands for this address.
 func (own ownAddress) is(e gidEntry) bool {
 	return e.gid == own.ip.As16() && (own.netdev == 0 || own.netdev == e.netdev)
 }
@@ -95,8 +95,9 @@ func (own ownAddress) isOverIPoIB(e gidEntry) bool {
 	return len(own.hardware) == ipoibLength && bytes.HasSuffix(own.hardware, e.gid[len(e.gid)-guidLength:])
 }
 
-// bestGID prefers the RoCEv2 entry of the address, then one with an IPv4 address, then any RoCEv2
-// entry. Otherwise, and so on InfiniBand, it returns 0.
+// bestGID returns the index of the best GID. It prefers the RoCEv2 entry for the address, then a
+// RoCEv2 entry with an IPv4 address, then any RoCEv2 entry. If there is none, as on InfiniBand, it
+// returns 0.
 func (c *candidate) bestGID(own ownAddress) int {
 	owned := c.has(own)
 	for _, suits := range []func(gidEntry) bool{
@@ -113,8 +114,9 @@ func (c *candidate) bestGID(own ownAddress) int {
 	return 0
 }
 
-// findOwnAddress looks up the network interface of a listener's address. An interface that cannot
-// be read counts as absent: the choice then falls back, and its reason says so.
+// findOwnAddress looks up the network interface of a listener's address. It skips an interface that
+// cannot be read. choosePort may then fall back to the first active port, and logs that as its
+// reason.
 func findOwnAddress(listening netip.AddrPort) ownAddress {
 	own := ownAddress{ip: listening.Addr().Unmap()}
 	interfaces, _ := net.Interfaces()

@@ -16,37 +16,39 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// completionQueue is the card's queue and, behind it, a ring of what is known but not yet handed
-// out.
+// completionQueue wraps a completion queue of the card. Completions from the card wait in ring
+// until Poll returns them.
 //
-// Invariant: reserved + undelivered <= room, so that neither overflows: each work request that the
-// card holds has a place kept.
+// Invariant: reserved + ring.Len() <= room. Every posted work request has a reserved slot, so
+// neither the card's queue nor the ring can overflow.
 type completionQueue struct {
 	owner *Provider
 	c     *C.struct_ibv_cq
-	depth int // completions that the owner asked room for
+	depth int // the depth that was passed to CreateCQ
 	room  int
 
-	reserved int // work requests with the card that may still give a completion
-	owed     int // signaled requests posted and not yet handed out
+	reserved int // staged or posted work requests that may still produce a completion
+	owed     int // completions that Poll has yet to return, including those not yet produced
 	ring     contract.Completions
 
-	lanes *[maxPairs]*C.struct_x_lane // with requests staged
-	dirty [maxPairs]*queuePair        // theirs
+	lanes *[maxPairs]*C.struct_x_lane // the lanes that have staged requests; count says how many
+	dirty [maxPairs]*queuePair        // the pairs that own those lanes
 	count int
 	done  *[C.X_DONE]C.struct_x_done
 }
 
 const (
 	maxPairs = (rdmaio.MaxNodes + 1) * rdmaio.MaxPDs
-	// extraRoom is for unsignaled requests, which complete if they fail, and for markers.
+	// extraRoom is added to the depth of the card's queue. It is for drain markers, and for
+	// unsignaled requests, which produce a completion if they fail.
 	extraRoom = 4*slotRing + maxPairs
 )
 
 func newCompletionQueue(p *Provider, depth int) (*completionQueue, error) {
 	room := min(depth+extraRoom, int(p.port.c.max_cqe))
 	if room < depth+slotRing {
-		return nil, fmt.Errorf("verbs: completion queue of depth %d: the device holds %d in all: ask for less", depth, int(p.port.c.max_cqe))
+		return nil, fmt.Errorf("verbs: completion queue of depth %d: the device holds %d in all: ask for less",
+			depth, int(p.port.c.max_cqe))
 	}
 	c := &completionQueue{owner: p, depth: depth, room: room - maxPairs}
 	var err error
@@ -69,13 +71,13 @@ func (c *completionQueue) free() {
 	}
 }
 
-// full tells whether there is no room for one more request in so many pieces.
+// full reports whether the queue lacks room for one more request with the given number of pieces.
 func (c *completionQueue) full(pieces int, signaled bool) bool {
 	return signaled && c.owed >= c.depth || c.reserved+c.ring.Len()+pieces > c.room
 }
 
-// Poll hands out completions, oldest first within a pair. With Config.Batch it first posts what is
-// staged.
+// Poll moves completions into dst and returns their count. With Config.Batch, it first posts the
+// staged requests.
 func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	if c.owner.closing.Load() {
 		return c.take(dst)
@@ -93,7 +95,7 @@ func (c *completionQueue) take(dst []rdmaio.Completion) int {
 	return k
 }
 
-// round posts what is staged, polls the card once and settles what it finds.
+// round posts the staged requests of all pairs, polls the card once, and processes the completions.
 func (c *completionQueue) round() {
 	count := c.count
 	c.count = 0
@@ -101,17 +103,17 @@ func (c *completionQueue) round() {
 		q.staged, q.inDirty = 0, false
 	}
 	n := int(C.x_round(&c.lanes[0], C.int(count), c.c, &c.done[0], C.X_DONE))
-	// What the card did not take is settled before what it completed: a failure found there counts
-	// what is still with the card.
+	// Handle refused posts before the completions. After an error completion, failed must know how
+	// many pieces the card really has.
 	for _, q := range c.dirty[:count] {
 		if q.lane.refused != 0 {
-			q.notTaken()
+			q.restageRefused()
 		}
 	}
 	c.settleAll(n)
 	for _, q := range c.dirty[:count] {
 		if q.staged > 0 {
-			q.cut(rdmaio.RetryExceeded)
+			q.abort(rdmaio.RetryExceeded)
 		}
 	}
 	if n < 0 {
@@ -119,7 +121,8 @@ func (c *completionQueue) round() {
 	}
 }
 
-// poll settles what the card has to tell, posts nothing, and returns how much it was.
+// poll polls the card once without posting anything. It processes the completions and returns their
+// count, which is negative after an error.
 func (c *completionQueue) poll() int {
 	n := int(C.x_round(&c.lanes[0], 0, c.c, &c.done[0], C.X_DONE))
 	c.settleAll(n)
@@ -132,7 +135,8 @@ func (c *completionQueue) settleAll(n int) {
 	}
 }
 
-// A work request's number tells pair, epoch of that pair, and place.
+// workID returns the id of a work request for the card. It encodes the pair's index, the pair's
+// epoch, and the position of the slot.
 func workID(index int, epoch uint16, place uint32) uint64 {
 	return uint64(index)<<48 | uint64(epoch)<<32 | uint64(place)
 }
@@ -159,8 +163,8 @@ func (c *completionQueue) settle(done *C.struct_x_done) {
 	}
 }
 
-// statusOf maps what the card says of a request that failed. A flush is the pair's affair: see
-// queuePair.cause.
+// statusOf converts the card's status for a failed request. If the card only flushed the request,
+// flushed is true, and the caller uses queuePair.cause as the status.
 func statusOf(wc uint32) (status rdmaio.Status, flushed bool) {
 	switch wc {
 	case C.IBV_WC_REM_INV_REQ_ERR, C.IBV_WC_REM_ACCESS_ERR, C.IBV_WC_REM_OP_ERR:
@@ -168,5 +172,7 @@ func statusOf(wc uint32) (status rdmaio.Status, flushed bool) {
 	case C.IBV_WC_WR_FLUSH_ERR:
 		return rdmaio.Flushed, true
 	}
-	return rdmaio.RetryExceeded, false // among them what cannot happen: the outcome is unknown, which is what this status says
+	// All other statuses, including unexpected ones, leave the outcome unknown. RetryExceeded means
+	// exactly that.
+	return rdmaio.RetryExceeded, false
 }

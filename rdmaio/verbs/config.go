@@ -13,31 +13,32 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Config says which process of which cluster this is, and by which port of which card it speaks.
+// Config identifies this process, its cluster and its peers, and selects the card and the port.
 type Config struct {
-	// Cluster is the cluster's name. Processes of another name are refused.
+	// Cluster is the cluster's name. Processes with another name are refused.
 	Cluster string
-	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes
-	// with another id are refused. Goroutines of the provider call it.
+	// ClusterID, if not nil, returns the cluster's id, or "" while the id is not known. Processes
+	// with another id are refused. Background goroutines call it.
 	ClusterID func() string
 	// Local is this process's id.
 	Local rdmaio.NodeID
-	// Incarnation is above that of every earlier process with this id.
+	// Incarnation must be higher than that of every earlier process with this id.
 	Incarnation uint64
-	// Listen is the address, HOST:PORT, on which peers find this process to exchange queue pair
-	// numbers and keys. No data goes over it.
+	// Listen is the TCP address, as HOST:PORT, on which peers connect to exchange queue pair
+	// numbers and keys. WRITEs and READs do not use it.
 	Listen string
-	// Peers are the Listen addresses of the others; Local may be among them.
+	// Peers has the Listen address of each other process. An entry for Local is ignored.
 	Peers map[rdmaio.NodeID]string
 
-	// Device is the RDMA device, as ibv_devices names it. Empty: the one that has the address of
-	// Listen, else the first one with an active port. See the package comment.
+	// Device is the name of the RDMA device, as ibv_devices prints it. If it is empty, Open chooses
+	// the device that has the address of Listen, or else the first device with an active port.
 	Device string
-	// Port is the device's port, counted from 1. 0: the one that has the address of Listen, else
-	// the first active one.
+	// Port is the device's port, counted from 1. If it is 0, Open chooses the port that has the
+	// address of Listen, or else the first active port.
 	Port int
-	// GIDIndex is the entry of the port's GID table to speak from. 0: the RoCEv2 entry with the
-	// address of Listen, else the first with an IPv4 address, else the first, else entry 0.
+	// GIDIndex is the entry of the port's GID table that packets are sent from. If it is 0, Open
+	// prefers the RoCEv2 entry with the address of Listen, then a RoCEv2 entry with an IPv4
+	// address, then any RoCEv2 entry, and finally entry 0.
 	GIDIndex int
 	// TrafficClass, 0 to 255, is the traffic class of all packets. On RoCEv2 it is 4 × DSCP.
 	TrafficClass int
@@ -45,54 +46,57 @@ type Config struct {
 	// priority.
 	ServiceLevel int
 	// PartitionKey is the InfiniBand partition, with or without its membership bit. The port must
-	// be a full member. 0: the first entry of the port's partition table.
+	// be a full member. 0 means the first entry of the port's partition table.
 	PartitionKey int
 
-	// UnreachableAfter is about how long a request waits for a peer that does not answer until it
-	// completes as RetryExceeded. 0: DefaultUnreachableAfter. Cards wait for 4.096 µs times a power
-	// of two, and up to four times as long as they are told.
+	// UnreachableAfter is roughly how long a request waits for a silent peer before it completes as
+	// RetryExceeded. 0 means DefaultUnreachableAfter. The time is not exact: a card's timeout is
+	// 4.096 µs times a power of two, and a card may wait up to four times as long.
 	UnreachableAfter time.Duration
-	// Batch leaves requests in the process until the pair's completion queue is polled, or until
-	// StagedRequests of them wait: then one call into libibverbs posts to all pairs and polls. For
-	// an owner loop that polls after every round of posts.
+	// Batch makes PostSend only stage a request. The next Poll of the completion queue then posts
+	// the requests of all pairs and polls the card, in one cgo call. A pair's requests are posted
+	// earlier if its buffer is full: see StagedRequests. Use Batch only if the owner loop polls
+	// after every round of posts.
 	Batch bool
-	// AlwaysCycle takes every right away by the slow path (see the package doc), also where the
-	// fast path would do.
+	// AlwaysCycle makes every revocation use the slow path (see the package comment), even if the
+	// fast path would work.
 	AlwaysCycle bool
-	// Notice, if not nil, is told why a peer that runs cannot be reached or served, once for each
-	// reason in a row. It is called by goroutines of the provider and by the owner loop. With the
-	// process's own id it is told which card Open chose, and when that card or its port fails.
+	// Notice, if not nil, receives the reason why a running peer cannot be reached or served. It is
+	// not called again while the reason stays the same. With this process's own id, it reports
+	// which card Open chose, and failures of that card or its port. Background goroutines and the
+	// owner loop call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
-// Defaults and bounds.
+// These constants are the transport's defaults and limits.
 const (
 	DefaultUnreachableAfter = 500 * time.Millisecond
-	// SendQueueDepth is how many requests of one pair may stand unretired.
+	// SendQueueDepth is the number of requests that a pair's send queue holds. An unsignaled
+	// request stays in the queue until a later signaled request completes.
 	SendQueueDepth = 256
-	// StagedRequests is how many requests of one pair wait at most for the next poll, with
-	// Config.Batch.
+	// StagedRequests is the number of requests that a pair can always stage for the next Poll, with
+	// Config.Batch. More fit if they begin and end at 8-byte boundaries.
 	StagedRequests = 32
-	// MaxLocalAllocs bounds how often AllocLocal may be called.
+	// MaxLocalAllocs is the maximum number of successful AllocLocal calls.
 	MaxLocalAllocs = contract.MaxLocalAllocs
-	// MaxRegion is the largest region, in bytes.
+	// MaxRegion is the maximum size of a region, in bytes.
 	MaxRegion = 64 << 30
 
-	// A request that begins or ends within a word is posted as up to three pieces: see
-	// splitAtWords. One piece that is longer than the card takes is more than one.
+	// maxPieces is the most pieces into which splitAtWords divides a request. A piece that exceeds
+	// the card's maximum message size is split further.
 	maxPieces  = 3
-	sendSlots  = SendQueueDepth * maxPieces // of the card's queue, besides the marker of a drain
-	slotRing   = 1024                       // a power of two, above sendSlots
+	sendSlots  = SendQueueDepth * maxPieces // in the card's send queue, not counting the drain marker
+	slotRing   = 1024                       // a power of two that is greater than sendSlots
 	stageSlots = StagedRequests * maxPieces
 
-	maxVisitors = 2 * rdmaio.MaxNodes // exchange connections that are admitted at once
-	retryCount  = 6                   // of at most 7, which to Soft-RoCE means for ever
-	rnrRetries  = 3                   // never 7, which means for ever
+	maxInbound  = 2 * rdmaio.MaxNodes // the most inbound TCP connections that are served at once
+	retryCount  = 6                   // the maximum is 7, but Soft-RoCE would then retry for ever
+	rnrRetries  = 3                   // must not be 7, which means to retry for ever
 	dialPause   = 2 * time.Millisecond
 	maxPause    = 200 * time.Millisecond
 	dialTimeout = 2 * time.Second
-	maxSilence  = 4 * time.Second      // of a peer's system, on an exchange connection
-	askPause    = 5 * time.Millisecond // until a connect that came too early is tried again
+	maxSilence  = 4 * time.Second      // how long sent TCP data may stay unacknowledged
+	askPause    = 5 * time.Millisecond // the pause before asking again after kindNotYet
 )
 
 func checkConfig(cfg *Config) error {
@@ -115,13 +119,16 @@ func checkConfig(cfg *Config) error {
 			return fmt.Errorf("verbs: peer %d at %q: %w: give HOST:PORT", id, address, err)
 		}
 		if other, taken := at[address]; taken {
-			return fmt.Errorf("verbs: peers %d and %d have the same address %s: each process needs its own", min(id, other), max(id, other), address)
+			return fmt.Errorf("verbs: peers %d and %d have the same address %s: each process needs its own",
+				min(id, other), max(id, other), address)
 		}
-		at[address], peers[id] = id, address
+		at[address] = id
+		peers[id] = address
 	}
 	cfg.Peers = peers
 	if cfg.Port < 0 || cfg.Port > 255 || cfg.GIDIndex < 0 || cfg.GIDIndex > 0xffff {
-		return fmt.Errorf("verbs: port %d, GID index %d: ports are 1 to 255 and indices up to 65535, 0 chooses", cfg.Port, cfg.GIDIndex)
+		return fmt.Errorf("verbs: port %d, GID index %d: ports are 1 to 255 and indices up to 65535, 0 chooses",
+			cfg.Port, cfg.GIDIndex)
 	}
 	switch {
 	case cfg.TrafficClass < 0 || cfg.TrafficClass > 255:
@@ -139,10 +146,10 @@ func checkConfig(cfg *Config) error {
 	return nil
 }
 
-// timeoutCode is the queue pair's timeout field, 4.096 µs times 2 to its power, with which a
-// request that nobody answers ends after the given time at the latest: the first try and retryCount
-// more.
+// timeoutCode returns the value for a queue pair's timeout field. With the value n, the card waits
+// 4.096 µs × 2^n for each try. n is chosen so that the first try and retryCount retries together
+// take at most the given time.
 func timeoutCode(unreachable time.Duration) uint8 {
 	tries := uint64(unreachable) / (retryCount + 1) / 4096
-	return uint8(min(max(bits.Len64(tries)-1, 1), 31)) // 0 would wait for ever
+	return uint8(min(max(bits.Len64(tries)-1, 1), 31)) // 0 would mean no timeout
 }

@@ -11,22 +11,23 @@ import (
 	"exchange/testnet"
 )
 
-// slowness is that of emulated processors: see rdmaiotest.Fabric.
+// slowness is the value for rdmaiotest.Fabric.Slowness. The default suits emulated processors.
 var slowness = 5
 
-// patient is how long requests of the tests wait for a peer: emulated processors may stand still
-// for long.
-const patient = 20 * time.Second
+// testTimeout is how long requests wait for a peer in tests. It is long because an emulated
+// processor may pause for a long time.
+const testTimeout = 20 * time.Second
 
-// The suite runs on several providers of this process, by each of the ways that a configuration
-// chooses.
+// The contract suite runs on several Providers in this process: with the default settings, with
+// AlwaysCycle, and with Batch.
 
 func TestContract(t *testing.T) { runContract(t, func(*Config) {}) }
 
-// TestContractBySlowPath takes every right away by ERROR, RESET and a new exchange.
+// TestContractBySlowPath runs the suite with every revocation on the slow path, which closes the
+// gate.
 func TestContractBySlowPath(t *testing.T) { runContract(t, func(c *Config) { c.AlwaysCycle = true }) }
 
-// TestContractInBatches leaves posting to the polls.
+// TestContractInBatches runs the suite with Config.Batch, so that Poll posts the requests.
 func TestContractInBatches(t *testing.T) { runContract(t, func(c *Config) { c.Batch = true }) }
 
 func runContract(t *testing.T, choose func(*Config)) {
@@ -37,7 +38,7 @@ func newFabric(t testing.TB, choose func(*Config)) *rdmaiotest.Fabric {
 	addresses := freeAddresses(t, 3)
 	return &rdmaiotest.Fabric{
 		Start: func(t testing.TB, id rdmaio.NodeID, incarnation uint64) rdmaio.Provider {
-			cfg := Config{Cluster: t.Name(), Local: id, Incarnation: incarnation, Listen: addresses[id], Peers: addresses, UnreachableAfter: patient}
+			cfg := Config{Cluster: t.Name(), Local: id, Incarnation: incarnation, Listen: addresses[id], Peers: addresses, UnreachableAfter: testTimeout}
 			choose(&cfg)
 			p, err := Open(cfg)
 			if err != nil {
@@ -56,7 +57,7 @@ func newFabric(t testing.TB, choose func(*Config)) *rdmaiotest.Fabric {
 	}
 }
 
-// freeAddresses are addresses of this host for processes 1 to count.
+// freeAddresses returns unused loopback addresses for the processes 1 to count.
 func freeAddresses(t testing.TB, count rdmaio.NodeID) map[rdmaio.NodeID]string {
 	t.Helper()
 	addresses := map[rdmaio.NodeID]string{}

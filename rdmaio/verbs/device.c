@@ -38,7 +38,8 @@ static int open_port(struct x_port *p, int port, int gid_index)
 		return fail(p, "query the device", error);
 	if ((error = ibv_query_port(p->context, port, &attr)))
 		return fail(p, "query the port", error);
-	// The port may have gone down since it was chosen, and this context has no event for that.
+	// The port may have gone down since it was chosen. This context was not open then, so it gets
+	// no event for that.
 	if (attr.state != IBV_PORT_ACTIVE)
 		return fail(p, "use the port", ENETDOWN);
 	p->port = port;
@@ -103,7 +104,8 @@ struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *er
 {
 	struct ibv_qp_init_attr attr = {
 		.send_cq = cq, .recv_cq = cq, .qp_type = IBV_QPT_RC, .sq_sig_all = 0,
-		.cap = {.max_send_wr = slots, .max_recv_wr = 1, .max_send_sge = 1, .max_recv_sge = 1, .max_inline_data = slots > 1 ? X_INLINE : 0},
+		.cap = {.max_send_wr = slots, .max_recv_wr = 1, .max_send_sge = 1, .max_recv_sge = 1,
+				.max_inline_data = slots > 1 ? X_INLINE : 0},
 	};
 	struct ibv_qp *qp = ibv_create_qp(pd, &attr);
 	*error = qp ? 0 : errno;
@@ -118,7 +120,8 @@ int x_to_init(struct ibv_qp *qp, const struct x_port *p, int access)
 	return ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_ACCESS_FLAGS);
 }
 
-int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr)
+int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn,
+		int access, int timeout, int retries, int rnr)
 {
 	struct ibv_qp_attr attr = {
 		.qp_state = IBV_QPS_RTR,
@@ -226,7 +229,8 @@ int x_write_both(struct ibv_cq *cq, const struct x_plain *plain)
 
 	for (int i = 0; i < 2; i++) {
 		struct ibv_sge sge = {.addr = plain->local, .length = plain->length, .lkey = plain->lkey};
-		struct ibv_send_wr wr = {.sg_list = &sge, .num_sge = 1, .opcode = IBV_WR_RDMA_WRITE, .send_flags = IBV_SEND_SIGNALED}, *bad;
+		struct ibv_send_wr wr = {.sg_list = &sge, .num_sge = 1, .opcode = IBV_WR_RDMA_WRITE,
+				.send_flags = IBV_SEND_SIGNALED}, *bad;
 		if (plain->length <= X_INLINE)
 			wr.send_flags |= IBV_SEND_INLINE;
 		wr.wr.rdma.remote_addr = plain->remote[i];

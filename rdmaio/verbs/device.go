@@ -22,20 +22,20 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// softVendor is what Soft-RoCE, which is a part of the kernel and no card, says of itself.
+// softVendor is the vendor id of Soft-RoCE, the kernel's software implementation of RoCE.
 const softVendor = 0xffffff
 
-// port is an opened device and the port of it that we speak from.
+// port is an open RDMA device, together with the port that this process uses.
 type port struct {
 	c      *C.struct_x_port
 	name   string // such as "mlx5_0 port 1"
 	reason string // why this port was chosen
-	soft   bool   // the kernel's Soft-RoCE: see quiesce
-	// longest is the longest message of the port, in bytes, and whole words.
+	soft   bool   // the device is Soft-RoCE, which needs quiesce
+	// longest is the port's maximum message size in bytes, rounded down to whole 8-byte words.
 	longest int
 }
 
-// openPort opens the port that the configuration and the process's own address choose.
+// openPort chooses a port by the configuration and the process's own address, and opens it.
 func openPort(cfg *Config, own ownAddress) (*port, error) {
 	p, err := openChosenPort(cfg, own)
 	if err != nil {
@@ -77,7 +77,7 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 		return nil, fmt.Errorf("%s: %w", p.name, err)
 	}
 	p.soft = p.c.vendor == softVendor
-	const most = 1 << 30 // lengths of a request have 32 bits
+	const most = 1 << 30 // the length of a work request must fit into 32 bits
 	p.longest = int(min(uint64(p.c.longest), most)) &^ 7
 	if p.longest == 0 {
 		p.longest = most
@@ -85,7 +85,7 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 	return p, nil
 }
 
-// configure checks a GID index that the configuration gives, and sets the partition and priorities.
+// configure checks the configured GID index, if any, and sets the partition and the priorities.
 func (p *port) configure(cfg *Config) error {
 	if cfg.GIDIndex != 0 && p.gid() == (gid{}) {
 		return fmt.Errorf("the GID index %d names an empty entry", cfg.GIDIndex)
@@ -94,7 +94,7 @@ func (p *port) configure(cfg *Config) error {
 	if cfg.PartitionKey == 0 {
 		return nil
 	}
-	// Limited members of a partition cannot reach each other, so only a full membership will do.
+	// Limited members of a partition cannot reach each other, so the port must be a full member.
 	const fullMember = 0x8000
 	key := cfg.PartitionKey | fullMember
 	p.c.pkey_index = C.x_find_partition(p.c, C.uint16_t(key))
@@ -104,13 +104,15 @@ func (p *port) configure(cfg *Config) error {
 	return nil
 }
 
-// Probe tells whether the system has a device that a provider could open by default.
+// Probe returns nil if the system has an RDMA device that can be opened with the default settings.
+// Otherwise its error says what to do.
 func Probe() error {
 	switch n := int(C.x_devices()); {
 	case n < 0:
 		return fmt.Errorf("verbs: list RDMA devices: %w: is the module ib_uverbs loaded?", syscall.Errno(-n))
 	case n == 0:
-		return errors.New("verbs: no RDMA device: install a card, or add Soft-RoCE with `rdma link add rxe0 type rxe netdev DEVICE`")
+		return errors.New("verbs: no RDMA device: install a card, " +
+			"or add Soft-RoCE with `rdma link add rxe0 type rxe netdev DEVICE`")
 	}
 	p, err := openPort(&Config{}, ownAddress{})
 	if err == nil {
@@ -135,7 +137,7 @@ func (p *port) describe() string {
 	return fmt.Sprintf("%s GID %d (%s, %s)", p.name, int(p.c.gid_index), layer, gidText(p.gid()))
 }
 
-// gidText shows a GID as an IP address, which on RoCE it is.
+// gidText formats a GID as an IP address. On RoCE, a GID is an IP address.
 func gidText(g gid) string { return netip.AddrFrom16(g).Unmap().String() }
 
 func (p *port) gid() (g gid) {
@@ -145,14 +147,14 @@ func (p *port) gid() (g gid) {
 	return g
 }
 
-// end is our address, for a queue pair of ours.
+// end returns the endpoint that a peer needs to connect to a queue pair on this port.
 func (p *port) end(qpn, psn uint32) endpoint {
 	e := endpoint{qpn: qpn, psn: psn, lid: uint16(p.c.lid), mtu: uint8(p.c.mtu), reads: uint8(p.c.reads)}
 	e.gid, e.needsGRH = p.gid(), p.c.needs_grh != 0
 	return e
 }
 
-// rcPair is a queue pair of the card, of the type reliable connection.
+// rcPair is one of the card's queue pairs, of the type RC (reliable connection).
 type rcPair struct {
 	c    *C.struct_ibv_qp
 	port *port
@@ -186,7 +188,8 @@ func (q *rcPair) destroy() error {
 	return nil
 }
 
-// number is the queue pair's number; 0, which no such pair has, if it could not be made again.
+// number returns the card's number for the queue pair. It returns 0, which is not a valid number,
+// if the queue pair was destroyed and could not be created again.
 func (q *rcPair) number() uint32 {
 	if q.c == nil {
 		return 0
@@ -221,10 +224,12 @@ func (q *rcPair) toInit(a rdmaio.Access) error {
 	return result("queue pair to INIT", C.x_to_init(q.c, q.port.c, accessFlags(a)))
 }
 
-// toReady takes the pair from INIT to RTS.
+// toReady connects the queue pair to the remote endpoint, and moves it from INIT through RTR to
+// RTS.
 func (q *rcPair) toReady(remote endpoint, psn uint32, a rdmaio.Access, timeout uint8) error {
 	r := C.struct_x_end{
-		qpn: C.uint32_t(remote.qpn), psn: C.uint32_t(remote.psn), lid: C.uint16_t(remote.lid), mtu: C.int(remote.mtu), reads: C.int(remote.reads),
+		qpn: C.uint32_t(remote.qpn), psn: C.uint32_t(remote.psn), lid: C.uint16_t(remote.lid),
+		mtu: C.int(remote.mtu), reads: C.int(remote.reads),
 	}
 	for i, b := range remote.gid {
 		r.gid[i] = C.uint8_t(b)
@@ -247,50 +252,52 @@ func (q *rcPair) setAccess(a rdmaio.Access) error {
 	return result("access flags", C.x_set_access(q.c, accessFlags(a)))
 }
 
-// piece is memory that this provider gave out, known to the card in every protection domain.
+// block is a region or local memory. It is registered with the card in every protection domain.
 //
-// It is shared, anonymous memory, so that no fork ever moves it away from the card by copy on
-// write.
-type piece struct {
-	mem  []byte // whole pages
+// The memory is a shared anonymous mapping. With a private mapping, copy-on-write after a fork
+// could give the process other pages than those that the card uses.
+type block struct {
+	mem  []byte // rounded up to whole pages
 	size int
 	mrs  [rdmaio.MaxPDs]*C.struct_ibv_mr
 }
 
-func newPiece(size int) (*piece, error) {
+func newBlock(size int) (*block, error) {
 	page := unix.Getpagesize()
-	mem, err := unix.Mmap(-1, 0, (size+page-1)/page*page, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
+	mem, err := unix.Mmap(-1, 0, (size+page-1)/page*page, unix.PROT_READ|unix.PROT_WRITE,
+		unix.MAP_SHARED|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
 	if err != nil {
 		return nil, fmt.Errorf("%w: free some memory or allocate less", err)
 	}
-	return &piece{mem: mem, size: size}, nil
+	return &block{mem: mem, size: size}, nil
 }
 
-// register makes the piece known in a protection domain; reachable by peers only if it is that
-// domain's region.
-func (r *piece) register(pd rdmaio.PD, domain *C.struct_ibv_pd, reachable bool) error {
+// register registers the block with the card in a protection domain. reachable allows access by
+// peers, and must be true only for that domain's own region.
+func (r *block) register(pd rdmaio.PD, domain *C.struct_ibv_pd, reachable bool) error {
 	access := C.int(C.IBV_ACCESS_LOCAL_WRITE)
 	if reachable {
 		access |= C.IBV_ACCESS_REMOTE_READ | C.IBV_ACCESS_REMOTE_WRITE
 	}
 	mr, err := C.x_register(domain, C.uint64_t(r.address()), C.uint64_t(r.size), access)
 	if mr == nil {
-		return fmt.Errorf("pin %d bytes for the card: %w: raise the limit of locked memory (ulimit -l) or register less", r.size, err)
+		return fmt.Errorf("pin %d bytes for the card: %w: raise the limit of locked memory (ulimit -l) or register less",
+			r.size, err)
 	}
 	r.mrs[pd] = mr
 	return nil
 }
 
-func (r *piece) address() uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(r.mem)))) }
+func (r *block) address() uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(r.mem)))) }
 
-func (r *piece) unregister(pd rdmaio.PD) {
+func (r *block) unregister(pd rdmaio.PD) {
 	if r.mrs[pd] != nil {
 		C.ibv_dereg_mr(r.mrs[pd])
 		r.mrs[pd] = nil
 	}
 }
 
-func (r *piece) free() {
+func (r *block) free() {
 	for pd := range r.mrs {
 		r.unregister(rdmaio.PD(pd))
 	}
@@ -300,4 +307,4 @@ func (r *piece) free() {
 	}
 }
 
-func (r *piece) holds(b []byte) bool { return r.mem != nil && contract.Inside(b, r.mem[:r.size]) }
+func (r *block) holds(b []byte) bool { return r.mem != nil && contract.Inside(b, r.mem[:r.size]) }

@@ -1,5 +1,6 @@
-// The provider's hold on libibverbs. Every call into it that Go makes is one of these; Go hands over numbers and memory that C
-// allocated, never memory of its own.
+// These functions wrap libibverbs for the Go code. They combine several calls into one cgo call, or
+// replace macros and inline functions. Structures that outlive a call are allocated in C, so C
+// never keeps a pointer to Go memory.
 #ifndef EXCHANGE_VERBS_DEVICE_H
 #define EXCHANGE_VERBS_DEVICE_H
 
@@ -8,7 +9,7 @@
 
 enum { X_STAGE = 96, X_INLINE = 64, X_DONE = 64 };
 
-// x_port is an opened device with the port and the address to speak from.
+// x_port is an open device, with the port and the source address to use.
 struct x_port {
 	struct ibv_context *context;
 	uint32_t vendor;
@@ -16,13 +17,13 @@ struct x_port {
 	int needs_grh; // every packet to or from the port needs a global route header, which carries the GIDs
 	int pkey_index, traffic_class, service_level; // Go sets these after x_open
 	int mtu, max_cqe, max_wr;
-	int reads; // READs of a peer that a queue pair answers at a time
-	int initiates; // and those that it asks for
-	uint64_t longest; // message, in bytes
+	int reads; // how many of a peer's READs a queue pair can serve at once
+	int initiates; // how many READs a queue pair can have in flight
+	uint64_t longest; // the maximum message size, in bytes
 	uint16_t lid;
 	uint8_t gid[16];
 	int error; // errno of the call that failed
-	const char *failed; // and which it was
+	const char *failed; // a description of that call
 };
 
 // These wrap macros and inline functions of libibverbs. Each returns 0 or an errno.
@@ -33,7 +34,7 @@ int x_query_gid(struct ibv_context *context, int port, int index, struct ibv_gid
 int x_open(struct x_port *p, const char *name, int port, int gid_index);
 // x_find_partition returns the index of the key in the port's partition table, or -1.
 int x_find_partition(const struct x_port *p, uint16_t key);
-int x_devices(void); // how many devices there are, or -errno
+int x_devices(void); // returns the number of devices, or -errno
 
 struct x_end {
 	uint32_t qpn, psn;
@@ -42,10 +43,12 @@ struct x_end {
 	int mtu, reads, needs_grh;
 };
 
-// The steps of a queue pair's life. Each returns 0 or an errno.
+// These functions create a queue pair and change its state. x_create returns NULL and sets *error
+// if it fails. The others return 0 or an errno.
 struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *error);
 int x_to_init(struct ibv_qp *qp, const struct x_port *p, int access);
-int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn, int access, int timeout, int retries, int rnr);
+int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *remote, uint32_t psn,
+		int access, int timeout, int retries, int rnr);
 int x_to_error(struct ibv_qp *qp);
 int x_to_reset(struct ibv_qp *qp);
 int x_set_access(struct ibv_qp *qp, int access);
@@ -55,19 +58,20 @@ struct x_post {
 	uint64_t wr_id, remote, local;
 	uint32_t rkey, lkey, length;
 	uint16_t opcode, flags;
-	uint8_t data[X_INLINE]; // what an inline WRITE carries
+	uint8_t data[X_INLINE]; // the data of an inline WRITE
 };
 
-// x_lane is a queue pair's waiting room: the staged requests are the next to be posted.
+// x_lane buffers the work requests of one queue pair until x_flush posts them.
 struct x_lane {
 	struct ibv_qp *qp;
 	uint32_t staged;
-	uint32_t refused; // of those, how many the last flush could not post
-	int error; // and why
+	uint32_t refused; // how many staged requests the last flush could not post
+	int error; // the errno of that flush
 	struct x_post posts[X_STAGE];
 };
 
-// x_mark posts an empty WRITE that completes; in ERROR it is flushed behind everything before it.
+// x_mark posts an empty signaled WRITE as a marker. In the state ERROR, the card flushes it after
+// all earlier requests.
 int x_mark(struct ibv_qp *qp, uint64_t wr_id);
 
 struct x_done {
@@ -75,9 +79,10 @@ struct x_done {
 	uint32_t status, vendor;
 };
 
-// x_flush posts what is staged and empties the lane.
+// x_flush posts the staged requests and empties the lane.
 void x_flush(struct x_lane *lane);
-// x_round flushes the lanes and polls: the one call that a proposal to all peers costs.
+// x_round flushes the lanes and polls the completion queue, so that a proposal to all peers costs
+// one cgo call. It returns the number of completions, or a negative value after an error.
 int x_round(struct x_lane **lanes, int count, struct ibv_cq *cq, struct x_done *done, int room);
 
 // x_plain is a WRITE of the same bytes to each of two peers.
@@ -87,15 +92,17 @@ struct x_plain {
 	uint32_t rkey[2], lkey, length;
 };
 
-// x_write_both posts both and polls until both are complete, which must be all that is under way on the queue. Returns an errno, or the
-// first bad completion's status, negative.
+// x_write_both posts both WRITEs and polls until both have completed. No other request may be in
+// flight on the queue. It returns 0, an errno, or the negated status of the first failed
+// completion.
 int x_write_both(struct ibv_cq *cq, const struct x_plain *plain);
 
-// x_register makes memory known to the card, or returns NULL and sets errno.
+// x_register registers memory with the card. If that fails, it returns NULL and sets errno.
 struct ibv_mr *x_register(struct ibv_pd *pd, uint64_t address, uint64_t size, int access);
 
-// x_event takes one asynchronous event of the device; returns its type, or -errno: -EAGAIN if there is none.
-// It sets port to the port that went down or became active, and to 0 for all other events.
+// x_event reads one asynchronous event of the device, and returns its type or -errno. It returns
+// -EAGAIN if there is no event. It sets port to the port that went down or became active, and to 0
+// for all other events.
 int x_event(struct ibv_context *context, int *port);
 
 #endif

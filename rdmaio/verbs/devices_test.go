@@ -13,9 +13,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestTwoDevices needs the guests of guest/two-guests.sh. There rxe0 comes first and leads nowhere,
-// and rxe1 has the guest's address. The test must run before TestLossOfPower ends the second guest,
-// so the name of this file sorts before process_test.go.
+// TestTwoDevices needs the virtual machines of guest/two-guests.sh. In them, the first device rxe0
+// cannot reach the other machine, and rxe1 has the machine's address. The test must run before
+// TestLossOfPower powers off the second machine, so this file's name sorts before process_test.go.
 func TestTwoDevices(t *testing.T) {
 	if os.Getenv(stageVariable) == "" {
 		t.Skip("the test needs two guests: guest/two-guests.sh runs it")

@@ -10,7 +10,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// SetPeer adds a peer or changes its address: see rdmaio.Directory.
+// SetPeer adds a peer or changes its address. It implements rdmaio.Directory.
 func (p *Provider) SetPeer(id rdmaio.NodeID, address string) error {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		return fmt.Errorf("verbs: peer %d at %q: %w: give HOST:PORT", id, address, err)
@@ -22,14 +22,16 @@ func (p *Provider) SetPeer(id rdmaio.NodeID, address string) error {
 	return nil
 }
 
-// RemovePeer forgets a peer: see rdmaio.Directory.
+// RemovePeer fails the pairs to a peer, and refuses its new connections. It implements
+// rdmaio.Directory.
 func (p *Provider) RemovePeer(id rdmaio.NodeID) {
 	if id <= rdmaio.MaxNodes && p.peers[id] != nil && !p.closing.Load() {
 		p.readdress(p.peers[id], "")
 	}
 }
 
-// readdress ends the caller and the pairs of a peer's earlier address, and starts a new caller.
+// readdress sets a peer's address, where "" removes the peer. If the address has changed, it stops
+// the peer's caller goroutine, fails the ready pairs, and starts a caller for the new address.
 func (p *Provider) readdress(r *peer, address string) {
 	if r.listed() == address {
 		return
@@ -40,7 +42,7 @@ func (p *Provider) readdress(r *peer, address string) {
 	}
 	for _, q := range p.byIndex {
 		if q != nil && q.peer == r && q.state == rdmaio.StateReady {
-			q.cut(rdmaio.RetryExceeded)
+			q.abort(rdmaio.RetryExceeded)
 		}
 	}
 	if address != "" {
@@ -50,7 +52,7 @@ func (p *Provider) readdress(r *peer, address string) {
 	}
 }
 
-// listed is the peer's address; empty: it is no peer at present.
+// listed returns the peer's configured address, or "" if it is not in the list of peers.
 func (r *peer) listed() string {
 	if address := r.address.Load(); address != nil {
 		return *address

@@ -1,88 +1,94 @@
-// Package verbs is a provider for RDMA cards, through libibverbs: InfiniBand, RoCEv2, and the
-// kernel's Soft-RoCE where there is no card. It is built with the tag verbs, on Linux, with cgo. In
-// other builds Open returns an error that says so.
+// Package verbs is a transport for RDMA cards, through libibverbs. It supports InfiniBand, RoCEv2,
+// and the kernel's Soft-RoCE on hosts without a card. It needs the build tag verbs, Linux and cgo.
+// In other builds, Open returns an error that says so.
 //
 // # The choice of the card
 //
-// Open takes the port that has the IP address of Config.Listen: on RoCE the port with that address
-// in its GID table, and on InfiniBand the port below the IPoIB interface with that address. Open
-// fails if that port is down. If no port has the address, or it is a loopback or wildcard address,
-// Open takes the first active port. Config.Device and Config.Port limit the ports that Open looks
-// at, and Config.GIDIndex replaces its choice of the GID. Config.Notice receives the result.
+// Open chooses the port that has the IP address of Config.Listen. On RoCE, that is the port with
+// the address in its GID table. On InfiniBand, it is the port of the IPoIB interface with the
+// address. Open fails if that port is down. If no port has the address, or it is a loopback or
+// wildcard address, Open chooses the first active port. Config.Device and Config.Port limit the
+// ports that Open considers, and Config.GIDIndex overrides its choice of the GID. Config.Notice
+// receives the result.
 //
 // The package has been tested on Soft-RoCE and on a fake card, and never on a real card.
 //
 // # Two connections for each pair
 //
-// A refused request stops both ends of a reliable connection. So each pair has two connections: our
-// requests leave by the outgoing one (called way in the code), and the peer's requests arrive by
-// the incoming one (called gate). ModifyAccess sets the access flags of the gate, which never
-// sends. So a refusal stops only the refused direction, and Reset restores it: the way goes through
-// ERROR, is drained, goes through RESET and INIT, and asks the peer's host to open its gate again.
-// Goroutines answer such requests, not the owner loop. So a busy owner delays nobody, and a stopped
-// one only peers that need a new connection.
+// On a card, a refused request stops both ends of a reliable connection. So each rdmaio.QueuePair
+// uses two of the card's queue pairs, and a refusal stops only one direction. The outgoing queue
+// pair sends this process's requests. The incoming queue pair, called the gate, receives the peer's
+// requests and never sends any. ModifyAccess sets the gate's access flags.
 //
-// Each rdmaio.PD is a protection domain of the card, with one region that peers can access. Other
-// memory that the provider allocates is registered in all domains, but for local use only.
+// Reset moves the outgoing queue pair to ERROR, drains it, and moves it through RESET to INIT. It
+// then asks the peer over TCP to connect its gate again. The peer answers in a background
+// goroutine, not in its owner loop. So a busy owner delays no peer, and a stopped owner delays only
+// the peers that need a new connection.
+//
+// Each rdmaio.PD is a protection domain of the card, with one region that peers can access. All
+// memory that the transport allocates is also registered in the other domains, but only for local
+// use.
 //
 // # Fencing
 //
-// A revocation changes the gate's flags in RTS (fast path). Where the card refuses that, and with
-// Config.AlwaysCycle, the gate goes to ERROR and RESET (slow path) and is connected again when the
-// peer asks. If that fails too, the queue pair is destroyed; if even that fails, the result is
-// ErrNotFenced. When a card has confirmed the command, nothing more of the revoked writer is
-// written. Soft-RoCE confirms while another CPU may still be copying a packet, so the provider then
-// runs on every CPU once: see quiesce. This needs a kernel that is not preempted within its own
-// code (PREEMPT_NONE or PREEMPT_VOLUNTARY, the defaults of distributions). Open checks that, and
-// fails on any other kernel.
+// A revocation normally changes the gate's flags while the gate stays in RTS (the fast path). If
+// the card refuses that, or with Config.AlwaysCycle, the gate is closed: it goes to ERROR and RESET
+// (the slow path). It is connected again when the peer asks. If the slow path fails too, the gate's
+// queue pair is destroyed. If even that fails, the result is ErrNotFenced.
 //
-// The flags do not distinguish grants: a request that the card sends again after a lost packet
-// would be accepted under the next grant. So when RemoteWrite is granted again on a connection on
-// which it was revoked, the gate is first closed, as by the slow path.
+// Once a card has confirmed the change, it writes no more data from that peer. But Soft-RoCE
+// confirms the change while another CPU may still be copying a packet. So the transport then runs
+// once on every CPU: see quiesce. This needs a kernel that is not preempted within its own code
+// (PREEMPT_NONE or PREEMPT_VOLUNTARY, the defaults of distributions). With Soft-RoCE, Open fails on
+// any other kernel.
 //
-// The peer is notified that its gate was closed: its outstanding requests, or its next one,
-// complete with RemoteAccessError, as by the fast path. There is one difference: a peer that got
-// the permission again before it posted anything sees one refusal and needs one Reset. While the
-// notification cannot be delivered, such a request ends with RetryExceeded.
+// The flags do not distinguish grants. If the card retransmits an old request after a lost packet,
+// that request would be accepted under the next grant. So before RemoteWrite is granted again on a
+// connection on which it was revoked, the gate is closed, as in the slow path.
+//
+// When a gate is closed, the peer is notified over TCP. Its oldest outstanding request, or else its
+// next request, then completes with RemoteAccessError, as after the fast path. There is one
+// difference: a peer that got the permission back before it posted anything still sees one refusal,
+// and needs one Reset. If the notification cannot be delivered, the request ends with
+// RetryExceeded.
 //
 // # Death
 //
-// Processes exchange queue pair numbers, keys and addresses over TCP at Config.Listen. rdma_cm is
-// not used. A broken TCP connection alone proves nothing. PeerDown is reported when the peer's
-// system then answers that nobody listens any more at the address of that incarnation, or when a
-// newer incarnation has appeared. Before that the gates are closed, and an incarnation that was
-// reported dead is never accepted again. So even a wrong answer from the network does no harm. A
-// host without power answers nothing: there is no event, and requests to it end with RetryExceeded
-// after Config.UnreachableAfter.
+// Processes exchange queue pair numbers, keys and addresses over TCP, at Config.Listen. rdma_cm is
+// not used. A broken TCP connection alone does not prove a death. PeerDown is reported when the
+// peer's host then refuses a connection to the address where that incarnation was listening, or
+// when a newer incarnation appears. The gates are closed before PeerDown, and an incarnation that
+// was reported dead is never accepted again. So even a false report cannot let that process write.
+// A host without power does not answer at all. In that case there is no event, and requests to the
+// host end with RetryExceeded after Config.UnreachableAfter.
 //
-// So an address must belong to the process itself. With a forwarder that answers for the process,
-// dead or alive, this detection does not work.
+// This detection needs the address to belong to the process itself. It does not work through a
+// proxy that still accepts connections after the process has died.
 //
-// The TCP exchange is neither encrypted nor authenticated beyond names, and neither is RDMA. Use a
-// network that belongs to the cluster alone.
+// The TCP exchange and RDMA are not encrypted, and only names and ids are checked. Use a network
+// that only the cluster can reach.
 //
 // # Weaker guarantees, and why they are safe
 //
-//   - Success means that the peer's card has the WRITE, and that every READ on that pair and every
-//     later WRITE comes after it. The peer's processor sees it one bus transfer later. No decision
-//     depends on what an owner has not seen yet.
-//   - libibverbs does not specify the order in which the bytes of separate WRITEs become visible to
-//     a process that polls memory; ibv_query_qp_data_in_order is about the bytes of one WRITE.
-//     Cards keep the order of posting, but nothing depends on that alone: see the memory model of
-//     rdmaio.
-//   - A request that begins or ends inside a word is posted as up to three pieces, so that no
-//     aligned word is torn, whatever units the card copies. When it fails, one of the pieces may
-//     have been written, as the contract says of every failure.
-//   - With Config.Batch a request is started by the next Poll of its completion queue, not by
-//     PostSend. WRITEs that are posted without a later Poll are never sent.
+//   - Success means that the peer's card has received the WRITE, and that all later READs and
+//     WRITEs of the pair come after it. The peer's processor sees the data one bus transfer later.
+//     No decision depends on data that an owner has not seen yet.
+//   - libibverbs does not specify the order in which separate WRITEs become visible to a process
+//     that polls memory. (ibv_query_qp_data_in_order is about the bytes of one WRITE.) Cards keep
+//     the order of posting, but no code depends on that alone: see the memory model of rdmaio.
+//   - A request that begins or ends inside an 8-byte word is posted as up to three pieces. So no
+//     aligned word is torn, whatever units the card copies. If the request fails, some of its
+//     pieces may have been written, which the contract allows after any failure.
+//   - With Config.Batch, a request is started by the next Poll of its completion queue, not by
+//     PostSend. Without a later Poll, a posted WRITE may never be sent.
 //
 // # Terms
 //
-//	way      the connection by which our requests leave
-//	gate     the connection by which one peer accesses one of our regions
-//	host     answers peers that connect over TCP, and opens gates
-//	caller   connects to one peer's host, asks for gates, and notices its death
-//	piece    memory that the provider allocated, or a part of a request
-//	lane     requests of one pair that wait to be posted in one call
-//	cut      to stop a connection so that nothing more passes it
+//	gate     the card's queue pair through which one peer accesses one region of this process
+//	inbound  a TCP connection from a peer, on which the peer asks for gates
+//	caller   the goroutine that connects to one peer over TCP, asks for gates, and detects its death
+//	block    memory that the transport has allocated and registered with the card
+//	piece    a part of a request that is posted to the card as one work request
+//	lane     the buffer for a pair's work requests that will be posted in one call
+//	staged   waiting in a lane
 package verbs

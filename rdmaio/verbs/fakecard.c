@@ -1,8 +1,15 @@
 //go:build verbs && fakecard
 
-// A card for tests: with the tags verbs and fakecard these functions take the place of libibverbs, and its devices are this process. It keeps what the
-// documentation of libibverbs and the InfiniBand specification promise, and where they leave a choice it takes the one that is worse for the caller: an
-// unfenced WRITE overtakes the READ before it, messages are short, and a queue pair asks for fewer READs than it answers. What no caller may do ends the test.
+// This is a fake card for tests. With the tags verbs and fakecard, these functions replace
+// libibverbs, and all devices exist inside this process. The card keeps the promises of the
+// libibverbs documentation and the InfiniBand specification. Where those leave a choice, it makes
+// the choice that is hardest for the caller:
+//
+//   - A WRITE without IBV_SEND_FENCE overtakes the READ before it.
+//   - The maximum message size is small.
+//   - A queue pair can have fewer READs in flight than it can serve.
+//
+// A misuse of the API, such as an overflow of a completion queue, aborts the test.
 #include <errno.h>
 #include <infiniband/verbs.h>
 #include <pthread.h>
@@ -21,7 +28,7 @@ struct work {
 	struct ibv_send_wr wr;
 	struct ibv_sge sge;
 	uint8_t data[INLINE];
-	int placed; // before its turn
+	int placed; // this WRITE has already been executed, ahead of an earlier READ
 	double deadline;
 	struct work *next;
 };
@@ -30,7 +37,7 @@ struct pair {
 	struct ibv_qp qp;
 	int access, room, waiting;
 	uint32_t peer, sends_from, takes_from;
-	double patience;
+	double timeout;
 	struct fakecard_path path;
 	struct work *first, **last;
 	struct pair *next;
@@ -53,10 +60,10 @@ static pthread_once_t once = PTHREAD_ONCE_INIT;
 static struct pair *pairs;
 static struct memory *memories;
 static uint32_t numbers = 100;
-static int held;         // nothing that was posted is sent
-static int refused = -1; // the number of the request, in the next list, that is not taken
+static int held; // if set, posted requests are not executed
+static int refused = -1; // how many more requests are accepted before one is refused, or -1
 
-static int stuck;        // no queue pair can be reset or destroyed
+static int stuck; // if set, no queue pair can be reset or destroyed
 
 void fakecard_stick(int on) { pthread_mutex_lock(&lock); stuck = on; pthread_mutex_unlock(&lock); }
 void fakecard_hold(int on) { pthread_mutex_lock(&lock); held = on; pthread_mutex_unlock(&lock); }
@@ -114,7 +121,7 @@ static void fail(struct pair *p)
 	}
 }
 
-// copy moves aligned words by one store each.
+// copy copies n bytes, and writes each aligned 8-byte word with one store.
 static void copy(uint8_t *to, const uint8_t *from, size_t n)
 {
 	for (; n && (uintptr_t)to % 8; n--)
@@ -130,7 +137,8 @@ static void copy(uint8_t *to, const uint8_t *from, size_t n)
 
 enum { UNANSWERED = -1 };
 
-// carry_out does a request at the other end.
+// carry_out executes a request on the peer's memory. It returns the completion status, or
+// UNANSWERED if the peer cannot be reached.
 static int carry_out(struct pair *p, struct work *w)
 {
 	struct pair *peer = pairs;
@@ -140,7 +148,8 @@ static int carry_out(struct pair *p, struct work *w)
 
 	while (peer && peer->qp.qp_num != p->peer)
 		peer = peer->next;
-	if (!peer || peer->peer != p->qp.qp_num || peer->takes_from != p->sends_from || (peer->qp.state != IBV_QPS_RTR && peer->qp.state != IBV_QPS_RTS))
+	if (!peer || peer->peer != p->qp.qp_num || peer->takes_from != p->sends_from ||
+			(peer->qp.state != IBV_QPS_RTR && peer->qp.state != IBV_QPS_RTS))
 		return UNANSWERED;
 	if (!fakecard_connects(p->qp.context, &p->path, peer->qp.context, &peer->path))
 		return UNANSWERED;
@@ -163,14 +172,16 @@ static int carry_out(struct pair *p, struct work *w)
 	return IBV_WC_SUCCESS;
 }
 
-// step does the first request of a queue pair, and reports whether anything has changed.
+// step tries to execute the oldest request of a queue pair, and reports whether that request has
+// finished.
 static int step(struct pair *p)
 {
 	struct work *w = p->first;
 	if (!w || p->qp.state != IBV_QPS_RTS)
 		return 0;
 	struct work *behind = w->next;
-	if (w->wr.opcode == IBV_WR_RDMA_READ && behind && behind->wr.opcode == IBV_WR_RDMA_WRITE && !(behind->wr.send_flags & IBV_SEND_FENCE))
+	if (w->wr.opcode == IBV_WR_RDMA_READ && behind && behind->wr.opcode == IBV_WR_RDMA_WRITE &&
+			!(behind->wr.send_flags & IBV_SEND_FENCE))
 		behind->placed = carry_out(p, behind) == IBV_WC_SUCCESS;
 	int status = w->placed ? IBV_WC_SUCCESS : carry_out(p, w);
 	if (status == UNANSWERED) {
@@ -221,14 +232,14 @@ static int post_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_
 			refused--;
 		if (error) {
 			*bad = wr;
-			while (step(p)) // what it took is done by then
+			while (step(p)) // finish the accepted requests before returning the error
 				;
 			break;
 		}
 		struct work *w = calloc(1, sizeof *w);
 		w->wr = *wr;
 		w->wr.next = NULL;
-		w->deadline = now() + p->patience;
+		w->deadline = now() + p->timeout;
 		if (wr->num_sge)
 			w->sge = wr->sg_list[0];
 		if (wr->send_flags & IBV_SEND_INLINE) {
@@ -259,7 +270,8 @@ static int poll_cq(struct ibv_cq *cq, int room, struct ibv_wc *wc)
 	return n;
 }
 
-// The devices and their ports are in fakecard_ports.c, which calls this function for each context.
+// fakecard_attach starts the card's thread once, and sets a context's operations. fakecard_ports.c
+// calls it for each context that it opens.
 void fakecard_attach(struct ibv_context *c)
 {
 	pthread_once(&once, start);
@@ -280,7 +292,8 @@ struct ibv_mr *ibv_reg_mr(struct ibv_pd *pd, void *address, size_t length, int a
 	struct memory *m = calloc(1, sizeof *m);
 	pthread_mutex_lock(&lock);
 	numbers++;
-	m->mr = (struct ibv_mr){.context = pd->context, .pd = pd, .addr = address, .length = length, .lkey = numbers, .rkey = numbers};
+	m->mr = (struct ibv_mr){.context = pd->context, .pd = pd, .addr = address, .length = length,
+			.lkey = numbers, .rkey = numbers};
 	m->access = access;
 	m->next = memories;
 	memories = m;
@@ -305,7 +318,8 @@ int ibv_dereg_mr(struct ibv_mr *mr)
 	return 0;
 }
 
-struct ibv_cq *ibv_create_cq(struct ibv_context *c, int room, void *context, struct ibv_comp_channel *channel, int vector)
+struct ibv_cq *ibv_create_cq(struct ibv_context *c, int room, void *context,
+		struct ibv_comp_channel *channel, int vector)
 {
 	struct queue *q = calloc(1, sizeof *q);
 	(void)channel; (void)vector;
@@ -334,7 +348,8 @@ struct ibv_qp *ibv_create_qp(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 	return &p->qp;
 }
 
-// reset forgets what is under way and what a queue pair has in its completion queue.
+// reset drops a queue pair's outstanding requests, and removes its completions from the completion
+// queue.
 static void reset(struct pair *p)
 {
 	struct queue *q = (struct queue *)p->qp.send_cq;
@@ -348,7 +363,8 @@ static void reset(struct pair *p)
 	p->peer = 0;
 }
 
-// allowed says whether the manual has the change of state, and the attributes that it asks for.
+// allowed reports whether libibverbs allows the change of state, and whether all required
+// attributes are given.
 static int allowed(enum ibv_qp_state from, const struct ibv_qp_attr *a, int mask)
 {
 	int need = 0;
@@ -360,7 +376,8 @@ static int allowed(enum ibv_qp_state from, const struct ibv_qp_attr *a, int mask
 		need = IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_ACCESS_FLAGS;
 		return from == IBV_QPS_RESET && (mask & need) == need;
 	case IBV_QPS_RTR:
-		need = IBV_QP_AV | IBV_QP_PATH_MTU | IBV_QP_DEST_QPN | IBV_QP_RQ_PSN | IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER;
+		need = IBV_QP_AV | IBV_QP_PATH_MTU | IBV_QP_DEST_QPN | IBV_QP_RQ_PSN |
+				IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER;
 		return from == IBV_QPS_INIT && (mask & need) == need && a->max_dest_rd_atomic <= READS_ANSWERED;
 	case IBV_QPS_RTS:
 		need = IBV_QP_TIMEOUT | IBV_QP_RETRY_CNT | IBV_QP_RNR_RETRY | IBV_QP_SQ_PSN | IBV_QP_MAX_QP_RD_ATOMIC;
@@ -374,7 +391,8 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 {
 	struct pair *p = (struct pair *)qp;
 	pthread_mutex_lock(&lock);
-	int error = mask & IBV_QP_STATE && !allowed(qp->state, a, mask) ? EINVAL : mask & IBV_QP_STATE && a->qp_state == IBV_QPS_RESET && stuck ? EIO : 0;
+	int error = mask & IBV_QP_STATE && !allowed(qp->state, a, mask) ? EINVAL :
+			mask & IBV_QP_STATE && a->qp_state == IBV_QPS_RESET && stuck ? EIO : 0;
 	if (!error)
 		error = fakecard_set_path(qp->context, &p->path, a, mask);
 	if (error) {
@@ -389,7 +407,7 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 		p->takes_from = a->rq_psn;
 	if (mask & IBV_QP_SQ_PSN) {
 		p->sends_from = a->sq_psn;
-		p->patience = 4.096e-6 * (double)(1u << a->timeout) * (a->retry_cnt + 1);
+		p->timeout = 4.096e-6 * (double)(1u << a->timeout) * (a->retry_cnt + 1);
 	}
 	if (mask & IBV_QP_STATE) {
 		qp->state = a->qp_state;

@@ -12,12 +12,13 @@ import "C"
 
 import "net/netip"
 
-// The card of the tests does what they say: see fakecard.c.
+// Tests use these functions to control the fake card, which is implemented in fakecard.c.
 
-// holdCard keeps on the way what is posted, until it is let go.
+// holdCard makes the card hold back all posted requests, until it is called with false.
 func holdCard(on bool) { C.fakecard_hold(flag(on)) }
 
-// stickCard keeps it from resetting and destroying queue pairs.
+// stickCard makes every attempt to reset or destroy a queue pair fail, until it is called with
+// false.
 func stickCard(on bool) { C.fakecard_stick(flag(on)) }
 
 func flag(on bool) C.int {
@@ -27,20 +28,20 @@ func flag(on bool) C.int {
 	return 0
 }
 
-// refusePost has the card not take a request of the next list that is posted, and what is behind
-// it. The first is number 0.
+// refusePost makes the card refuse one of the next work requests that are posted, and the rest of
+// that request's list. number counts from 0.
 func refusePost(number int) { C.fakecard_refuse(C.int(number)) }
 
 // fakePort describes a port of the fake devices fakecard0 and fakecard1, which have two ports each.
 type fakePort struct {
-	network    int // only ports of one network reach each other
+	network    int // ports can reach each other only if this value is equal
 	down       bool
 	infiniband bool
 	needsGRH   bool
-	address    string // of GID 1; GID 0 is a link-local one, and GID 2 is empty
+	address    string // the address in GID 1; GID 0 is link-local, and GID 2 is empty
 }
 
-// setFakePort describes a port. It sends no event.
+// setFakePort sets the properties of a port. It sends no event.
 func setFakePort(device, port int, p fakePort) {
 	c := C.struct_fakecard_port{
 		network: C.int(p.network), down: flag(p.down), infiniband: flag(p.infiniband), needs_grh: flag(p.needsGRH),
@@ -53,22 +54,23 @@ func setFakePort(device, port int, p fakePort) {
 	C.fakecard_set_port(C.int(device), C.int(port), c)
 }
 
-// The events that tests send.
+// These are the device events that tests send.
 const (
 	eventPortDown   = C.IBV_EVENT_PORT_ERR
 	eventPortActive = C.IBV_EVENT_PORT_ACTIVE
 	eventFatal      = C.IBV_EVENT_DEVICE_FATAL
 )
 
-// sendEvent gives the provider an event of its device.
+// sendEvent makes the transport's device report an event.
 func (p *Provider) sendEvent(event, port int) {
 	C.fakecard_send_event(p.port.c.context, C.int(event), C.int(port))
 }
 
-// removeDevice leaves the provider's descriptor of events ready for ever, as the kernel does.
+// removeDevice simulates the removal of the device. As in the kernel, the descriptor for events
+// then stays ready for ever.
 func (p *Provider) removeDevice() { C.fakecard_remove(p.port.c.context) }
 
-// fakePath is what the card was told of a queue pair's packets.
+// fakePath has the settings that a queue pair has given to the card for its packets.
 type fakePath struct{ partitionIndex, trafficClass, serviceLevel int }
 
 func (q *rcPair) path() fakePath {

@@ -1,4 +1,5 @@
-// What the two halves of the fake card share: fakecard.c has the queues, and fakecard_ports.c has the devices.
+// These declarations are shared by the two files of the fake card. fakecard.c has the queues, and
+// fakecard_ports.c has the devices.
 #ifndef EXCHANGE_VERBS_FAKECARD_H
 #define EXCHANGE_VERBS_FAKECARD_H
 
@@ -6,20 +7,21 @@
 
 enum { LONGEST = 16 << 10, READS_ANSWERED = 16, READS_ASKED = 4, VENDOR_ERROR = 0x81 };
 
-// fakecard_port is a port as a test describes it: see fakePort.
+// fakecard_port has the properties of a port that a test can set: see fakePort in fakecard.go.
 struct fakecard_port {
 	int network, down, infiniband, needs_grh;
 	uint8_t address[16];
 };
 
-// fakecard_path says by which port, and with which headers, the packets of a queue pair leave.
+// fakecard_path has the port and the headers with which a queue pair sends its packets.
 struct fakecard_path {
 	int port, pkey_index;
 	struct ibv_ah_attr ah;
 };
 
 void fakecard_attach(struct ibv_context *c);
-// fakecard_set_path takes the attributes of ibv_modify_qp that describe the path. It returns 0 or an errno.
+// fakecard_set_path copies the attributes of ibv_modify_qp that describe the path into *path. It
+// returns 0 or an errno.
 int fakecard_set_path(struct ibv_context *c, struct fakecard_path *path, const struct ibv_qp_attr *a, int mask);
 // fakecard_connects reports whether the packets of one queue pair arrive at the other.
 int fakecard_connects(struct ibv_context *from, const struct fakecard_path *out,

@@ -1,7 +1,7 @@
 //go:build verbs && fakecard
 
-// The devices of the fake card: two, with two ports each. Until a test describes them, all ports are active RoCE ports
-// on one network.
+// This file has the fake card's two devices, with two ports each. By default, all ports are active
+// RoCE ports on one network.
 #define _GNU_SOURCE
 #include <endian.h>
 #include <errno.h>
@@ -15,7 +15,7 @@
 
 enum { DEVICES = 2, PORTS = 2, GIDS = 3 };
 
-// context is an opened device. Its events pass through a pipe, and async_fd is the reading end.
+// context is an open device. Its events pass through a pipe, whose reading end is async_fd.
 struct context {
 	struct ibv_context c;
 	int events;

@@ -80,7 +80,8 @@ func TestAddressAndSettingsChooseThePort(t *testing.T) {
 	}
 }
 
-// An Open that fails at the card has to give its TCP port back.
+// TestOpenAfterARefusal checks that a failed Open releases its TCP port, so that a later Open
+// succeeds.
 func TestOpenAfterARefusal(t *testing.T) {
 	good := Config{Cluster: t.Name(), Local: 1, Incarnation: 1, Listen: freeAddresses(t, 1)[1]}
 	for want, spoil := range map[string]func(*Config){
@@ -144,7 +145,8 @@ func TestPortThatGoesDown(t *testing.T) {
 	e.sendEvent(eventPortActive, 1)
 	await(t, "the port is active", func() bool { return log.count(active) == 1 && e.Problem(1) == nil })
 
-	// The other port's events change nothing, and an active port does not mend a failed device.
+	// Events of the other port must change nothing, and an active port must not clear the failure
+	// of the device.
 	e.sendEvent(eventPortDown, 2)
 	e.sendEvent(eventPortActive, 2)
 	e.sendEvent(eventFatal, 0)
@@ -165,7 +167,8 @@ func TestRemovedDeviceEndsTheWatch(t *testing.T) {
 	}
 }
 
-// Only one of the two InfiniBand ports needs the header, and both use GID 0.
+// TestPortThatNeedsAGlobalRouteHeader checks WRITEs in both directions between two InfiniBand
+// ports, of which only one needs a global route header. Both ports use GID 0.
 func TestPortThatNeedsAGlobalRouteHeader(t *testing.T) {
 	describePort(t, 0, 1, fakePort{infiniband: true})
 	describePort(t, 1, 1, fakePort{infiniband: true, needsGRH: true})

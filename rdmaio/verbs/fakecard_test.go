@@ -10,17 +10,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// With the tags verbs and fakecard the contract suite and what follows run on a card that is this
-// process. What needs several processes, or a real card's timing, is for guest/run.sh.
+// With the tags verbs and fakecard, the contract suite and the tests below run on a fake card
+// inside this process. guest/run.sh runs the tests that need several processes or real libibverbs.
 
 func init() { slowness = 200 }
 
-// twoProcesses are processes 1 and 2, with their pairs ready.
+// twoProcesses opens processes 1 and 2, and waits until their pairs are ready.
 func twoProcesses(t *testing.T, batch bool) (writer, owner *end) {
 	t.Helper()
 	at := freeAddresses(t, 2)
 	open := func(id rdmaio.NodeID) *end {
-		e, err := newEnd(Config{Cluster: t.Name(), Local: id, Incarnation: 1, Listen: at[id], Peers: at, UnreachableAfter: patient, Batch: batch}, 3-id)
+		e, err := newEnd(Config{Cluster: t.Name(), Local: id, Incarnation: 1, Listen: at[id], Peers: at, UnreachableAfter: testTimeout, Batch: batch}, 3-id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +32,7 @@ func twoProcesses(t *testing.T, batch bool) (writer, owner *end) {
 	return writer, owner
 }
 
-// meet resets what has failed and waits until all pairs are ready.
+// meet resets the failed pairs, and waits until all pairs are ready.
 func meet(t *testing.T, ends ...*end) {
 	t.Helper()
 	await(t, "all pairs are ready", func() bool {
@@ -75,7 +75,7 @@ func (e *end) post(t *testing.T, id, offset uint64, text string) {
 	}
 }
 
-// outcomes are the next n completions, as text.
+// outcomes waits for n completions, and returns them as text in the form "id:status ".
 func (e *end) outcomes(t *testing.T, n int) (text string) {
 	t.Helper()
 	var c [8]rdmaio.Completion
@@ -90,9 +90,9 @@ func (e *end) outcomes(t *testing.T, n int) (text string) {
 	return text
 }
 
-// TestWhatTheCardDidNotTake: a request that the card does not take is completed with the pair's
-// failure, and is gone: it is not posted on the pair's next connection. In the same round the card
-// says that the one before it was refused, or that it was placed.
+// TestWhatTheCardDidNotTake makes the card refuse to post the second of two requests. That request
+// must fail, and must not be posted again on the pair's next connection. The first request
+// completes in the same Poll: it is denied in one case, and succeeds in the other.
 func TestWhatTheCardDidNotTake(t *testing.T) {
 	for want, right := range map[string]rdmaio.Access{"1:1 2:3 ": 0, "1:0 2:2 ": rdmaio.RemoteWrite} {
 		writer, owner := twoProcesses(t, true)
@@ -116,8 +116,8 @@ func TestWhatTheCardDidNotTake(t *testing.T) {
 	}
 }
 
-// TestWriteThatIsSentAgain: one that was on its way when the right was taken comes when it has been
-// given again, and is kept out.
+// TestWriteThatIsSentAgain delays a WRITE until its permission has been revoked and granted again.
+// The WRITE must be refused.
 func TestWriteThatIsSentAgain(t *testing.T) {
 	writer, owner := twoProcesses(t, false)
 	owner.set(t, rdmaio.RemoteWrite)
@@ -140,12 +140,12 @@ func TestWriteThatIsSentAgain(t *testing.T) {
 	}
 }
 
-// TestRightThatTheCardDidNotTake: a process dies and its gate cannot be shut. What it had is not
-// what its successor gets.
+// TestRightThatTheCardDidNotTake lets a process die while the card cannot close its gate. The next
+// incarnation must not inherit the dead process's permission.
 func TestRightThatTheCardDidNotTake(t *testing.T) {
 	at := freeAddresses(t, 2)
 	open := func(id rdmaio.NodeID, incarnation uint64) *end {
-		e, err := newEnd(Config{Cluster: t.Name(), Local: id, Incarnation: incarnation, Listen: at[id], Peers: at, UnreachableAfter: patient}, 3-id)
+		e, err := newEnd(Config{Cluster: t.Name(), Local: id, Incarnation: incarnation, Listen: at[id], Peers: at, UnreachableAfter: testTimeout}, 3-id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -158,7 +158,7 @@ func TestRightThatTheCardDidNotTake(t *testing.T) {
 	first.Close()
 	stickCard(true)
 	defer stickCard(false)
-	owner.peers[1].die(1)
+	owner.peers[1].markDead(1)
 	stickCard(false)
 	second := open(1, 2)
 	meet(t, owner, second)

@@ -25,8 +25,8 @@ func (p *Provider) notice(id rdmaio.NodeID, what string) {
 	}
 }
 
-// setProblem records a failure of the card that only a restart mends. The first one is kept,
-// because later ones follow from it.
+// setProblem records a failure of the card that needs a restart of the process. It keeps only the
+// first failure, because that one causes the later failures.
 func (p *Provider) setProblem(what string) {
 	err := fmt.Errorf("verbs: %s: %s", p.port.name, what)
 	if p.problem.CompareAndSwap(nil, &err) {
@@ -48,7 +48,7 @@ func (p *Provider) portDownError() error {
 	return fmt.Errorf("verbs: %s is down: check the link", p.port.name)
 }
 
-// cardProblem returns what keeps the card from reaching any peer, or nil.
+// cardProblem returns the failure that prevents the card from reaching any peer, or nil.
 func (p *Provider) cardProblem() error {
 	if err := p.problem.Load(); err != nil {
 		return *err
@@ -59,8 +59,9 @@ func (p *Provider) cardProblem() error {
 	return nil
 }
 
-// ownProblem returns the card's problem, or else the card's last error with each listed peer to
-// which no request has succeeded since. It takes no lock, so the owner loop may call it often.
+// ownProblem returns the result of cardProblem if that is not nil. Otherwise it returns the card's
+// last error for each peer, unless a later request to that peer has succeeded. It takes no lock, so
+// the owner loop may call it often.
 func (p *Provider) ownProblem() error {
 	if err := p.cardProblem(); err != nil {
 		return err
@@ -83,8 +84,8 @@ func (r *peer) connectFailed(err error) {
 	r.setProblem(err)
 }
 
-// reportFailure reports the status and the vendor's code of a failed request. A pair reports the
-// same status again only after a success, because the owner retries a silent peer without end.
+// reportFailure logs the status and the vendor's code of a failed request. A pair logs the same
+// status again only after a success, because the owner loop may retry a silent peer for ever.
 func (q *queuePair) reportFailure(done *C.struct_x_done) {
 	switch done.status {
 	case C.IBV_WC_WR_FLUSH_ERR, C.IBV_WC_REM_ACCESS_ERR, C.IBV_WC_REM_INV_REQ_ERR:
@@ -100,7 +101,7 @@ func (q *queuePair) reportFailure(done *C.struct_x_done) {
 	}
 }
 
-// forgetFailure is called for each request that succeeds.
+// forgetFailure clears the recorded failure after a successful request.
 func (q *queuePair) forgetFailure() {
 	q.peer.reported[q.pd] = C.IBV_WC_SUCCESS
 	if q.peer.fault.Load() != nil {
@@ -108,9 +109,9 @@ func (q *queuePair) forgetFailure() {
 	}
 }
 
-// watchDevice takes the device's events, which would pile up in the kernel, and reports those that
-// say that the device is out of order. It ends when the device is removed: the descriptor is then
-// ready for ever, and has no more events.
+// watchDevice reads the device's events, which would otherwise pile up in the kernel, and reports
+// failures. It returns when the transport closes or the device is removed. After a removal, the
+// descriptor is always ready but has no events, so polling it would spin.
 func (p *Provider) watchDevice() {
 	fds := []unix.PollFd{
 		{Fd: int32(p.port.c.context.async_fd), Events: unix.POLLIN},
@@ -132,7 +133,7 @@ func (p *Provider) watchDevice() {
 	}
 }
 
-// takeEvents handles the events that wait. It returns an error if they cannot be read.
+// takeEvents handles all pending events of the device. It returns an error if they cannot be read.
 func (p *Provider) takeEvents() error {
 	for {
 		var port C.int

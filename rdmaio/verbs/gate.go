@@ -8,31 +8,34 @@ import (
 	"exchange/rdmaio"
 )
 
-// gate is the queue pair by which one peer reaches our region of one protection domain. It only
-// ever answers: our own requests go by a pair of their own, so that a refusal, which stops both
-// ends of a connection, stops one direction only.
+// gate is the card's queue pair through which one peer accesses this process's region in one
+// protection domain. The gate never sends requests. A refused request stops both ends of a
+// connection, so a separate outgoing queue pair keeps the other direction working.
 //
-// The peer's lock guards it: the owner loop sets rights, a host goroutine lets the peer in.
+// peer.mu guards the gate. The owner loop sets the permissions, and the goroutine of the peer's TCP
+// connection connects the gate.
 //
-// Invariant: while live is false the pair is in RESET or not there at all, and nothing of the peer
-// is placed.
+// Invariant: while live is false, the queue pair is in RESET or does not exist, and the peer cannot
+// write.
 type gate struct {
 	rc     *rcPair
-	region *piece
+	region *block
 	live   bool
-	// the owner wants this peer in; false from its death until the pair's Reset
+	// open is true if the peer may connect. It is false from the peer's death until the pair's
+	// Reset.
 	open     bool
-	access   rdmaio.Access // for the present incarnation
-	orphaned bool          // access is a dead one's, whom the card did not let us shut out
-	// RemoteWrite was taken by the flags, and what was posted before may still come
+	access   rdmaio.Access // the permissions of the peer's current incarnation
+	orphaned bool          // access belongs to a dead incarnation, because closing the gate failed
+	// stale is true if RemoteWrite was revoked only by the flags, so older WRITEs may still arrive.
 	stale      bool
-	generation uint32 // connections of lower ones are over
-	attempt    uint32 // of the peer's present incarnation, the last one let in
+	generation uint32 // rises at each close; connections with a lower generation have ended
+	attempt    uint32 // the newest connection attempt of the current incarnation that was admitted
 }
 
-// admit connects the gate anew to the queue pair that the peer names.
+// admit closes the gate's old connection, and connects the gate to the peer's queue pair that m
+// describes. It returns the answer for the peer.
 func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
-	if err := g.cut(); err != nil {
+	if err := g.close(); err != nil {
 		return answer, err
 	}
 	psn := rand.Uint32() & 0xffffff
@@ -40,7 +43,7 @@ func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
 		return answer, err
 	}
 	if err := g.rc.toReady(m.end, psn, g.access, timeout); err != nil {
-		_ = g.cut()
+		_ = g.close()
 		return answer, err
 	}
 	g.live, g.attempt = true, m.attempt
@@ -50,16 +53,17 @@ func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
 	}, nil
 }
 
-// cut is the slow path: what was posted before never passes. ERROR, wait until what is being placed
-// is placed, RESET. The peer has to be let in again.
-func (g *gate) cut() error {
+// close ends the gate's connection, so that no request that was posted on it can take effect any
+// more. This is the slow path of a revocation. It moves the queue pair to ERROR, waits for copies
+// in progress, and moves the queue pair to RESET. The peer must then ask to be admitted again.
+func (g *gate) close() error {
 	g.generation++
 	if g.rc.c == nil {
-		g.over()
+		g.markClosed()
 		return nil
 	}
 	if g.live {
-		_ = g.rc.toError() // RESET below is what counts
+		_ = g.rc.toError() // an error does not matter, because RESET follows
 		if err := g.rc.port.quiesce(); err != nil {
 			return err
 		}
@@ -69,23 +73,25 @@ func (g *gate) cut() error {
 			return err
 		}
 	}
-	g.over()
+	g.markClosed()
 	return nil
 }
 
-// over: nothing of the connection, and no right of a dead process, is left.
-func (g *gate) over() {
+// markClosed records that the gate's connection has ended, and clears any permissions that a dead
+// incarnation has left.
+func (g *gate) markClosed() {
 	if g.orphaned {
 		g.access = 0
 	}
 	g.live, g.stale, g.orphaned = false, false, false
 }
 
-// setAccess gives and takes rights: by the queue pair's flags, and by a cut where that fails or is
-// not wanted. cut tells that the peer must be told.
-func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (cut bool, err error) {
+// setAccess sets the peer's permissions. It changes the queue pair's flags if that is enough, and
+// otherwise closes the gate. It returns true if it closed the gate, in which case the peer must be
+// notified.
+func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err error) {
 	if g.orphaned {
-		if err := g.cut(); err != nil {
+		if err := g.close(); err != nil {
 			return false, err
 		}
 	}
@@ -95,8 +101,8 @@ func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (cut bool, err error
 		return false, nil
 	}
 	taken, given := old&^a, a&^old
-	// A write belongs to its grant, and flags know of none: one that the card sends again, its
-	// packet having been lost, would pass by the next.
+	// The flags cannot tell grants apart. A WRITE of the old grant that the card retransmits would
+	// succeed under the new grant. So granting RemoteWrite again needs a new connection.
 	again := g.stale && given&rdmaio.RemoteWrite != 0
 	if !again && (taken == 0 || !alwaysCycle) {
 		err := g.rc.setAccess(a)
@@ -104,11 +110,12 @@ func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (cut bool, err error
 			err = g.rc.port.quiesce()
 		}
 		if err == nil {
-			g.access, g.stale = a, g.stale || taken&rdmaio.RemoteWrite != 0
+			g.access = a
+			g.stale = g.stale || taken&rdmaio.RemoteWrite != 0
 			return false, nil
 		}
 	}
-	if err := g.cut(); err != nil {
+	if err := g.close(); err != nil {
 		return false, err
 	}
 	g.access = a

@@ -11,16 +11,20 @@ import (
 	"exchange/rdmaio"
 )
 
-// The exchange of queue pair numbers and keys. The caller sends hello, the host answers welcome or
-// refusal; then the caller sends connect for each of its ways, and the host answers admitted or
-// notYet, and sends gate whenever it has cut the ways that were admitted before. Every message is a
-// frame of frameSize bytes, little-endian:
+// Processes exchange queue pair numbers and keys over TCP:
+//
+//  1. The caller sends hello, and the peer answers welcome or refusal.
+//  2. The caller sends connect for each outgoing queue pair, and the peer answers admitted or
+//     notYet.
+//  3. Whenever the peer has closed a gate, it sends gate with the gate's new generation.
+//
+// Every message is a little-endian frame of frameSize bytes:
 //
 //	offset  size  field
 //	     0     1  kind
 //	     1     1  protection domain
-//	     2     1  path MTU, as the verbs number it (1: 256 … 5: 4096)
-//	     3     1  READs in flight that the sender takes
+//	     2     1  path MTU, as libibverbs numbers it (1: 256 … 5: 4096)
+//	     3     1  number of READs in flight that the sender accepts
 //	     4     4  attempt
 //	     8     4  generation
 //	    12     4  queue pair number
@@ -32,15 +36,15 @@ import (
 //	    40     8  size of the region
 //	    48    16  GID
 //
-// In hello, welcome and refusal:
+// The frames hello, welcome and refusal have another layout after the kind:
 //
 //	 1     1  version
 //	 2     1  id of the sender
-//	 3     1  id that the sender means
+//	 3     1  id of the intended receiver
 //	 4     4  magic
 //	 8     8  incarnation of the sender
 //	16    32  hash of the cluster's name
-//	48    80  a text, padded with zeros: of a hello the cluster's id, of a refusal the reason
+//	48    80  text, padded with zeros: the cluster's id in a hello, the reason in a refusal
 const (
 	frameSize  = 128
 	version    = 1
@@ -63,7 +67,7 @@ const (
 
 type gid [16]byte
 
-// endpoint is one queue pair's address.
+// endpoint has what a peer needs to connect to one of the card's queue pairs.
 type endpoint struct {
 	qpn, psn uint32
 	lid      uint16
@@ -73,7 +77,8 @@ type endpoint struct {
 	needsGRH bool
 }
 
-// message is what any frame carries; which fields count depends on the kind.
+// message is the content of any frame other than a greeting. The kind determines which fields are
+// used.
 type message struct {
 	kind       kind
 	pd         rdmaio.PD
@@ -122,7 +127,9 @@ func (f *frame) message() (m message, err error) {
 	le := binary.LittleEndian
 	m = message{
 		kind: kind(f[0]), pd: rdmaio.PD(f[1]), attempt: le.Uint32(f[4:]), generation: le.Uint32(f[8:]),
-		end:  endpoint{qpn: le.Uint32(f[12:]), psn: le.Uint32(f[16:]), lid: le.Uint16(f[20:]), gid: gid(f[48:64]), mtu: f[2], reads: f[3]},
+		end: endpoint{
+			qpn: le.Uint32(f[12:]), psn: le.Uint32(f[16:]), lid: le.Uint16(f[20:]), gid: gid(f[48:64]), mtu: f[2], reads: f[3],
+		},
 		rkey: le.Uint32(f[24:]), address: le.Uint64(f[32:]), size: le.Uint64(f[40:]),
 	}
 	m.end.needsGRH = f[22] != 0
@@ -159,7 +166,8 @@ func (f *frame) greeting() (g greeting, err error) {
 		return g, errOtherProgram
 	}
 	if f[1] != version {
-		return g, fmt.Errorf("it has version %d of the protocol, this process has %d: run the same release for all", f[1], version)
+		return g, fmt.Errorf("it has version %d of the protocol, this process has %d: run the same release for all",
+			f[1], version)
 	}
 	why := bytes.TrimRight(f[whyOffset:], "\x00")
 	return greeting{
@@ -173,7 +181,8 @@ func readFrame(r io.Reader) (f frame, err error) {
 	return f, err
 }
 
-// piecesUpTo is how many pieces there are when none is longer than the card takes.
+// piecesUpTo returns the number of pieces after the given lengths are split into pieces of at most
+// longest bytes.
 func piecesUpTo(lengths []int, longest int) (count int) {
 	for _, n := range lengths {
 		count += (n + longest - 1) / longest
@@ -181,10 +190,10 @@ func piecesUpTo(lengths []int, longest int) (count int) {
 	return count
 }
 
-// splitAtWords gives the lengths of the pieces that a transfer to or from a remote offset is posted
-// as, so that a piece either stays within one aligned 8-byte word or covers such words in full. The
-// memory model promises whole words; a card that copies byte by byte from an odd address does not
-// keep that, and Soft-RoCE is one.
+// splitAtWords returns the lengths of the pieces in which a request at the remote offset is posted.
+// Each piece either lies within one aligned 8-byte word, or consists of whole aligned words. The
+// memory model promises that such words are never torn. But some cards, including Soft-RoCE, may
+// copy byte by byte if a request is not aligned.
 func splitAtWords(offset uint64, length int) (pieces [maxPieces]int, count int) {
 	add := func(n int) {
 		if n > 0 {

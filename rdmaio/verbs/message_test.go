@@ -82,8 +82,8 @@ func TestBadMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzFrame: whatever comes over the wire is refused or is a message that says the same when sent
-// on.
+// FuzzFrame checks that any frame is either rejected, or decodes to a value that is unchanged after
+// it is encoded and decoded again.
 func FuzzFrame(f *testing.F) {
 	hello := (&greeting{kind: kindHello, from: 1, to: 2, incarnation: 7}).encode()
 	admitted := (&message{kind: kindAdmitted, size: 1, end: endpoint{mtu: 5}}).encode()
@@ -107,8 +107,8 @@ func FuzzFrame(f *testing.F) {
 	})
 }
 
-// TestPiecesCoverWords: the pieces are the whole request, and every aligned word that it covers
-// lies in one of them, from an aligned beginning.
+// TestPiecesCoverWords checks that the pieces from splitAtWords add up to the whole request. Each
+// whole aligned word must lie in one piece, and that piece must begin at an aligned offset.
 func TestPiecesCoverWords(t *testing.T) {
 	for offset := range uint64(17) {
 		for length := 1; length < 70; length++ {
@@ -143,7 +143,8 @@ func TestPiecesCoverWords(t *testing.T) {
 	}
 }
 
-// TestPiecesOfALongRequest: none is longer than the card takes, and a request at the limit is one.
+// TestPiecesOfALongRequest checks the number of pieces for requests at and above the card's maximum
+// message size.
 func TestPiecesOfALongRequest(t *testing.T) {
 	for _, c := range []struct {
 		lengths []int

@@ -10,7 +10,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// notices collects what a provider gives to Config.Notice.
+// notices collects the texts that the transport passes to Config.Notice.
 type notices struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -30,7 +30,8 @@ func (n *notices) String() string {
 
 func (n *notices) count(part string) int { return strings.Count(n.String(), part) }
 
-// ownProblemHas reports whether the trouble of the provider's own card contains the text.
+// ownProblemHas reports whether the error that Problem returns for this process's own id contains
+// the text.
 func (e *end) ownProblemHas(part string) bool {
 	return strings.Contains(fmt.Sprint(e.Problem(e.Local())), part)
 }

@@ -17,18 +17,19 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// queuePair is our end of a pair: the way by which our requests go out, and the gate by which the
-// peer's come in.
+// queuePair is this process's end of a pair. It uses two of the card's queue pairs: rc sends this
+// process's requests, and gate receives the peer's requests.
 //
-// A request's life:
+// A request goes through these steps:
 //
-//  1. PostSend splits it into pieces, each of which takes the next place in slots, and stages them
-//     in the lane.
-//  2. The lane is flushed: at once, or by the next Poll.
-//  3. The card completes: succeeded retires all places up to that one, failed completes it and
-//     flushes all behind it.
+//  1. PostSend splits it into pieces. Each piece takes the next position in slots, and is staged in
+//     the lane, which is a buffer in C memory.
+//  2. The staged pieces are posted to the card: at once, or with Config.Batch by the next Poll.
+//  3. The card reports a completion. After a success, succeeded frees all slots up to that piece.
+//     After a failure, failed completes that request and flushes all later requests.
 //
-// The owner loop alone uses everything here but the gate.
+// Only the owner loop uses these fields. The gate is shared with background goroutines, under the
+// peer's lock.
 type queuePair struct {
 	owner *Provider
 	peer  *peer
@@ -42,40 +43,43 @@ type queuePair struct {
 	rc          *rcPair
 	psn         uint32
 	attempt     uint32
-	remote      message // where the region is, while ready
-	lame        bool    // the gate was cut while nothing was under way: the next request is refused
+	remote      message // the peer's kindAdmitted answer, with its region's address and key
+	refuseNext  bool    // the peer closed its gate while the pair was idle, so the next request fails
 
 	lane    *C.struct_x_lane
-	staged  int // places in the lane
+	staged  int // the number of pieces in the lane
 	inDirty bool
 	slots   [slotRing]slot
-	first   uint32 // oldest place that is not retired
+	first   uint32 // the position of the oldest slot in use
 	next    uint32
-	readEnd uint32        // the place behind the last READ
-	waiting int           // requests that are not retired
-	cause   rdmaio.Status // what the first flush means
-	epoch   uint16        // counts the pair's failures
-	late    int           // places of the epoch before that the card has not flushed yet
+	readEnd uint32        // the position after the last READ
+	waiting int           // the number of requests that still have slots
+	cause   rdmaio.Status // the status for the first request that the card flushes
+	epoch   uint16        // rises at each failure and reconnection, to identify old completions
+	late    int           // pieces of the previous epoch that the card has not flushed yet
 	drained bool
 
-	piece *piece // of our memory, that the last request's Local lay in
+	block *block // the block of local memory that a request used last; it saves a search
 }
 
-// slot is one piece of a request.
+// slot describes one piece of a posted request.
 type slot struct {
 	id       uint64
 	opcode   rdmaio.Opcode
 	signaled bool // the request asked for a completion
-	last     bool // the request's last piece
+	last     bool // this is the request's last piece
 }
 
 const (
-	marker   = 1 << 15               // instead of a place: see drain
-	drainFor = 50 * time.Millisecond // then the card's queue pair is made anew
+	marker   = 1 << 15               // set in the pair index of a work request id, for the drain marker
+	drainFor = 50 * time.Millisecond // the timeout of drain; renew then replaces the card's queue pair
 )
 
 func newQueuePair(p *Provider, r *peer, pd rdmaio.PD, cq *completionQueue) (*queuePair, error) {
-	q := &queuePair{owner: p, peer: r, pd: pd, cq: cq, index: int(r.id)*rdmaio.MaxPDs + int(pd), cause: rdmaio.RetryExceeded}
+	q := &queuePair{
+		owner: p, peer: r, pd: pd, cq: cq,
+		index: int(r.id)*rdmaio.MaxPDs + int(pd), cause: rdmaio.RetryExceeded,
+	}
 	q.gate = &gate{region: p.regions[pd], open: true}
 	var err error
 	q.gate.rc, err = newRCPair(p.port, p.domains[pd], p.unused, 1)
@@ -91,22 +95,22 @@ func newQueuePair(p *Provider, r *peer, pd rdmaio.PD, cq *completionQueue) (*que
 	return q, nil
 }
 
-// Peer is the process at the other end.
+// Peer returns the id of the process at the other end.
 func (q *queuePair) Peer() rdmaio.NodeID { return q.peer.id }
 
-// PD is the pair's protection domain.
+// PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State is the pair's state, after what has become known of the peer.
+// State processes any news about peers, and returns the pair's state.
 func (q *queuePair) State() rdmaio.QPState {
 	q.owner.takeNews()
 	return q.state
 }
 
-// PeerIncarnation is the incarnation of the process that this end last met.
+// PeerIncarnation returns the incarnation of the peer that this end last connected to, or 0.
 func (q *queuePair) PeerIncarnation() uint64 { return q.incarnation }
 
-// RemoteSize is the size of the peer's region; 0 until ready.
+// RemoteSize returns the size of the peer's region, or 0 if the pair is not ready.
 func (q *queuePair) RemoteSize() uint64 {
 	if q.state != rdmaio.StateReady {
 		return 0
@@ -114,15 +118,15 @@ func (q *queuePair) RemoteSize() uint64 {
 	return q.remote.size
 }
 
-// Access is what the present incarnation of the peer may do to our region.
+// Access returns the permissions of the peer's current incarnation for this process's region.
 func (q *queuePair) Access() rdmaio.Access {
 	q.peer.mu.Lock()
 	defer q.peer.mu.Unlock()
 	return q.gate.access
 }
 
-// PostSend hands the request to the card in one call, or, with Config.Batch, leaves it to the next
-// Poll.
+// PostSend posts the request to the card. With Config.Batch, it normally only stages the request
+// for the next Poll.
 func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	p := q.owner
 	if p.closing.Load() {
@@ -133,23 +137,26 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return rdmaio.ErrNotReady
 	}
 	inline := wr.Opcode == rdmaio.Write && len(wr.Local) <= rdmaio.MaxInline
-	if !inline && (q.piece == nil || !q.piece.holds(wr.Local)) {
-		q.piece = p.pieceOf(wr.Local)
+	if !inline && (q.block == nil || !q.block.holds(wr.Local)) {
+		q.block = p.blockOf(wr.Local)
 	}
-	if !contract.Allowed(wr, !inline && q.piece != nil) {
+	if !contract.Allowed(wr, !inline && q.block != nil) {
 		return rdmaio.ErrBadRequest
 	}
 	lengths, pieces := [maxPieces]int{len(wr.Local)}, 1
 	if contract.Fits(wr.RemoteOffset, uint64(len(wr.Local)), q.remote.size) {
 		lengths, pieces = splitAtWords(wr.RemoteOffset, len(wr.Local))
 	} else if over := len(wr.Local) - p.port.longest; over > 0 {
-		// The peer's card is to refuse all of it: a part that lies outside will do.
+		// The request is too long for one message, and does not fit into the region. It must have
+		// no effect, so post only one piece that ends outside the region, which the peer's card
+		// refuses.
 		part := *wr
 		part.Local = wr.Local[:p.port.longest]
 		if wr.RemoteOffset < q.remote.size {
 			part.Local, part.RemoteOffset = wr.Local[over:], wr.RemoteOffset+uint64(over)
 		}
-		wr, lengths[0] = &part, p.port.longest
+		wr = &part
+		lengths[0] = p.port.longest
 	}
 	all := pieces
 	if len(wr.Local) > p.port.longest {
@@ -165,9 +172,9 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	if signaled {
 		q.cq.owed++
 	}
-	if q.lame {
+	if q.refuseNext {
 		q.complete(&slot{id: wr.ID, opcode: wr.Opcode, signaled: signaled}, rdmaio.RemoteAccessError)
-		q.state, q.lame = rdmaio.StateError, false
+		q.state, q.refuseNext = rdmaio.StateError, false
 		return nil
 	}
 	if all != pieces {
@@ -185,11 +192,12 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return nil
 }
 
-// stageLong posts a request of which a piece is longer than the card takes, a part at a time.
+// stageLong posts a request that exceeds the card's maximum message size. It splits the pieces
+// further, and flushes the lane whenever the lane is full.
 func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	part, left, failed := *wr, len(wr.Local), rdmaio.RetryExceeded
 	if q.first != q.next {
-		failed = rdmaio.Flushed // the first of those before it says what has failed
+		failed = rdmaio.Flushed // an earlier request will carry the status of the failure
 	}
 	for _, length := range lengths {
 		for length > 0 {
@@ -198,7 +206,9 @@ func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 			if q.staged == stageSlots {
 				q.flush()
 			}
-			if q.state != rdmaio.StateReady { // the card took no more, and what it has of this one is flushed
+			// The card refused a post, so the pair has failed. This request's last piece has no
+			// slot, so complete the request here.
+			if q.state != rdmaio.StateReady {
 				q.complete(&slot{id: wr.ID, opcode: wr.Opcode, signaled: wr.Flags&rdmaio.Unsignaled == 0}, failed)
 				return
 			}
@@ -212,7 +222,8 @@ func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	q.flush()
 }
 
-// stage puts pieces of a request into the lane; whole says that its last one is among them.
+// stage appends pieces of a request to the lane. whole is true if they include the request's last
+// piece.
 func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, whole bool) {
 	local, remote, left := wr.Local, q.remote.address+wr.RemoteOffset, len(lengths)
 	signaled := wr.Flags&rdmaio.Unsignaled == 0
@@ -226,7 +237,9 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 			post.opcode = C.IBV_WR_RDMA_READ
 			q.readEnd = q.next + 1
 		} else if int32(q.readEnd-q.first) > 0 {
-			post.flags = C.IBV_SEND_FENCE // without it a card may place a WRITE before it has fetched what an earlier READ is for
+			// Without the fence, the card may execute this WRITE before an earlier READ has read
+			// its data.
+			post.flags = C.IBV_SEND_FENCE
 		}
 		if inline {
 			copy(unsafe.Slice((*byte)(unsafe.Pointer(&post.data)), C.X_INLINE), local[:length])
@@ -234,7 +247,7 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 			post.lkey = 0
 		} else {
 			post.local = C.uint64_t(uintptr(unsafe.Pointer(unsafe.SliceData(local))))
-			post.lkey = q.piece.mrs[q.pd].lkey
+			post.lkey = q.block.mrs[q.pd].lkey
 		}
 		last := left == 0 && whole
 		if last && signaled {
@@ -252,19 +265,20 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 	}
 }
 
-// flush posts what is staged.
+// flush posts the staged pieces to the card. If the card refuses any of them, the pair fails.
 func (q *queuePair) flush() {
 	C.x_flush(q.lane)
 	q.staged = 0
 	if q.lane.refused != 0 {
-		q.notTaken()
-		q.cut(rdmaio.RetryExceeded)
+		q.restageRefused()
+		q.abort(rdmaio.RetryExceeded)
 	}
 }
 
-// notTaken: the card took only a part of what was staged. The rest is staged again until the pair
-// is cut, which is next, so that nothing is forgotten that was promised a completion.
-func (q *queuePair) notTaken() {
+// restageRefused handles a post that the card accepted only in part. It counts the refused pieces
+// as staged again, so that their requests get completions when the pair is aborted. The caller must
+// abort the pair next.
+func (q *queuePair) restageRefused() {
 	q.staged = int(q.lane.refused)
 	q.peer.setProblem(result("post a request", C.int(q.lane.error)))
 	q.lane.refused = 0
@@ -272,12 +286,13 @@ func (q *queuePair) notTaken() {
 
 func (q *queuePair) complete(s *slot, status rdmaio.Status) {
 	if !s.signaled {
-		q.cq.owed++ // a failure that nobody asked to hear of takes its place, too
+		q.cq.owed++ // a failed unsignaled request also counts as a completion to return
 	}
 	q.cq.ring.Put(s.id, q.peer.id, q.pd, s.opcode, status)
 }
 
-// succeeded retires everything up to a place.
+// succeeded frees all slots up to and including the given position, and queues a Success completion
+// for each signaled request among them.
 func (q *queuePair) succeeded(place uint32) {
 	for q.first != place+1 {
 		s := &q.slots[q.first%slotRing]
@@ -292,8 +307,9 @@ func (q *queuePair) succeeded(place uint32) {
 	}
 }
 
-// failed completes the request at a place and flushes everything behind it. The card's own flushes
-// of these come later.
+// failed handles an error completion for the piece at the given position. It completes that request
+// with the error, and all later requests as Flushed. The card's own flush completions for those
+// requests arrive later, and q.late counts them.
 func (q *queuePair) failed(place uint32, wc uint32) {
 	q.succeeded(place - 1)
 	status, flush := statusOf(wc)
@@ -304,11 +320,12 @@ func (q *queuePair) failed(place uint32, wc uint32) {
 		q.state = rdmaio.StateError
 	}
 	q.late = int(q.next-place) - 1 - q.staged
-	q.cq.reserved -= 1 + q.staged // the one that has completed, and what the card never saw
+	q.cq.reserved -= 1 + q.staged // the failed piece, and the pieces that were never posted
 	q.flushFrom(status)
 }
 
-// flushFrom completes what is not retired: the first as told, the rest as Flushed.
+// flushFrom completes the oldest remaining request with the given status, and all others as
+// Flushed.
 func (q *queuePair) flushFrom(status rdmaio.Status) {
 	for ; q.first != q.next; q.first++ {
 		if s := &q.slots[q.first%slotRing]; s.last {
@@ -321,20 +338,22 @@ func (q *queuePair) flushFrom(status rdmaio.Status) {
 	q.staged, q.lane.staged = 0, 0
 }
 
-// cut ends a ready pair: the card flushes what is under way, the first of which failed for the
-// given cause.
-func (q *queuePair) cut(cause rdmaio.Status) {
+// abort puts a ready pair into StateError, and makes the card flush the requests in flight. The
+// first request that has not succeeded completes with the status cause.
+func (q *queuePair) abort(cause rdmaio.Status) {
 	if q.state != rdmaio.StateReady {
 		return
 	}
-	q.state, q.lame, q.cause = rdmaio.StateError, false, cause
+	q.state = rdmaio.StateError
+	q.refuseNext = false
+	q.cause = cause
 	_ = q.rc.toError()
 	if q.first != q.next {
-		// Marks the end: what is in front of it and did not complete was unsignaled and has
-		// succeeded.
+		// Post a marker, which the card flushes after all earlier requests. An earlier request
+		// without a completion was unsignaled and has succeeded.
 		q.drain(C.x_mark(q.lane.qp, C.uint64_t(workID(q.index|marker, q.epoch, 0))) == 0)
 	}
-	if q.first != q.next { // no failure was found
+	if q.first != q.next { // The card has reported no failed request.
 		if q.drained {
 			posted := q.next - uint32(q.staged)
 			if posted != q.first {
@@ -349,7 +368,8 @@ func (q *queuePair) cut(cause rdmaio.Status) {
 	q.cause = rdmaio.RetryExceeded
 }
 
-// drain polls until the marker was flushed, or, without one, until everything was.
+// drain polls until the card has flushed the marker, or all requests if marked is false. It gives
+// up after drainFor.
 func (q *queuePair) drain(marked bool) {
 	q.drained = false
 	for start, idle := time.Now(), 0; ; {
@@ -366,7 +386,7 @@ func (q *queuePair) drain(marked bool) {
 	}
 }
 
-// Reset drops what was posted and seeks the peer anew.
+// Reset flushes the outstanding requests and starts to connect to the peer again.
 func (q *queuePair) Reset() error {
 	p := q.owner
 	if p.closing.Load() {
@@ -376,7 +396,7 @@ func (q *queuePair) Reset() error {
 	if q.state == rdmaio.StateInit {
 		return nil
 	}
-	q.cut(rdmaio.Flushed)
+	q.abort(rdmaio.Flushed)
 	if q.late > 0 {
 		q.drain(false)
 	}
@@ -384,7 +404,8 @@ func (q *queuePair) Reset() error {
 	return q.seek(0)
 }
 
-// seek makes the way ready to be connected and asks for the peer's gate.
+// seek resets the outgoing queue pair. It then has the caller goroutine ask the peer for a gate,
+// after the given delay.
 func (q *queuePair) seek(after time.Duration) error {
 	err := q.renew()
 	q.attempt++
@@ -400,10 +421,10 @@ func (q *queuePair) seek(after time.Duration) error {
 	return err
 }
 
-// renew takes the way to INIT, by a new queue pair of the card if the old one cannot be brought to
-// rest.
+// renew moves the outgoing queue pair to INIT. It replaces the card's queue pair if the old one
+// could not be drained or reset.
 func (q *queuePair) renew() error {
-	_ = q.owner.port.quiesce() // what the card brings for READs that were given up
+	_ = q.owner.port.quiesce() // Soft-RoCE may still be copying the data of abandoned READs
 	if q.late > 0 || q.rc.toReset() != nil {
 		if err := q.rc.destroy(); err != nil {
 			return err
@@ -411,7 +432,7 @@ func (q *queuePair) renew() error {
 		q.cq.reserved -= q.late
 		q.late = 0
 	}
-	q.epoch++ // whatever is told of the old one from now on means nothing
+	q.epoch++ // so that late completions of the old connection are ignored
 	if err := q.rc.toInit(0); err != nil {
 		return err
 	}
@@ -419,32 +440,37 @@ func (q *queuePair) renew() error {
 	return nil
 }
 
-// join connects the way to the gate that the peer has opened.
+// join connects the outgoing queue pair to the gate in the peer's answer, and makes the pair ready.
+// If the card refuses, it tries again after a pause.
 func (q *queuePair) join(answer *message, incarnation uint64) {
 	if err := q.rc.toReady(answer.end, q.psn, 0, q.owner.timeout); err != nil {
 		q.peer.connectFailed(err)
 		_ = q.seek(maxPause)
 		return
 	}
-	q.remote, q.incarnation, q.lame = *answer, incarnation, false
+	q.remote = *answer
+	q.incarnation = incarnation
+	q.refuseNext = false
 	q.state = rdmaio.StateReady
 }
 
-// refuse: the peer has cut the gate, that is, taken a right away. What is under way did not pass
-// it, or has succeeded.
+// refuse handles the notice that the peer has closed its gate to revoke a permission. It first
+// collects the requests that have completed. The oldest remaining request fails with
+// RemoteAccessError. If there is none, the next request will fail.
 func (q *queuePair) refuse() {
 	for q.cq.reserved > 0 && q.cq.poll() > 0 {
 	}
 	switch {
 	case q.state != rdmaio.StateReady:
 	case q.first == q.next:
-		q.lame = true
+		q.refuseNext = true
 	default:
-		q.cut(rdmaio.RemoteAccessError)
+		q.abort(rdmaio.RemoteAccessError)
 	}
 }
 
-// ModifyAccess sets the peer's rights by the gate's flags, or by a cut: see the package doc.
+// ModifyAccess sets the peer's permissions, either by changing the gate's flags or by closing the
+// gate. See "Fencing" in the package comment.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	switch {
@@ -460,13 +486,13 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	if a != 0 && (r.dead || q.incarnation == 0 || q.incarnation != r.incarnation) {
 		return rdmaio.ErrNotReady
 	}
-	cut, err := q.gate.setAccess(a, p.cfg.AlwaysCycle)
+	closed, err := q.gate.setAccess(a, p.cfg.AlwaysCycle)
 	if err != nil {
 		r.problem = err
 		return rdmaio.ErrNotFenced
 	}
-	if cut && r.visitor != nil {
-		poke(r.visitor.wake)
+	if closed && r.inbound != nil {
+		poke(r.inbound.wake)
 	}
 	return nil
 }

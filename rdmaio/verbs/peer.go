@@ -11,36 +11,45 @@ import (
 	"exchange/rdmaio"
 )
 
-// peer is what host, caller and owner loop know of one other process. The lock guards everything
-// below it.
+// A pair connects to the peer's gate in these steps:
+//
+//  1. The owner loop stores a kindConnect message in peer.asks, and wakes the caller goroutine.
+//  2. The caller sends the message over TCP. In the other process, admit connects the gate and
+//     answers with kindAdmitted, or with kindNotYet if the gate is not ready.
+//  3. handleMessage stores the answer. The owner loop takes it in takeNews, and connects its
+//     outgoing queue pair.
+
+// peer is the state of one other process, which the owner loop shares with the goroutines of the
+// TCP connections. mu guards the fields below it.
 type peer struct {
 	owner   *Provider
 	id      rdmaio.NodeID
-	address atomic.Pointer[string] // see listed
-	hangUp  func()                 // ends its caller; the owner loop's
-	wake    chan struct{}          // of the caller: there is something to ask
+	address atomic.Pointer[string] // the configured address; read it with listed
+	hangUp  func()                 // stops the peer's caller goroutine; only the owner loop uses it
+	wake    chan struct{}          // wakes the caller goroutine when it has a message to send
 	// fault is the card's last error with this peer, until a request to the peer succeeds.
 	fault atomic.Pointer[error]
-	// reported is the status of the failure that each pair has logged last. The owner loop owns it.
+	// reported is the status of the failure that each pair has logged last. Only the owner loop
+	// uses it.
 	reported [rdmaio.MaxPDs]uint32
 
-	mu          sync.Mutex
-	incarnation uint64 // the newest one met; 0: none
-	dead        bool   // and known to be
-	gates       [rdmaio.MaxPDs]*gate
-	asks        [rdmaio.MaxPDs]ask
-	gone        [rdmaio.MaxPDs]uint32 // the generation that the peer's gates have reached
-	visitor     *visitor              // the newest connection of the peer to our host
-	problem     error
+	mu             sync.Mutex
+	incarnation    uint64 // the newest incarnation seen so far, or 0
+	dead           bool   // that incarnation is known to be dead
+	gates          [rdmaio.MaxPDs]*gate
+	asks           [rdmaio.MaxPDs]ask
+	peerGeneration [rdmaio.MaxPDs]uint32 // the newest generation that the peer has reported for each gate
+	inbound        *inbound              // the peer's newest TCP connection to this process
+	problem        error
 }
 
-// ask is a way of ours that seeks the peer's gate: question by the owner loop, answer by the
-// caller.
+// ask is one pair's request to connect to the peer's gate. The owner loop sets the question, and
+// the caller goroutine sends it and stores the answer.
 type ask struct {
 	active   bool
 	answered bool
 	sent     bool
-	due      time.Time // not before
+	due      time.Time // the question is not sent before this time
 	question message
 	answer   message
 }
@@ -48,7 +57,7 @@ type ask struct {
 func poke(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
-	default: // it is awake already
+	default: // a wake-up is already pending
 	}
 }
 
@@ -61,28 +70,33 @@ func (r *peer) setProblem(err error) {
 	was := r.problem
 	r.problem = err
 	r.mu.Unlock()
-	// That a process does not run is no problem of the memory's.
-	if notice := r.owner.cfg.Notice; notice != nil && why != nil && why != errNobody && (was == nil || was.Error() != err.Error()) {
+	// errNobody needs no notice: a peer that is not running is not a fault of the transport.
+	notice := r.owner.cfg.Notice
+	if notice != nil && why != nil && why != errNobody && (was == nil || was.Error() != err.Error()) {
 		notice(r.id, why.Error())
 	}
 }
 
-// meet takes notice of an incarnation, and with it of the death of every earlier one.
-func (r *peer) meet(incarnation uint64) error {
+// recordIncarnation records the incarnation in a peer's greeting. A higher incarnation means that
+// the previous incarnation has died. It returns an error for an older incarnation, and for an
+// incarnation that was reported dead.
+func (r *peer) recordIncarnation(incarnation uint64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case incarnation < r.incarnation:
-		return fmt.Errorf("incarnation %d: number %d has connected before: start it with a higher one", incarnation, r.incarnation)
+		return fmt.Errorf("incarnation %d: number %d has connected before: start it with a higher one",
+			incarnation, r.incarnation)
 	case incarnation == r.incarnation && r.dead:
-		return fmt.Errorf("incarnation %d was reported dead and is not accepted again: start it with a higher one", incarnation)
+		return fmt.Errorf("incarnation %d was reported dead and is not accepted again: start it with a higher one",
+			incarnation)
 	case incarnation == r.incarnation:
 		return nil
 	}
 	if r.incarnation != 0 && !r.dead {
-		r.bury()
+		r.closeGates()
 	}
-	clear(r.gone[:])
+	clear(r.peerGeneration[:])
 	for _, g := range r.gates {
 		if g != nil {
 			g.attempt = 0
@@ -93,26 +107,28 @@ func (r *peer) meet(incarnation uint64) error {
 	return nil
 }
 
-// die takes notice that nobody of that incarnation is left.
-func (r *peer) die(incarnation uint64) {
+// markDead records that an incarnation has died. It does nothing if a newer incarnation is already
+// known.
+func (r *peer) markDead(incarnation uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.incarnation == incarnation && !r.dead {
-		r.bury()
+		r.closeGates()
 		r.owner.news.Store(true)
 	}
 }
 
-// bury shuts the gates before anybody is told of the death: whatever the process may still be, it
-// writes no more.
-func (r *peer) bury() {
+// closeGates closes all gates of the peer, and marks the peer as dead. It runs before the death is
+// reported, so the process cannot write any more even if it is in fact still alive.
+func (r *peer) closeGates() {
 	for _, g := range r.gates {
 		if g == nil {
 			continue
 		}
 		g.open = false
-		// then its rights stand until a ModifyAccess or the next connection ends them
-		if err := g.cut(); err != nil {
+		// If the gate cannot be closed, its permissions stay until ModifyAccess or the next
+		// connection closes it.
+		if err := g.close(); err != nil {
 			g.orphaned = true
 			r.problem = fmt.Errorf("verbs: revoke access of process %d: %w", r.id, err)
 			continue
@@ -120,15 +136,16 @@ func (r *peer) bury() {
 		g.access = 0
 	}
 	r.dead = true
-	if r.visitor != nil {
-		r.visitor.conn.Close() // should it live it comes again, and is told
+	if r.inbound != nil {
+		r.inbound.conn.Close() // if the peer is alive, it reconnects and learns that it was reported dead
 	}
 }
 
-// admit answers the peer's question for a gate. No answer: the question is out of date.
+// admit handles the peer's request to connect to a gate, and returns the answer. ok is false if the
+// request is older than an attempt that was already admitted. Such a request gets no answer.
 func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, err error) {
 	var refused error
-	defer func() { // This runs after the unlock, because the report takes the lock.
+	defer func() { // This runs after the unlock, because connectFailed takes the lock.
 		if refused != nil {
 			r.connectFailed(refused)
 		}
@@ -153,7 +170,7 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 	return answer, true, nil
 }
 
-// generations are what the gates have reached, as messages.
+// generations returns a kindGate message with the current generation of each gate.
 func (r *peer) generations() (notices []message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -165,7 +182,8 @@ func (r *peer) generations() (notices []message) {
 	return notices
 }
 
-// due gives the questions to be sent now, and how long it is until the next.
+// due returns the kindConnect messages that are due, and marks them as sent. It also returns the
+// time until the next message is due.
 func (r *peer) due(now time.Time) (questions []message, wait time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -185,7 +203,8 @@ func (r *peer) due(now time.Time) (questions []message, wait time.Duration) {
 	return questions, wait
 }
 
-// askAgain is for a connection that is new: what an earlier one was asked is lost.
+// askAgain marks all requests for gates as unsent. It is called for a new TCP connection, because
+// answers on the old connection are lost.
 func (r *peer) askAgain() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -194,16 +213,17 @@ func (r *peer) askAgain() {
 	}
 }
 
-// hear takes what the peer's host says.
-func (r *peer) hear(incarnation uint64, m *message) {
+// handleMessage processes a message that the caller goroutine has received from the peer: a gate's
+// generation, or the answer to a request for a gate.
+func (r *peer) handleMessage(incarnation uint64, m *message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.incarnation != incarnation || r.dead {
 		return
 	}
 	if m.kind == kindGate {
-		if m.generation > r.gone[m.pd] {
-			r.gone[m.pd] = m.generation
+		if m.generation > r.peerGeneration[m.pd] {
+			r.peerGeneration[m.pd] = m.generation
 			r.owner.news.Store(true)
 		}
 		return
@@ -214,7 +234,8 @@ func (r *peer) hear(incarnation uint64, m *message) {
 	}
 	switch m.kind {
 	case kindNotYet:
-		a.sent, a.due = false, time.Now().Add(askPause)
+		a.sent = false
+		a.due = time.Now().Add(askPause)
 		poke(r.wake)
 	case kindAdmitted:
 		a.answered, a.answer = true, *m

@@ -4,13 +4,14 @@ package verbs
 
 import "exchange/rdmaio"
 
-// life is what is known of a process: its newest incarnation and whether that is dead.
+// life is a peer's newest known incarnation, and whether that incarnation is dead.
 type life struct {
 	incarnation uint64
 	dead        bool
 }
 
-// takeNews brings the pairs to what hosts and callers have found, if there is anything new.
+// takeNews updates the pairs with the news from the background goroutines: deaths, new
+// incarnations, answers to requests for gates, and closed gates.
 func (p *Provider) takeNews() {
 	if !p.news.Load() || p.closing.Load() {
 		return
@@ -22,7 +23,7 @@ func (p *Provider) takeNews() {
 		}
 		r.mu.Lock()
 		now := life{r.incarnation, r.dead}
-		asks, gone := r.asks, r.gone
+		asks, peerGeneration := r.asks, r.peerGeneration
 		for pd := range r.asks {
 			if asks[pd].answered {
 				r.asks[pd] = ask{}
@@ -37,24 +38,26 @@ func (p *Provider) takeNews() {
 		}
 		for pd := range rdmaio.PD(rdmaio.MaxPDs) {
 			if q := p.byIndex[id*rdmaio.MaxPDs+int(pd)]; q != nil {
-				q.hear(&asks[pd], gone[pd], now.incarnation)
+				q.applyNews(&asks[pd], peerGeneration[pd], now.incarnation)
 			}
 		}
 	}
 }
 
-// follow takes the pairs of a peer through its death or to its new incarnation.
+// follow handles a peer's death or its new incarnation. The ready pairs to the old incarnation
+// fail, and the pairs that were still connecting start again.
 func (p *Provider) follow(id rdmaio.NodeID, now life) {
 	was := p.seen[id]
-	p.seen[id], p.untold = now, true
+	p.seen[id] = now
+	p.unreported = true
 	if was.incarnation == 0 || was.dead {
-		return // it was nobody
+		return // there was no live incarnation before
 	}
 	for pd := range rdmaio.MaxPDs {
 		switch q := p.byIndex[int(id)*rdmaio.MaxPDs+pd]; {
 		case q == nil:
 		case q.state == rdmaio.StateReady:
-			q.cut(rdmaio.RetryExceeded)
+			q.abort(rdmaio.RetryExceeded)
 		case q.state == rdmaio.StateInit:
 			if err := q.seek(0); err != nil {
 				q.peer.setProblem(err)
@@ -63,38 +66,39 @@ func (p *Provider) follow(id rdmaio.NodeID, now life) {
 	}
 }
 
-// hear takes the answer to the pair's question, and how many generations of the peer's gate are
-// over.
-func (q *queuePair) hear(a *ask, gone uint32, incarnation uint64) {
+// applyNews connects the pair if the peer has answered its current request for a gate.
+// peerGeneration is the newest generation of that gate. If it is higher than that of the pair's
+// connection, the peer has closed the gate.
+func (q *queuePair) applyNews(a *ask, peerGeneration uint32, incarnation uint64) {
 	if a.answered && q.state == rdmaio.StateInit && a.question.attempt == q.attempt {
 		q.join(&a.answer, incarnation)
 	}
-	if q.state == rdmaio.StateReady && !q.lame && gone > q.remote.generation {
+	if q.state == rdmaio.StateReady && !q.refuseNext && peerGeneration > q.remote.generation {
 		q.refuse()
 	}
 }
 
-// PollAsync hands out events.
+// PollAsync moves the waiting PeerUp and PeerDown events into dst, and returns their count.
 func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	p.takeNews()
 	k := 0
-	if !p.untold {
+	if !p.unreported {
 		return k
 	}
-	for id := range p.told {
-		told, seen := &p.told[id], p.seen[id]
-		for k < len(dst) && *told != seen {
-			e := rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: rdmaio.NodeID(id), Incarnation: told.incarnation}
-			if told.incarnation == seen.incarnation || told.incarnation != 0 && !told.dead {
-				told.dead = true
+	for id := range p.reported {
+		reported, seen := &p.reported[id], p.seen[id]
+		for k < len(dst) && *reported != seen {
+			e := rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: rdmaio.NodeID(id), Incarnation: reported.incarnation}
+			if reported.incarnation == seen.incarnation || reported.incarnation != 0 && !reported.dead {
+				reported.dead = true
 			} else {
-				*told = life{incarnation: seen.incarnation}
+				*reported = life{incarnation: seen.incarnation}
 				e.Kind, e.Incarnation = rdmaio.PeerUp, seen.incarnation
 			}
 			dst[k] = e
 			k++
 		}
 	}
-	p.untold = p.told != p.seen
+	p.unreported = p.reported != p.seen
 	return k
 }

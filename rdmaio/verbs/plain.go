@@ -16,23 +16,29 @@ import (
 	"exchange/rdmaio"
 )
 
-// PlainWrites gives the loop that the provider is measured by: one WRITE posted to each of two
-// ready pairs and their completion queue polled until both are complete, with the library's calls
-// alone. Nothing else may be under way on that queue. local is memory of AllocLocal.
-func (p *Provider) PlainWrites(pairs [2]rdmaio.QueuePair, local []byte) (write func(offset uint64, size int) error, err error) {
-	plain := (*C.struct_x_plain)(C.calloc(1, C.sizeof_struct_x_plain)) // lives as long as the process: a benchmark's
+// PlainWrites returns the baseline for benchmarks of this transport. The returned function posts
+// one WRITE to each of two ready pairs, and polls until both have completed, using only calls of
+// libibverbs. The pairs must share a completion queue, with no other request in flight. local must
+// come from AllocLocal.
+func (p *Provider) PlainWrites(
+	pairs [2]rdmaio.QueuePair, local []byte,
+) (write func(offset uint64, size int) error, err error) {
+	// This memory is never freed, which is acceptable in a benchmark.
+	plain := (*C.struct_x_plain)(C.calloc(1, C.sizeof_struct_x_plain))
 	var cq *completionQueue
 	for i, pair := range pairs {
 		q, ok := pair.(*queuePair)
 		if !ok || q.state != rdmaio.StateReady {
 			return nil, rdmaio.ErrNotReady
 		}
-		piece := p.pieceOf(local)
-		if piece == nil {
+		block := p.blockOf(local)
+		if block == nil {
 			return nil, rdmaio.ErrBadRequest
 		}
 		cq = q.cq
-		plain.qp[i], plain.rkey[i], plain.lkey = q.rc.c, C.uint32_t(q.remote.rkey), piece.mrs[q.pd].lkey
+		plain.qp[i] = q.rc.c
+		plain.rkey[i] = C.uint32_t(q.remote.rkey)
+		plain.lkey = block.mrs[q.pd].lkey
 	}
 	plain.local = C.uint64_t(uintptr(unsafe.Pointer(unsafe.SliceData(local))))
 	return func(offset uint64, size int) error {

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// kernelState is what the system says of how its kernel is preempted. What cannot be read is empty.
+// kernelState has the texts that show the kernel's preemption model. A field is empty if its source
+// cannot be read.
 type kernelState struct {
-	version string // as uname -v has it
+	version string // the output of uname -v
 	sched   string // /sys/kernel/debug/sched/preempt, which only root may read
 	cmdline string // /proc/cmdline
 	config  string // the options that the kernel was built with
@@ -20,8 +21,8 @@ var (
 	builtMode   = regexp.MustCompile(`(?m)^CONFIG_PREEMPT(?:_(NONE|VOLUNTARY|LAZY))?=y$`)
 )
 
-// preemption is the kernel's preemption model: none, voluntary, lazy, full, or "" if nothing says
-// which.
+// preemption returns the kernel's preemption model: "none", "voluntary", "lazy" or "full". It
+// returns "" if the model cannot be determined.
 func (k *kernelState) preemption() string {
 	if strings.Contains(k.version, "PREEMPT_RT") {
 		return "full"
@@ -30,7 +31,7 @@ func (k *kernelState) preemption() string {
 		return m[1]
 	}
 	if !strings.Contains(k.version, "PREEMPT") {
-		return "voluntary" // or none: the version does not tell those apart
+		return "voluntary" // it may also be "none"; the version string does not distinguish the two
 	}
 	if !strings.Contains(k.version, "PREEMPT_DYNAMIC") {
 		return "full"
@@ -47,16 +48,17 @@ func (k *kernelState) preemption() string {
 	return ""
 }
 
-// runsToItsEnd is nil if a piece of this kernel that copies a packet is over before anything else
-// runs on its CPU: see quiesce.
-func (k *kernelState) runsToItsEnd() error {
+// checkPreemption returns an error unless the kernel finishes copying a packet before it lets
+// another thread run on that CPU. quiesce depends on that.
+func (k *kernelState) checkPreemption() error {
 	const remedy = "Soft-RoCE could go on writing after a right was taken: boot with preempt=voluntary, or use the " +
 		"transport tcp"
 	switch mode := k.preemption(); mode {
 	case "none", "voluntary":
 		return nil
 	case "":
-		return fmt.Errorf("the preemption model of this kernel (%s) is unknown: as root, mount debugfs on /sys/kernel/debug; %s", strings.TrimSpace(k.version), remedy)
+		return fmt.Errorf("the preemption model of this kernel (%s) is unknown: "+
+			"as root, mount debugfs on /sys/kernel/debug; %s", strings.TrimSpace(k.version), remedy)
 	default:
 		return fmt.Errorf("this kernel's preemption model is %s: %s", mode, remedy)
 	}

@@ -24,7 +24,7 @@ func TestPreemptionModel(t *testing.T) {
 		if got := c.k.preemption(); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
-		if err := c.k.runsToItsEnd(); (err == nil) != (c.want == "none" || c.want == "voluntary") {
+		if err := c.k.checkPreemption(); (err == nil) != (c.want == "none" || c.want == "voluntary") {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}

@@ -19,7 +19,8 @@ import (
 
 const both = rdmaio.RemoteRead | rdmaio.RemoteWrite
 
-// play puts up process 1, here, and the address for process 2, there.
+// play is the setup of a test with two processes. Process 1 is the test itself, and process 2 is a
+// child process, called a puppet.
 type play struct {
 	t            testing.TB
 	owner        *end
@@ -33,7 +34,7 @@ func newPlay(t testing.TB, choose func(*Config)) *play {
 	t.Helper()
 	port := 7000 + 2*nextPort.Add(1)
 	p := &play{t: t, ours: fmt.Sprintf("%s:%d", here, port), theirs: fmt.Sprintf("%s:%d", there, port+1)}
-	cfg := Config{Cluster: "puppets", Local: 1, Incarnation: 1, Listen: p.ours, Peers: map[rdmaio.NodeID]string{2: p.theirs}, UnreachableAfter: patient}
+	cfg := Config{Cluster: "puppets", Local: 1, Incarnation: 1, Listen: p.ours, Peers: map[rdmaio.NodeID]string{2: p.theirs}, UnreachableAfter: testTimeout}
 	if choose != nil {
 		choose(&cfg)
 	}
@@ -64,7 +65,7 @@ func (p *play) untilReady(q *puppet, domains ...int) {
 	}
 }
 
-// until waits for a condition; only a test that fails waits long.
+// until waits for the condition to become true, and fails the test after a minute.
 func (p *play) until(what string, condition func() bool) {
 	p.t.Helper()
 	for start := time.Now(); !condition(); {
@@ -83,7 +84,7 @@ func (p *play) grant(pd int, a rdmaio.Access) {
 	}
 }
 
-// expect waits for the next event.
+// expect waits for the next event, and checks its kind and incarnation.
 func (p *play) expect(kind rdmaio.EventKind, incarnation uint64) {
 	p.t.Helper()
 	p.until("there is an event", func() bool {
@@ -102,7 +103,8 @@ func (p *play) untilWritten() {
 	p.until("the writer writes", func() bool { return atomic.LoadUint64(p.owner.word(1)) != last })
 }
 
-// rounds are fewer between systems, where all their processors are emulated by the same few.
+// rounds returns the number of rounds for a test. It reduces n between two virtual machines, whose
+// emulated processors share a few real processors.
 func rounds(n int) int {
 	if os.Getenv(stageVariable) != "" {
 		return n / 5
@@ -115,8 +117,8 @@ func byEachPath(t *testing.T, test func(*testing.T, *play)) {
 	t.Run("slow path", func(t *testing.T) { test(t, newPlay(t, func(c *Config) { c.AlwaysCycle = true })) })
 }
 
-// TestBetweenProcesses is the contract in short, for processes that share no memory, and maybe no
-// kernel.
+// TestBetweenProcesses checks the main rules of the contract between two processes, which share no
+// memory and may run on different kernels.
 func TestBetweenProcesses(t *testing.T) {
 	byEachPath(t, func(t *testing.T, p *play) {
 		q := p.enter(1)
@@ -137,7 +139,7 @@ func TestBetweenProcesses(t *testing.T) {
 			q.order("reset", "reset", pd)
 			p.untilReady(q, pd)
 		}
-		status(rdmaio.RemoteAccessError, "write", 0, 0, "ff") // no right yet
+		status(rdmaio.RemoteAccessError, "write", 0, 0, "ff") // no permission has been granted yet
 		again(0)
 		p.grant(0, rdmaio.RemoteWrite)
 		for _, n := range []int{1, 8, 64, 65, 300, 1024, 5000, 20_000} {
@@ -147,26 +149,26 @@ func TestBetweenProcesses(t *testing.T) {
 				t.Fatalf("%d bytes misplaced", n)
 			}
 		}
-		status(rdmaio.RemoteAccessError, "read", 0, 0, 8) // it may only write
+		status(rdmaio.RemoteAccessError, "read", 0, 0, 8) // the peer has only write permission
 		again(0)
 		p.grant(0, both)
 		copy(p.owner.mem[0][100:], "the owner's words")
 		if got := status(rdmaio.Success, "read", 0, 100, 17); got != hex.EncodeToString([]byte("the owner's words")) {
 			t.Errorf("read %s", got)
 		}
-		status(rdmaio.RemoteAccessError, "write", 1, 0, "ff") // the other domain
-		status(rdmaio.Success, "write", 0, 8, "0a")           // is another pair
+		status(rdmaio.RemoteAccessError, "write", 1, 0, "ff") // domain 1 has no permission
+		status(rdmaio.Success, "write", 0, 8, "0a")           // the pair in domain 0 still works
 		status(rdmaio.RemoteAccessError, "write", 0, testRegion-4, "0102030405060708")
-		status(255, "write", 0, 0, "01") // until Reset
+		status(255, "write", 0, 0, "01") // the pair refuses posts until its Reset
 		again(0)
 		again(1)
-		status(rdmaio.Success, "write", 0, 16, "0b") // rights survive
+		status(rdmaio.Success, "write", 0, 16, "0b") // the permissions survive a Reset
 		p.grant(0, rdmaio.RemoteRead)
 		status(rdmaio.RemoteAccessError, "write", 0, 16, "0c")
 		if m := p.owner.mem[0]; m[8] != 10 || m[16] != 11 || m[testRegion-1] != 0 || p.owner.mem[1][0] != 0 {
 			t.Errorf("memory % x, % x, %d, %d", m[8:9], m[16:17], m[testRegion-1], p.owner.mem[1][0])
 		}
-		// The other direction was in no way concerned.
+		// None of these refusals has affected the other direction.
 		q.order("granted", "grant", 0, both)
 		if s := p.owner.do(0, rdmaio.WorkRequest{Opcode: rdmaio.Write, RemoteOffset: 24, Local: []byte("hello")}); s != rdmaio.Success {
 			t.Fatalf("our write: status %d", s)
@@ -181,8 +183,8 @@ func TestBetweenProcesses(t *testing.T) {
 	})
 }
 
-// TestStaleWriter: the holder of the right is stopped wherever it happens to be, loses the right,
-// and wakes when somebody else has written. Nothing is overwritten, and it is told.
+// TestStaleWriter stops a writer at an arbitrary point, revokes its permission, and changes the
+// memory. When the writer resumes, it must get RemoteAccessError and must not overwrite anything.
 func TestStaleWriter(t *testing.T) {
 	byEachPath(t, func(t *testing.T, p *play) {
 		q := p.enter(1)
@@ -198,7 +200,7 @@ func TestStaleWriter(t *testing.T) {
 			}
 			copy(p.owner.mem[0], decided)
 			for len(q.lines) > 0 {
-				<-q.lines // denials before the grant
+				<-q.lines // discard the denials from before the grant
 			}
 			q.signal(syscall.SIGCONT)
 			q.hear("denied")
@@ -209,7 +211,8 @@ func TestStaleWriter(t *testing.T) {
 	})
 }
 
-// TestRevocationsAgainstATightLoop: no write lands once a revocation has returned.
+// TestRevocationsAgainstATightLoop repeatedly revokes a busy writer's permission. No write may take
+// effect after a revocation has returned.
 func TestRevocationsAgainstATightLoop(t *testing.T) {
 	byEachPath(t, func(t *testing.T, p *play) {
 		p.enter(1).order("looping", "loop")
@@ -256,7 +259,7 @@ func TestKillNoticeAndRestart(t *testing.T) {
 		at := time.Now()
 		q.signal(syscall.SIGKILL)
 		if incarnation%2 == 0 {
-			p.grant(0, 0) // from the dying, before it is told
+			p.grant(0, 0) // revoke from the dying process, before PeerDown is reported
 		}
 		p.expect(rdmaio.PeerDown, incarnation)
 		t.Logf("told dead after %v", time.Since(at))
@@ -281,8 +284,8 @@ func TestKillNoticeAndRestart(t *testing.T) {
 	}
 }
 
-// TestWritesToAKilledProcess end in RetryExceeded, well before a card's patience, once the death is
-// told.
+// TestWritesToAKilledProcess checks that WRITEs to a killed process fail with RetryExceeded or are
+// not accepted, and that PeerDown is reported.
 func TestWritesToAKilledProcess(t *testing.T) {
 	p := newPlay(t, nil)
 	q := p.enter(1)
@@ -291,7 +294,7 @@ func TestWritesToAKilledProcess(t *testing.T) {
 	for {
 		switch s := p.owner.do(0, rdmaio.WorkRequest{Opcode: rdmaio.Write, Local: []byte{1}}); s {
 		case rdmaio.Success:
-			continue // it still dies
+			continue // the process has not died yet
 		case rdmaio.RetryExceeded, 255:
 		default:
 			t.Fatalf("status %d", s)
@@ -302,7 +305,8 @@ func TestWritesToAKilledProcess(t *testing.T) {
 	p.expect(rdmaio.PeerDown, 1)
 }
 
-// TestStoppedPeerStaysUp: a stopped process is not dead, and its memory takes writes.
+// TestStoppedPeerStaysUp checks that a stopped process is not reported as dead, and that WRITEs to
+// its memory succeed.
 func TestStoppedPeerStaysUp(t *testing.T) {
 	p := newPlay(t, nil)
 	q := p.enter(1)
@@ -324,8 +328,8 @@ func TestStoppedPeerStaysUp(t *testing.T) {
 	}
 }
 
-// TestBrokenExchange: the exchange's connections break, the pairs do not. A gate that is cut
-// meanwhile is told when there is a connection again.
+// TestBrokenExchange breaks the TCP connection between two processes, and checks that their pairs
+// keep working. If a gate is closed meanwhile, the peer must be notified when it has reconnected.
 func TestBrokenExchange(t *testing.T) {
 	p := newPlay(t, func(c *Config) { c.AlwaysCycle = true })
 	q := p.enter(1)
@@ -334,7 +338,7 @@ func TestBrokenExchange(t *testing.T) {
 		for id := range p.owner.cfg.Peers {
 			r := p.owner.Provider.peers[id]
 			r.mu.Lock()
-			r.visitor.conn.Close()
+			r.inbound.conn.Close()
 			r.mu.Unlock()
 		}
 	}
@@ -357,12 +361,13 @@ func TestBrokenExchange(t *testing.T) {
 	}
 }
 
-// TestWhoWasToldDeadStaysOut even if it lives: its rights are gone, and it is told to start again.
+// TestWhoWasToldDeadStaysOut wrongly reports a live process as dead. The process must lose its
+// permissions and learn the reason. Its next incarnation must be accepted.
 func TestWhoWasToldDeadStaysOut(t *testing.T) {
 	p := newPlay(t, func(c *Config) { c.UnreachableAfter = time.Second })
 	q := p.enter(1)
 	p.grant(0, both)
-	p.owner.peers[2].die(1)
+	p.owner.peers[2].markDead(1)
 	p.expect(rdmaio.PeerUp, 1)
 	p.expect(rdmaio.PeerDown, 1)
 	for pd := range 2 {
@@ -431,7 +436,8 @@ func TestNoSuchDevice(t *testing.T) {
 	}
 }
 
-// TestNoDescriptorIsLeft opens and closes many times over.
+// TestNoDescriptorIsLeft opens and closes the transport several times, and checks that no
+// descriptor leaks.
 func TestNoDescriptorIsLeft(t *testing.T) {
 	count := func() int {
 		fds, err := os.ReadDir("/proc/self/fd")
@@ -441,7 +447,7 @@ func TestNoDescriptorIsLeft(t *testing.T) {
 		return len(fds)
 	}
 	round := func() {
-		t.Run("round", func(t *testing.T) { // its addresses are given back at its end
+		t.Run("round", func(t *testing.T) { // A subtest releases its addresses when it ends.
 			a, b := twoEnds(t, nil)
 			a.Close()
 			b.Close()
@@ -457,13 +463,14 @@ func TestNoDescriptorIsLeft(t *testing.T) {
 	}
 }
 
-// twoEnds are two providers of this process with every right for the first at the second.
+// twoEnds returns two connected ends in this process. The writer may read and write the owner's
+// region in domain 0.
 func twoEnds(t testing.TB, choose func(*Config)) (writer, owner *end) {
 	t.Helper()
 	addresses := freeAddresses(t, 2)
 	var ends [3]*end
 	for id := rdmaio.NodeID(1); id <= 2; id++ {
-		cfg := Config{Cluster: t.Name(), Local: id, Incarnation: 1, Listen: addresses[id], Peers: addresses, UnreachableAfter: patient}
+		cfg := Config{Cluster: t.Name(), Local: id, Incarnation: 1, Listen: addresses[id], Peers: addresses, UnreachableAfter: testTimeout}
 		if choose != nil {
 			choose(&cfg)
 		}
@@ -512,7 +519,9 @@ func TestPostAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestLossOfPower runs only across two systems, last of all: it asks for the other one's end.
+// TestLossOfPower checks that requests to a host without power time out, and that the host is not
+// reported dead. It needs two virtual machines, and must run last because it powers off the second
+// machine.
 func TestLossOfPower(t *testing.T) {
 	if os.Getenv(stageVariable) == "" {
 		t.Skip("there is one system here: guest/two-guests.sh runs it on two")
@@ -542,7 +551,7 @@ func TestLossOfPower(t *testing.T) {
 	}
 	noticed := time.Since(at)
 	t.Logf("noticed after %v, set are %v", noticed, set)
-	if noticed > 4*set { // what a card may take of it
+	if noticed > 4*set { // A card may take four times as long as configured.
 		t.Errorf("noticed after %v, set are %v", noticed, set)
 	}
 	if !p.owner.ownProblemHas("transport retry counter exceeded (status 12, vendor error") {
@@ -551,7 +560,7 @@ func TestLossOfPower(t *testing.T) {
 	if p.owner.pairs[0].State() != rdmaio.StateError {
 		t.Errorf("state %d", p.owner.pairs[0].State())
 	}
-	p.grant(0, 0) // from who is silent, for the sake of a successor
+	p.grant(0, 0) // revoking from a silent peer must work, so that a new leader can take over
 	if err := p.owner.pairs[0].Reset(); err != nil {
 		t.Error(err)
 	}

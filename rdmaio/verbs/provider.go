@@ -27,14 +27,14 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Provider is this process in its cluster.
+// Provider is this process's instance of the verbs transport. It implements rdmaio.Provider.
 type Provider struct {
 	cfg      Config
 	cluster  [clusterLen]byte
-	timeout  uint8 // of queue pairs, as the card counts
+	timeout  uint8 // the queue pairs' timeout field, from timeoutCode
 	port     *port
-	unused   *C.struct_ibv_cq // gates need one, and nothing ever comes there
-	stopped  int              // eventfd: watchDevice is to end
+	unused   *C.struct_ibv_cq // the gates' completion queue: required, but always empty
+	stopped  int              // an eventfd that tells watchDevice to return
 	dialer   net.Dialer
 	listener net.Listener
 	peers    [rdmaio.MaxNodes + 1]*peer
@@ -45,31 +45,33 @@ type Provider struct {
 	watching  sync.WaitGroup
 	closing   atomic.Bool
 	closeOnce sync.Once
-	news      atomic.Bool           // hosts and callers have left something for the owner loop
-	problem   atomic.Pointer[error] // a failure of the card that lasts
+	news      atomic.Bool           // background goroutines have left something for the owner loop
+	problem   atomic.Pointer[error] // a permanent failure of the card, or nil
 	portDown  atomic.Bool
 
-	// The owner loop's own.
-	setup   contract.Setup
-	domains [rdmaio.MaxPDs]*C.struct_ibv_pd
-	regions [rdmaio.MaxPDs]*piece
-	pieces  []*piece // regions and local memory
-	queues  []*completionQueue
-	byIndex [maxPairs]*queuePair
-	seen    [rdmaio.MaxNodes + 1]life // what the pairs follow
-	told    [rdmaio.MaxNodes + 1]life // what PollAsync has handed out
-	untold  bool
+	// Only the owner loop uses these fields.
+	setup      contract.Setup
+	domains    [rdmaio.MaxPDs]*C.struct_ibv_pd
+	regions    [rdmaio.MaxPDs]*block
+	blocks     []*block // all regions and local memory
+	queues     []*completionQueue
+	byIndex    [maxPairs]*queuePair
+	seen       [rdmaio.MaxNodes + 1]life // each peer's state as the pairs have processed it
+	reported   [rdmaio.MaxNodes + 1]life // each peer's state as PollAsync has reported it
+	unreported bool
 }
 
-// Open joins the cluster. It fails if there is no device with an active port, if the port that has
-// the address is down, or if the address cannot be listened on.
+// Open starts the transport, and begins to connect to the peers. It fails if no device has an
+// active port, if the port with the address of Config.Listen is down, or if it cannot listen on
+// that address.
 func Open(cfg Config) (*Provider, error) {
 	if err := checkConfig(&cfg); err != nil {
 		return nil, err
 	}
 	p := &Provider{cfg: cfg, cluster: clusterHash(cfg.Cluster), timeout: timeoutCode(cfg.UnreachableAfter), stopped: -1}
 	p.setup = contract.Setup{
-		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)), MaxRegion: MaxRegion, Closed: p.closing.Load,
+		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)),
+		MaxRegion: MaxRegion, Closed: p.closing.Load,
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.open(); err != nil {
@@ -85,7 +87,7 @@ func Open(cfg Config) (*Provider, error) {
 	for id, address := range cfg.Peers {
 		p.readdress(p.peers[id], address)
 	}
-	p.running.Go(func() { acceptor.Run(p.listener, maxVisitors, maxPause, p.host) })
+	p.running.Go(func() { acceptor.Run(p.listener, maxInbound, maxPause, p.serveInbound) })
 	return p, nil
 }
 
@@ -135,8 +137,8 @@ func (p *Provider) listen() (ownAddress, error) {
 	return findOwnAddress(p.listener.Addr().(*net.TCPAddr).AddrPort()), nil
 }
 
-// boundSilence breaks a connection on which what was sent is not acknowledged, which keep-alive
-// does not look at.
+// boundSilence sets TCP_USER_TIMEOUT, so that a connection breaks if sent data stays unacknowledged
+// for maxSilence. Keep-alive covers only idle connections.
 func boundSilence(_, _ string, conn syscall.RawConn) (err error) {
 	if cerr := conn.Control(func(fd uintptr) {
 		err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(maxSilence.Milliseconds()))
@@ -146,18 +148,18 @@ func boundSilence(_, _ string, conn syscall.RawConn) (err error) {
 	return err
 }
 
-// Name is "verbs".
+// Name returns "verbs".
 func (p *Provider) Name() string { return "verbs" }
 
-// Local is this process's id.
+// Local returns this process's id.
 func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 
-// Device tells by which device, port and GID this process speaks.
+// Device returns a description of the device, port and GID that this process uses.
 func (p *Provider) Device() string { return p.port.describe() }
 
-// Problem is why the peer could not be reached or served when it was tried last, or nil. For the
-// process's own id it is the trouble of the card: a port that is down, a failed device, or a line
-// for each peer whose last request the card has failed. Any goroutine may ask.
+// Problem returns the error of the last attempt to reach or serve the peer, or nil. For this
+// process's own id, it returns the card's problem: a port that is down, a failed device, or one
+// line for each peer whose last request the card has failed. Any goroutine may call it.
 func (p *Provider) Problem(id rdmaio.NodeID) error {
 	if id == p.cfg.Local {
 		return p.ownProblem()
@@ -174,44 +176,45 @@ func (p *Provider) Problem(id rdmaio.NodeID) error {
 	return r.problem
 }
 
-// Register makes the region of a protection domain and pins it.
+// Register creates the region of a protection domain, and pins its memory for the card.
 func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error) {
 	return p.setup.Register(pd, size, func(size int) ([]byte, error) { return p.addRegion(pd, size) })
 }
 
-// addRegion makes the domain, its region, and what was given out before known in it: a request of
-// any pair may use it as Local.
+// addRegion creates a protection domain and its region. It registers every block of memory in every
+// domain, because a request on any pair may use any block as Local.
 func (p *Provider) addRegion(pd rdmaio.PD, size int) ([]byte, error) {
 	domain, err := C.ibv_alloc_pd(p.port.c.context)
 	if domain == nil {
 		return nil, fmt.Errorf("protection domain: %w", err)
 	}
-	r, err := newPiece(size)
+	r, err := newBlock(size)
 	if err != nil {
 		C.ibv_dealloc_pd(domain)
 		return nil, err
 	}
 	p.domains[pd] = domain
 	err = r.register(pd, domain, true)
-	all := append(p.pieces, r)
+	all := append(p.blocks, r)
 	for i := 0; i < len(all) && err == nil; i++ {
-		err = p.everywhere(all[i])
+		err = p.registerInAllDomains(all[i])
 	}
 	if err != nil {
 		p.domains[pd] = nil
-		for _, other := range p.pieces {
+		for _, other := range p.blocks {
 			other.unregister(pd)
 		}
 		r.free()
 		C.ibv_dealloc_pd(domain)
 		return nil, err
 	}
-	p.regions[pd], p.pieces = r, all
+	p.regions[pd] = r
+	p.blocks = all
 	return r.mem, nil
 }
 
-// everywhere makes a piece known in every domain in which it is not, for our own use.
-func (p *Provider) everywhere(r *piece) error {
+// registerInAllDomains registers a block for local use in each domain that does not have it yet.
+func (p *Provider) registerInAllDomains(r *block) error {
 	for pd, domain := range p.domains {
 		if domain == nil || r.mrs[pd] != nil {
 			continue
@@ -223,25 +226,26 @@ func (p *Provider) everywhere(r *piece) error {
 	return nil
 }
 
-// AllocLocal gives page-aligned memory that no peer can reach, at most MaxLocalAllocs times.
+// AllocLocal returns page-aligned memory that no peer can access. It succeeds at most
+// MaxLocalAllocs times.
 func (p *Provider) AllocLocal(size int) ([]byte, error) {
 	return p.setup.AllocLocal(size, func(size int) ([]byte, error) {
-		r, err := newPiece(size)
+		r, err := newBlock(size)
 		if err != nil {
 			return nil, err
 		}
-		if err := p.everywhere(r); err != nil {
+		if err := p.registerInAllDomains(r); err != nil {
 			r.free()
 			return nil, err
 		}
-		p.pieces = append(p.pieces, r)
+		p.blocks = append(p.blocks, r)
 		return r.mem, nil
 	})
 }
 
-// pieceOf finds the piece of memory, given out by this provider, that b lies in.
-func (p *Provider) pieceOf(b []byte) *piece {
-	for _, r := range p.pieces {
+// blockOf returns the region or the block of local memory that contains b, or nil.
+func (p *Provider) blockOf(b []byte) *block {
+	for _, r := range p.blocks {
 		if r.holds(b) {
 			return r
 		}
@@ -249,7 +253,7 @@ func (p *Provider) pieceOf(b []byte) *piece {
 	return nil
 }
 
-// CreateCQ makes a completion queue.
+// CreateCQ creates a completion queue.
 func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	if err := p.setup.CheckCQ(depth); err != nil {
 		return nil, err
@@ -262,7 +266,8 @@ func (p *Provider) CreateCQ(depth int) (rdmaio.CompletionQueue, error) {
 	return c, nil
 }
 
-// Connect makes our end of a pair. The peer must be among Config.Peers.
+// Connect creates this process's end of a pair. The peer must be in Config.Peers, or have been
+// added with SetPeer.
 func (p *Provider) Connect(id rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQueue) (rdmaio.QueuePair, error) {
 	queue, ok := cq.(*completionQueue)
 	if err := p.setup.CheckConnect(id, pd, ok && queue.owner == p); err != nil {
@@ -283,22 +288,23 @@ func (p *Provider) Connect(id rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQ
 	return q, nil
 }
 
-// pollFailed: the card's completion queue is broken, and with it every pair that uses it.
+// pollFailed records that a completion queue of the card has failed, and fails all pairs that use
+// it.
 func (p *Provider) pollFailed(c *completionQueue, result int) {
 	p.setProblem(fmt.Sprintf("ibv_poll_cq returned %d: the completion queue has failed: restart the process", result))
 	for _, q := range p.byIndex {
 		if q != nil && q.cq == c {
-			q.cut(rdmaio.RetryExceeded)
+			q.abort(rdmaio.RetryExceeded)
 		}
 	}
 }
 
-// Close leaves the cluster: peers are told as of a death. The owner loop must have stopped; memory
-// that was given out is gone.
+// Close stops the transport. The peers get PeerDown, as if the process had died. The owner loop
+// must have stopped, because Close unmaps all regions and local memory.
 func (p *Provider) Close() error {
 	p.closeOnce.Do(func() {
 		p.closing.Store(true)
-		for _, q := range p.byIndex { // first of all we write no more
+		for _, q := range p.byIndex { // Stop all outgoing WRITEs before the peers can notice the close.
 			if q != nil {
 				q.state = rdmaio.StateError
 				_ = q.rc.destroy()
@@ -312,7 +318,7 @@ func (p *Provider) Close() error {
 	return nil
 }
 
-// free gives everything back to device and system.
+// free releases the card's resources, the memory and the descriptors.
 func (p *Provider) free() {
 	for _, q := range p.byIndex {
 		if q != nil {
@@ -327,7 +333,7 @@ func (p *Provider) free() {
 	if p.unused != nil {
 		C.ibv_destroy_cq(p.unused)
 	}
-	for _, r := range p.pieces {
+	for _, r := range p.blocks {
 		r.free()
 	}
 	for _, domain := range p.domains {

@@ -21,13 +21,13 @@ import (
 	"exchange/rdmaio"
 )
 
-// Tests against real processes pull the strings of puppets: this test binary, started in a role of
-// its own on a stage. The stage is in this system, or in another one (see guest/two-guests.sh):
-// where EXCHANGE_VERBS_STAGE says, HOST:PORT.
+// Tests with real processes control "puppets", which are copies of this test binary that execute
+// commands. A TCP server, the "stage", starts the puppets. It runs in the test process, unless
+// EXCHANGE_VERBS_STAGE gives the HOST:PORT of a stage on another machine: see guest/two-guests.sh.
 const (
 	roleVariable  = "EXCHANGE_VERBS_ROLE"
 	stageVariable = "EXCHANGE_VERBS_STAGE"
-	hereVariable  = "EXCHANGE_VERBS_HERE" // the address by which the stage's system reaches us
+	hereVariable  = "EXCHANGE_VERBS_HERE" // the address at which the stage's machine reaches this one
 )
 
 var stageAddress, here, there string
@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 		go func() {
 			time.Sleep(5 * time.Minute)
 			os.Exit(3)
-		}() // whatever happens to the test
+		}() // exit after five minutes, even if the test hangs
 		if err := perform(role); err != nil {
 			fmt.Println("error", err)
 			os.Exit(1)
@@ -69,8 +69,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serveStage starts a puppet for each connection that says "start ROLE", its strings being the
-// connection, and sends signals for those that say "signal PID NUMBER".
+// serveStage handles two commands. "start ROLE" starts a puppet, whose standard input and output
+// are the connection. "signal PID NUMBER" sends a signal to a process.
 func serveStage(l net.Listener) {
 	for {
 		conn, err := l.Accept()
@@ -105,7 +105,7 @@ func serveStage(l net.Listener) {
 	}
 }
 
-// end is a provider with two regions and a pair in each domain.
+// end is a Provider with two regions, and one pair in each domain.
 type end struct {
 	*Provider
 	mem   [2][]byte
@@ -156,7 +156,7 @@ func (e *end) collect() {
 	}
 }
 
-// do posts and waits for the outcome; a pair that is not ready gives 255.
+// do posts a request and waits for its status. It returns 255 if PostSend fails.
 func (e *end) do(pd int, wr rdmaio.WorkRequest) rdmaio.Status {
 	if e.pairs[pd].PostSend(&wr) != nil {
 		return 255
@@ -168,8 +168,9 @@ func (e *end) do(pd int, wr rdmaio.WorkRequest) rdmaio.Status {
 	return c[0].Status
 }
 
-// perform is a puppet's life: role, listen, our peer's address, id, incarnation, peer, and whether
-// it always cycles.
+// perform is the main function of a puppet. role has these fields: the role's name, the listen
+// address, the peer's address, the id, the incarnation, the peer's id, AlwaysCycle and
+// UnreachableAfter.
 func perform(role []string) error {
 	var cfg Config
 	var theirs string
@@ -203,7 +204,7 @@ func perform(role []string) error {
 	}
 }
 
-// obey carries out one order and answers with one line.
+// obey executes one command from the test, and prints the answer.
 func (e *end) obey(order string, orders <-chan string) error {
 	var verb string
 	var pd, number, length int
@@ -242,8 +243,9 @@ func (e *end) obey(order string, orders <-chan string) error {
 
 const writtenWords = 64
 
-// loop counts through the words of the peer's memory as fast as it can, until another order comes.
-// Denied, it says so, resets and goes on.
+// loop writes a rising counter to the words of the peer's region, as fast as it can. When a WRITE
+// is denied, it prints "denied", resets the pair and continues. It returns if a command arrives
+// while the pair is not ready.
 func (e *end) loop(orders <-chan string) error {
 	var b [8]byte
 	var c [1]rdmaio.Completion
@@ -278,7 +280,7 @@ func (e *end) loop(orders <-chan string) error {
 	}
 }
 
-// puppet is a process on the stage.
+// puppet is the test's handle for a child process that the stage has started.
 type puppet struct {
 	t       testing.TB
 	conn    net.Conn
@@ -291,7 +293,7 @@ type puppet struct {
 func startPuppet(t testing.TB, listen, ours string, id rdmaio.NodeID, incarnation uint64, cfg *Config) *puppet {
 	t.Helper()
 	conn, err := net.Dial("tcp", stageAddress)
-	for tries := 0; err != nil && tries < 300; tries++ { // the other system may still be booting
+	for tries := 0; err != nil && tries < 300; tries++ { // The other machine may still be booting.
 		time.Sleep(100 * time.Millisecond)
 		conn, err = net.Dial("tcp", stageAddress)
 	}
@@ -312,7 +314,7 @@ func startPuppet(t testing.TB, listen, ours string, id rdmaio.NodeID, incarnatio
 	return p
 }
 
-// hear waits for a line that begins with the word, and gives the rest.
+// hear waits for an output line that begins with the word, and returns the rest of that line.
 func (p *puppet) hear(word string) string {
 	p.t.Helper()
 	hang := time.After(60 * time.Second)
@@ -334,7 +336,8 @@ func (p *puppet) hear(word string) string {
 	}
 }
 
-// order gives an order and returns what is answered behind the word.
+// order sends a command to the puppet. It waits for the answer that begins with word, and returns
+// the rest of that answer.
 func (p *puppet) order(word string, order ...any) string {
 	p.t.Helper()
 	fmt.Fprintln(p.conn, order...)
@@ -355,5 +358,5 @@ func (p *puppet) signal(s syscall.Signal) {
 }
 
 func (p *puppet) kill() {
-	p.died.Do(func() { p.conn.Close() }) // the stage kills whose strings are cut
+	p.died.Do(func() { p.conn.Close() }) // the stage kills a puppet whose connection closes
 }

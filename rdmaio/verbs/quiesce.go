@@ -12,13 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// quiesce returns when no WRITE that Soft-RoCE had let pass before the call is still being copied.
+// quiesce waits until Soft-RoCE has finished copying every packet that it accepted before the call.
 //
-// A card does this itself before it answers a change of access flags. Soft-RoCE only stores the new
-// flags: on another CPU a packet may have passed the check and not yet be copied. That part of the
-// kernel runs without being preempted (in a soft interrupt, or in a system call of a kernel that
-// preempts at voluntary points only), so it is over on every CPU on which we have run since. Of
-// another kernel nothing of the kind can be said: see checkKernel. On a card it is nothing.
+// A real card does this itself before it confirms a change of access flags, so quiesce does nothing
+// there. Soft-RoCE only stores the new flags, and another CPU may have checked a packet but not yet
+// copied it. That kernel code is not preempted: it runs in a soft interrupt, or in a system call on
+// a kernel with only voluntary preemption. So it has finished on a CPU as soon as this thread has
+// run there, and quiesce runs on each CPU in turn. checkKernel refuses the kernels on which this
+// does not hold.
 func (p *port) quiesce() error {
 	if !p.soft {
 		return nil
@@ -38,13 +39,15 @@ func (p *port) quiesce() error {
 		var one unix.CPUSet
 		one.Set(cpu)
 		if err := unix.SchedSetaffinity(0, &one); err != nil {
-			return fmt.Errorf("run on CPU %d: %w: with Soft-RoCE the process must be allowed on every CPU that is online", cpu, err)
+			return fmt.Errorf("run on CPU %d: %w: with Soft-RoCE the process must be allowed on every CPU that is online",
+				cpu, err)
 		}
 	}
 	return nil
 }
 
-// checkKernel fails with Soft-RoCE on a kernel that is preempted within its own code.
+// checkKernel returns an error if the port is Soft-RoCE and the kernel may preempt its own code,
+// because quiesce would then not work.
 func (p *port) checkKernel() error {
 	if !p.soft {
 		return nil
@@ -53,18 +56,20 @@ func (p *port) checkKernel() error {
 	if err := unix.Uname(&u); err != nil {
 		return fmt.Errorf("read the kernel version: %w", err)
 	}
-	read := func(name string) string { // what is not there says nothing
+	read := func(name string) string { // A file that cannot be read counts as empty.
 		text, _ := os.ReadFile(name)
 		return string(text)
 	}
 	k := kernelState{
-		version: unix.ByteSliceToString(u.Version[:]), sched: read("/sys/kernel/debug/sched/preempt"), cmdline: read("/proc/cmdline"),
-		config: read("/boot/config-" + unix.ByteSliceToString(u.Release[:])),
+		version: unix.ByteSliceToString(u.Version[:]),
+		sched:   read("/sys/kernel/debug/sched/preempt"),
+		cmdline: read("/proc/cmdline"),
+		config:  read("/boot/config-" + unix.ByteSliceToString(u.Release[:])),
 	}
-	return k.runsToItsEnd()
+	return k.checkPreemption()
 }
 
-// onlineCPUs reads a list such as 0-3,6.
+// onlineCPUs returns the CPUs that are online. The kernel lists them in a form such as 0-3,6.
 func onlineCPUs() ([]int, error) {
 	const file = "/sys/devices/system/cpu/online"
 	text, err := os.ReadFile(file)

@@ -14,9 +14,9 @@ import (
 	"unsafe"
 )
 
-// surveyPorts lists the ports that the configuration allows, in the order of libibverbs. A device
-// that cannot be read is left out, because a container often may open only some devices. skipped
-// says why, and is not nil if the list is empty.
+// surveyPorts lists the ports that the configuration allows, in the order of libibverbs. It skips a
+// device that cannot be read, because a container often may open only some devices. skipped is the
+// error of the first such device. It is never nil if the list is empty.
 func surveyPorts(cfg *Config) (all []candidate, skipped error) {
 	var count C.int
 	list, err := C.ibv_get_device_list(&count)

@@ -8,14 +8,15 @@ import (
 	"exchange/rdmaio"
 )
 
-// Provider cannot be had in this build.
+// Provider is a placeholder, because this build does not include the verbs transport.
 type Provider struct{ rdmaio.Provider }
 
 var errUnsupported = errors.New("verbs: built without tag verbs: libibverbs is not linked in: " +
-	"build on Linux with `go build -tags verbs` and cgo, with libibverbs-dev (rdma-core) installed, or use another transport")
+	"build on Linux with `go build -tags verbs` and cgo, with libibverbs-dev (rdma-core) installed, " +
+	"or use another transport")
 
-// Open returns an error that says what the build needs.
+// Open always fails in this build. Its error says how to build the transport.
 func Open(Config) (*Provider, error) { return nil, errUnsupported }
 
-// Probe returns an error that says what the build needs.
+// Probe always fails in this build. Its error says how to build the transport.
 func Probe() error { return errUnsupported }

@@ -1,4 +1,4 @@
-// Package acceptor accepts the connections of a provider's peers.
+// Package acceptor accepts the TCP connections that peers open to a transport.
 package acceptor
 
 import (
@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// Run calls serve for each connection, in a goroutine of its own, and closes the connection when
-// serve returns. A connection beyond the limit is closed at once. After an error of the listener
-// Run pauses. When the listener is closed, Run closes all connections and waits for their serve.
+// Run calls serve for each connection in a new goroutine, and closes the connection when serve
+// returns. If limit connections are already being served, it closes a new connection at once. After
+// an error from Accept, it sleeps for pause. When the listener is closed, Run closes all
+// connections, and returns when all calls of serve have returned.
 func Run(l net.Listener, limit int, pause time.Duration, serve func(net.Conn)) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
@@ -22,7 +23,7 @@ func Run(l net.Listener, limit int, pause time.Duration, serve func(net.Conn)) {
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
-		case err != nil: // out of descriptors, most likely
+		case err != nil: // most likely, the process has run out of descriptors
 			time.Sleep(pause)
 		case len(places) == limit:
 			conn.Close()

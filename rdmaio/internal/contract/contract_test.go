@@ -8,7 +8,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// Package rdmaiotest checks the other rules, through each provider.
+// Package rdmaiotest checks the other rules of this package, through each transport.
 
 func TestFailedAllocationsDoNotCount(t *testing.T) {
 	s := Setup{Name: "test", MaxRegion: 8, Closed: func() bool { return false }}

@@ -7,23 +7,24 @@ import (
 	"exchange/rdmaio"
 )
 
-// Completions is a ring of the completions that have not been polled. The provider must refuse a
-// request whose completion would find no room.
+// Completions is a ring buffer of the completions that have not been polled. Put does not check for
+// room, so the transport must refuse a request whose completion might not fit.
 //
-// Completions are stored and copied field by field. To copy as a whole what was just stored in
-// smaller parts, the processor would wait until that had left its buffer, which takes longer than
-// all the rest of a write to shared memory.
+// Put and Take copy completions field by field, for speed. A wide load of data that was just
+// written by narrower stores must wait until those stores have left the processor's store buffer.
+// That wait would take longer than all the rest of a WRITE to shared memory.
 type Completions struct {
-	ring      []rdmaio.Completion // a power of two
+	ring      []rdmaio.Completion // its length is a power of two
 	next, end uint64
 }
 
-// NewCompletions makes a ring with room for at least depth completions, depth being at least 1.
+// NewCompletions returns a ring buffer with room for at least depth completions. depth must be at
+// least 1.
 func NewCompletions(depth int) Completions {
 	return Completions{ring: make([]rdmaio.Completion, 1<<bits.Len(uint(depth-1)))}
 }
 
-// Len is the number of completions that wait.
+// Len returns the number of completions that have not been taken.
 func (c *Completions) Len() int { return int(c.end - c.next) }
 
 // Put appends a completion.
@@ -33,7 +34,7 @@ func (c *Completions) Put(id uint64, peer rdmaio.NodeID, pd rdmaio.PD, op rdmaio
 	c.end++
 }
 
-// Take moves the oldest completions into dst and returns how many.
+// Take moves the oldest completions into dst and returns their count.
 func (c *Completions) Take(dst []rdmaio.Completion) (k int) {
 	for ; k < len(dst) && c.next != c.end; k++ {
 		d, from := &dst[k], &c.ring[c.next&uint64(len(c.ring)-1)]
@@ -43,11 +44,11 @@ func (c *Completions) Take(dst []rdmaio.Completion) (k int) {
 	return k
 }
 
-// Events are the events of peers that have not been polled, the oldest first.
+// Events holds the PeerUp and PeerDown events that have not been polled, oldest first.
 type Events []rdmaio.AsyncEvent
 
-// Add queues an event. Of an incarnation whose start has not been polled yet, neither start nor
-// death is reported, so that at most two events for each peer wait.
+// Add queues an event. If an incarnation dies before its PeerUp was polled, Add removes that PeerUp
+// and drops the PeerDown. So at most two events wait for each peer.
 func (e *Events) Add(kind rdmaio.EventKind, peer rdmaio.NodeID, incarnation uint64) {
 	up := rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: peer, Incarnation: incarnation}
 	if i := slices.Index(*e, up); i >= 0 && kind == rdmaio.PeerDown {
@@ -57,7 +58,7 @@ func (e *Events) Add(kind rdmaio.EventKind, peer rdmaio.NodeID, incarnation uint
 	*e = append(*e, rdmaio.AsyncEvent{Kind: kind, Peer: peer, Incarnation: incarnation})
 }
 
-// Take moves the oldest events into dst and returns how many.
+// Take moves the oldest events into dst and returns their count.
 func (e *Events) Take(dst []rdmaio.AsyncEvent) int {
 	k := copy(dst, *e)
 	if k > 0 {

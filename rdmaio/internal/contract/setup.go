@@ -1,6 +1,6 @@
-// Package contract has the rules of package rdmaio that are the same for every provider: which
-// calls and work requests are allowed, and how completions and events wait for the owner loop. Only
-// the owner loop uses its types.
+// Package contract implements the rules of package rdmaio that are the same for every transport. It
+// checks calls and work requests, and queues completions and events until they are polled. Its
+// types are not safe for concurrent use: only the owner loop may use them.
 package contract
 
 import (
@@ -10,10 +10,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// MaxLocalAllocs bounds how often AllocLocal may be called on one provider.
+// MaxLocalAllocs is the maximum number of successful AllocLocal calls on one Provider.
 const MaxLocalAllocs = 64
 
-// CheckIDs checks the ids and the incarnation in the configuration of the named provider.
+// CheckIDs checks the ids and the incarnation in a transport's configuration. name is the
+// transport's name, for error messages.
 func CheckIDs(name string, local rdmaio.NodeID, incarnation uint64, peers []rdmaio.NodeID) error {
 	if local < 1 || local > rdmaio.MaxNodes {
 		return fmt.Errorf("%s: id %d: ids are 1 to %d", name, local, rdmaio.MaxNodes)
@@ -29,15 +30,16 @@ func CheckIDs(name string, local rdmaio.NodeID, incarnation uint64, peers []rdma
 	return nil
 }
 
-// Setup checks the calls that set a provider up, and remembers what the provider has given out.
+// Setup checks the calls that set up a Provider, and records the regions, local memory and pairs
+// that the Provider has created.
 type Setup struct {
-	Name      string // of the provider, for errors
+	Name      string // the transport's name, for error messages
 	Local     rdmaio.NodeID
-	Peers     []rdmaio.NodeID // Local may be among them
-	MaxRegion int             // bytes
+	Peers     []rdmaio.NodeID // may include Local
+	MaxRegion int             // in bytes
 	Closed    func() bool
 
-	pieces     [][]byte // regions and local memory
+	pieces     [][]byte // the memory that Register and AllocLocal have returned
 	locals     int
 	registered [rdmaio.MaxPDs]bool
 	connected  [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]bool
@@ -56,7 +58,7 @@ func (s *Setup) AddPeer(id rdmaio.NodeID) error {
 	return nil
 }
 
-// Allocator makes at least size bytes of zeroed, page-aligned memory.
+// Allocator returns at least size bytes of zeroed, page-aligned memory.
 type Allocator func(size int) ([]byte, error)
 
 type region struct {
@@ -67,7 +69,7 @@ type region struct {
 func (r *region) Bytes() []byte { return r.bytes }
 func (r *region) PD() rdmaio.PD { return r.pd }
 
-// Register is rdmaio.Provider.Register. It calls allocate only if the call is allowed.
+// Register implements rdmaio.Provider.Register. It calls allocate only if the arguments are valid.
 func (s *Setup) Register(pd rdmaio.PD, size int, allocate Allocator) (rdmaio.MemoryRegion, error) {
 	switch {
 	case s.Closed():
@@ -83,11 +85,13 @@ func (s *Setup) Register(pd rdmaio.PD, size int, allocate Allocator) (rdmaio.Mem
 	if err != nil {
 		return nil, s.errorf("register %d bytes: %w", size, err)
 	}
-	s.pieces, s.registered[pd] = append(s.pieces, mem[:size]), true
+	s.pieces = append(s.pieces, mem[:size])
+	s.registered[pd] = true
 	return &region{pd, mem[:size:size]}, nil
 }
 
-// AllocLocal is rdmaio.Provider.AllocLocal. It calls allocate only if the call is allowed.
+// AllocLocal implements rdmaio.Provider.AllocLocal. It calls allocate only if the size is valid and
+// MaxLocalAllocs has not been reached.
 func (s *Setup) AllocLocal(size int, allocate Allocator) ([]byte, error) {
 	switch {
 	case s.Closed():
@@ -117,8 +121,8 @@ func (s *Setup) CheckCQ(depth int) error {
 	return nil
 }
 
-// CheckConnect checks a call of rdmaio.Provider.Connect. ownCQ says that this provider made the
-// completion queue.
+// CheckConnect checks a call of rdmaio.Provider.Connect. ownCQ must be true if the completion queue
+// was created by the same Provider.
 func (s *Setup) CheckConnect(peer rdmaio.NodeID, pd rdmaio.PD, ownCQ bool) error {
 	switch {
 	case s.Closed():
@@ -135,10 +139,10 @@ func (s *Setup) CheckConnect(peer rdmaio.NodeID, pd rdmaio.PD, ownCQ bool) error
 	return nil
 }
 
-// AddPair records that the provider has made its end of a pair.
+// AddPair records that the Provider has created its end of a pair.
 func (s *Setup) AddPair(peer rdmaio.NodeID, pd rdmaio.PD) { s.connected[peer][pd] = true }
 
-// PieceOf returns the region or the local memory that b lies in, or nil.
+// PieceOf returns the region or the block of local memory that contains b, or nil if there is none.
 func (s *Setup) PieceOf(b []byte) []byte {
 	for _, piece := range s.pieces {
 		if Inside(b, piece) {

@@ -1,5 +1,6 @@
 #!/bin/busybox sh
-# The guest's first process: brings up Soft-RoCE, runs the commands and tells their status. run.sh fills in the paths.
+# This is the guest's first process. It starts Soft-RoCE, runs the commands and prints their status.
+# run.sh fills in the paths.
 /bin/busybox --install -s /bin
 export PATH=/bin:/sbin:/usr/bin:/usr/sbin HOME=/tmp TMPDIR=/tmp
 mount -t proc proc /proc
@@ -17,7 +18,7 @@ if [ "$GUESTS" -gt 1 ]; then
 	net=eth0
 	$ip link set eth0 mtu 1500
 else
-	# busybox's own ip cannot make such a pair, and a dummy interface is refused by Soft-RoCE
+	# Soft-RoCE refuses a dummy interface, so use a veth pair. The ip of busybox cannot create one.
 	net=veth0
 	$ip link add veth0 type veth peer name veth1
 	$ip link set veth1 up

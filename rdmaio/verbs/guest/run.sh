@@ -11,13 +11,13 @@
 #   -m MIB    memory of each guest (1024)
 #   -t S      seconds after which everything is stopped and called failed (1200)
 #
-# Without -f and COMMAND the provider's tests are built from this tree and run: first in one guest, then across two.
+# Without -f and COMMAND the transport's tests are built from this tree and run: first in one guest, then across two.
 #
 # In the guest: root, /bin/sh of busybox, an RDMA device rxe0 with address 10.0.0.GUEST, a loopback interface, an empty /tmp.
 # $IP and $RDMA are the programs ip and rdma of iproute2.
 #
-# Status: that of the failed command, 0 if none failed; 4 SKIPPED: what is needed to boot cannot be had here; 5: the guest did
-# not come to an end.
+# Status: that of the failed command, 0 if none failed; 4 (SKIPPED) if a tool or the kernel is not available here;
+# 5 if the guest did not finish.
 #
 # The guest's processors are emulated (TCG), so that it boots anywhere: timings in it say nothing about cards.
 # Kernel and modules are kept in $EXCHANGE_GUEST_CACHE, or else ${XDG_CACHE_HOME:-$HOME/.cache}/exchange/guest. qemu and the RDMA
@@ -50,7 +50,7 @@ finish() {
 trap finish EXIT
 trap 'exit 5' INT TERM
 
-# 1. What the system must have.
+# 1. Check that the required tools are installed.
 need=(qemu-system-x86_64 cpio depmod modprobe ip rdma busybox dpkg)
 packages=(qemu-system-x86 seabios ipxe-qemu libibverbs-dev ibverbs-providers ibverbs-utils busybox-static cpio kmod iproute2 rdma-core)
 PATH=$PATH:/sbin:/usr/sbin
@@ -71,7 +71,7 @@ if ! missing=$(complete); then
 	missing=$(complete) || skip "$missing is missing even after installing"
 fi
 
-# 2. Kernel and the modules of Soft-RoCE, in the order of loading. Kept complete or not at all.
+# 2. Fetch the kernel and the modules for Soft-RoCE, numbered in loading order. One rename puts them into the cache.
 wanted=(crc32_generic crc32c_generic rdma_rxe rdma_ucm ib_uverbs veth virtio_net virtio_pci)
 fetch_kernel() {
 	local image version
@@ -109,7 +109,7 @@ fetch_kernel() {
 }
 [ -e "$cache/kernel/version" ] || fetch_kernel
 
-# 3. The programs. Without any, the provider's own tests.
+# 3. If no program or command was given, build the transport's own tests.
 own=
 if [ ${#programs[@]} = 0 ] && [ $# = 0 ]; then
 	own=yes
@@ -119,11 +119,11 @@ if [ ${#programs[@]} = 0 ] && [ $# = 0 ]; then
 fi
 [ $# -gt 0 ] || { echo "guest: no command: say what is to be run in it" >&2; exit 2; }
 
-# 4. The initial file system, the same for all guests.
+# 4. Build the initial file system, which all guests share.
 root=$work/root
 mkdir -p "$root"/{bin,sbin,dev,proc,sys,tmp,etc/libibverbs.d,lib/modules}
 cp -L "$(command -v busybox)" "$root/bin/busybox"
-bring() { # a file and the libraries it asks for, to the same places
+bring() { # copies a file and its shared libraries to the same paths in the guest
 	local l
 	mkdir -p "$root$(dirname "$1")"
 	cp -L "$1" "$root$1"
@@ -156,7 +156,7 @@ for c in "$@"; do
 done
 (cd "$root" && find . | cpio -o -H newc 2>/dev/null | gzip -1) >"$work/initrd"
 
-# 5. Boot. The console carries everything; its last line of ours is the status.
+# 5. Boot. All output goes to the console, and its last GUEST-STATUS line is the result.
 boot() { # guest number
 	local network=()
 	if [ "$guests" -gt 1 ]; then
@@ -168,8 +168,8 @@ boot() { # guest number
 		-kernel "$cache/kernel/vmlinuz" -initrd "$work/initrd" \
 		-append "console=ttyS0 quiet panic=-1 preempt=voluntary guest=$1 guests=$guests" </dev/null >"$work/console$1" 2>&1
 }
-# Without erms the kernel copies word by word. With it, it copies by one instruction that moves bytes, which processors do by whole
-# lines but the emulator one by one: words would be torn as no machine tears them.
+# Without erms, the kernel copies word by word. With erms it uses REP MOVSB, which real processors execute in whole
+# cache lines, but the emulator executes byte by byte. That would tear words, which no real machine does.
 cpu=max,erms=off,fsrm=off
 mcast=$((20000 + RANDOM % 20000))
 for k in $(seq "$guests"); do

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the provider's tests between two guests, two kernels on one virtual network; in the last of them guest 2 loses its power.
+# Runs the transport's tests between two guests on one virtual network. In the last test, guest 2 loses power.
 #
 #   two-guests.sh [TEST-BINARY]      built by `go test -c -tags verbs ./rdmaio/verbs`, which is what it does without one
 #
-# Each guest has two Soft-RoCE devices, and the one that libibverbs lists first leads nowhere. So every test here depends
-# on the choice of the device by the address. TESTS selects other tests than the usual ones.
+# Each guest has two Soft-RoCE devices, and the one that libibverbs lists first cannot reach the other guest.
+# So every test here depends on the choice of the device by the address. TESTS selects other tests than the usual ones.
 #
 # Status: see run.sh.
 set -euo pipefail

@@ -12,32 +12,32 @@ import (
 	"exchange/rdmaio"
 )
 
-// visitor is one peer's connection to this host. The host checks who the peer is and lets it in at
-// the gates.
-type visitor struct {
+// inbound is a TCP connection from a peer. This process checks the peer's identity on it, and then
+// connects gates at the peer's request.
+type inbound struct {
 	owner       *Provider
 	conn        net.Conn
 	peer        *peer
 	incarnation uint64
-	wake        chan struct{} // a gate was cut
+	wake        chan struct{} // signals that a gate was closed, so the peer must be notified
 	left        chan struct{}
 	write       sync.Mutex
 }
 
-// host answers a peer until its connection ends.
-func (p *Provider) host(conn net.Conn) {
-	v := &visitor{owner: p, conn: conn, wake: make(chan struct{}, 1), left: make(chan struct{})}
+// serveInbound answers a peer's requests for gates until the connection ends.
+func (p *Provider) serveInbound(conn net.Conn) {
+	v := &inbound{owner: p, conn: conn, wake: make(chan struct{}, 1), left: make(chan struct{})}
 	defer close(v.left)
 	if v.greet() != nil {
 		return
 	}
 	v.peer.mu.Lock()
-	if older := v.peer.visitor; older != nil {
+	if older := v.peer.inbound; older != nil {
 		older.conn.Close()
 	}
-	v.peer.visitor = v
+	v.peer.inbound = v
 	v.peer.mu.Unlock()
-	p.running.Go(v.tell)
+	p.running.Go(v.sendGenerations)
 	for {
 		f, err := readFrame(v.conn)
 		if err != nil {
@@ -54,8 +54,8 @@ func (p *Provider) host(conn net.Conn) {
 	}
 }
 
-// greet finds out who it is. A refused one is told why.
-func (v *visitor) greet() error {
+// greet reads the peer's hello. It answers with a welcome, or with a refusal that gives the reason.
+func (v *inbound) greet() error {
 	o := v.owner
 	if err := v.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return err
@@ -66,12 +66,14 @@ func (v *visitor) greet() error {
 	}
 	g, err := f.greeting()
 	if errors.Is(err, errOtherProgram) {
-		return err // it would not understand
+		return err // another program would not understand a refusal
 	}
 	if err == nil {
 		err = v.recognize(&g)
 	}
-	answer := greeting{kind: kindWelcome, from: o.cfg.Local, to: g.from, incarnation: o.cfg.Incarnation, cluster: o.cluster}
+	answer := greeting{
+		kind: kindWelcome, from: o.cfg.Local, to: g.from, incarnation: o.cfg.Incarnation, cluster: o.cluster,
+	}
 	if err != nil {
 		answer.kind, answer.why = kindRefusal, err.Error()
 	}
@@ -85,7 +87,7 @@ func (v *visitor) greet() error {
 	return v.conn.SetDeadline(time.Time{})
 }
 
-func (v *visitor) recognize(g *greeting) error {
+func (v *inbound) recognize(g *greeting) error {
 	o := v.owner
 	switch {
 	case g.kind != kindHello:
@@ -97,15 +99,16 @@ func (v *visitor) recognize(g *greeting) error {
 	case g.to != o.cfg.Local:
 		return fmt.Errorf("this is process %[2]d, not %[1]d: check the addresses", g.to, o.cfg.Local)
 	case g.from < 1 || g.from > rdmaio.MaxNodes || o.peers[g.from] == nil || o.peers[g.from].listed() == "":
-		return fmt.Errorf("process %d is missing in the list of members here: give all processes the same list of members", g.from)
+		return fmt.Errorf("process %d is missing in the list of members here: give all processes the same list of members",
+			g.from)
 	}
 	v.peer, v.incarnation = o.peers[g.from], g.incarnation
-	return v.peer.meet(g.incarnation)
+	return v.peer.recordIncarnation(g.incarnation)
 }
 
-// tell says which generations of the gates are over: once at first, since an earlier connection may
-// have broken on the way, and whenever one was cut.
-func (v *visitor) tell() {
+// sendGenerations sends the generations of all gates whenever a gate has been closed. It also sends
+// them at the start, because a notice on the previous connection may have been lost.
+func (v *inbound) sendGenerations() {
 	for {
 		for _, m := range v.peer.generations() {
 			if v.send(&m) != nil {
@@ -121,7 +124,7 @@ func (v *visitor) tell() {
 	}
 }
 
-func (v *visitor) send(m *message) error {
+func (v *inbound) send(m *message) error {
 	v.write.Lock()
 	defer v.write.Unlock()
 	if err := v.conn.SetWriteDeadline(time.Now().Add(dialTimeout)); err != nil {
@@ -132,7 +135,7 @@ func (v *visitor) send(m *message) error {
 	return err
 }
 
-// clusterID is empty if it is not known.
+// clusterID returns the cluster's id, or "" if it is not known.
 func (cfg *Config) clusterID() string {
 	if cfg.ClusterID == nil {
 		return ""

@@ -1,0 +1,171 @@
+//go:build linux && (amd64 || arm64)
+
+package shm
+
+import (
+	"sync/atomic"
+
+	"exchange/rdmaio"
+)
+
+// This file has the writer's side of a permission that is granted, while the memory is still
+// write-protected. That happens outside the owner's window, and until the owner has seen that the
+// writer acknowledged the last revocation.
+//
+//  1. A WRITE whose store is denied although it has the permission enters the pair's wait queue.
+//     All later requests of the pair enter the queue too, so that they stay in order.
+//  2. The writer publishes a window request (a "want") in its life page, with the part of the
+//     region that it needs. Its caller goroutine also sends the request to the owner's listener.
+//  3. The owner unprotects that part, and publishes the request in its own life page as served.
+//  4. The writer's next Poll or PostSend retries the queued requests.
+
+// waitingRequest is a request in the wait queue.
+type waitingRequest struct {
+	id     uint64
+	offset uint64
+	local  []byte
+	done   int // the number of bytes already written
+	opcode rdmaio.Opcode
+	flags  rdmaio.SendFlags
+	inline [rdmaio.MaxInline]byte // a copy of an inline WRITE's data; local then points into it
+}
+
+// line holds the unfinished requests of one pair, and the state of the pair's last window request.
+// A revocation fails the queued WRITEs, even if the permission is granted again, because a WRITE
+// must never take effect under a later grant.
+type line struct {
+	waiting []waitingRequest // a ring buffer of SendQueueDepth requests, allocated on first use
+	first   int
+	queued  int
+	grant   uint64 // the grant under which the requests were posted
+	want    uint64 // the last window request: a counter in the high 32 bits, the part in the low 32
+	stalled bool   // a store to that part was denied, so the writer waits for the owner
+}
+
+// wholePart is the part size for a region without a window. It is so large that the whole region
+// lies in part 0.
+const wholePart = 1 << 62
+
+// postToWindow posts a request to a pair that has a window or queued requests. The fast path writes
+// at once, if the queue is empty and the WRITE lies in the part that was last requested. Otherwise
+// the request goes through the wait queue.
+func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
+	t, n := q.target, uint64(len(wr.Local))
+	if q.queued == 0 {
+		q.grant = atomic.LoadUint64(q.mayWrite)
+		at := wr.RemoteOffset - uint64(uint32(q.want))*t.part // the offset within the part; avoids a slow division
+		if q.grant != 0 && q.want != 0 && at < t.part && n <= t.part-at &&
+			q.target.fits(wr.RemoteOffset, n) && !q.life.over() {
+			q.owner.unseen = true
+			if t.store(wr.RemoteOffset, wr.Local) == rdmaio.Success {
+				q.finish(wr.ID, wr.Opcode, wr.Flags, rdmaio.Success)
+				return
+			}
+		}
+	}
+	q.enqueue(wr, ours)
+	q.serve()
+}
+
+// enqueue appends a request to the wait queue. PostSend has checked that there is room.
+func (q *queuePair) enqueue(wr *rdmaio.WorkRequest, ours bool) {
+	if q.waiting == nil {
+		q.waiting = make([]waitingRequest, SendQueueDepth)
+	}
+	w := &q.waiting[(q.first+q.queued)%SendQueueDepth]
+	w.id, w.offset, w.local, w.done, w.opcode, w.flags = wr.ID, wr.RemoteOffset, wr.Local, 0, wr.Opcode, wr.Flags
+	if !ours {
+		w.local = w.inline[:copy(w.inline[:], wr.Local)]
+	}
+	q.queued++
+	q.cq.reserved++
+}
+
+// leave removes the first request from the wait queue and returns it.
+func (q *queuePair) leave() *waitingRequest {
+	w := &q.waiting[q.first]
+	q.first = (q.first + 1) % SendQueueDepth
+	q.queued--
+	q.cq.reserved--
+	return w
+}
+
+// serve executes the queued requests in order, until the queue is empty or a WRITE has to wait.
+func (q *queuePair) serve() {
+	for q.queued > 0 {
+		w := &q.waiting[q.first]
+		var status rdmaio.Status
+		if w.opcode == rdmaio.Write {
+			var done bool
+			status, done = q.writeThrough(w)
+			if !done {
+				return
+			}
+		} else {
+			status = q.perform(w.opcode, w.offset, w.local)
+		}
+		q.leave()
+		q.finish(w.id, w.opcode, w.flags, status)
+	}
+}
+
+// serve retries the queued requests of all pairs that use this completion queue.
+func (c *completionQueue) serve() {
+	for _, q := range c.pairs {
+		if q.queued > 0 {
+			q.serve()
+		}
+	}
+}
+
+// writeThrough writes the remaining bytes of a queued WRITE, one part of the region at a time. If
+// it reaches a part that is still write-protected, it asks the owner to unprotect the part and
+// returns done = false.
+func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done bool) {
+	p, t, life := q.owner, q.target, q.life
+	if !t.fits(w.offset, uint64(len(w.local))) {
+		return rdmaio.RemoteAccessError, true
+	}
+	for w.done < len(w.local) {
+		at := w.offset + uint64(w.done)
+		part := at / t.part
+		n := min(len(w.local)-w.done, int((part+1)*t.part-at))
+		switch {
+		case life.over():
+			p.news.Store(1) // so that the owner loop processes the death at its next poll
+			return rdmaio.RetryExceeded, true
+		case q.grant == 0 || atomic.LoadUint64(q.mayWrite) != q.grant:
+			return rdmaio.RemoteAccessError, true
+		case uint32(q.want) != uint32(part) || q.want == 0:
+			q.tellWant(part)
+		case q.stalled && atomic.LoadUint64(&life.served[p.cfg.Local][q.pd]) != q.want:
+			return 0, false
+		}
+		p.unseen = true
+		if t.store(at, w.local[w.done:w.done+n]) == rdmaio.Success {
+			w.done += n
+			q.stalled = false
+			continue
+		}
+		if !q.granted() {
+			return rdmaio.RemoteAccessError, true
+		}
+		if q.stalled { // The owner served the request, but the part is protected again. Ask again.
+			q.tellWant(part)
+		}
+		q.stalled = true
+		q.link.more[q.pd].Store(true)
+		p.callers[q.peer].wake.wake()
+		return 0, false
+	}
+	return rdmaio.Success, true
+}
+
+// tellWant publishes a new window request in this process's life page, so that the owner moves its
+// window to the part.
+func (q *queuePair) tellWant(part uint64) {
+	word := &q.owner.life.wants[q.peer][q.pd]
+	q.want = (*word>>32+1)<<32 | part
+	q.stalled = false
+	atomic.StoreUint64(word, q.want)
+}
