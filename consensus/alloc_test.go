@@ -5,10 +5,9 @@ import (
 	"time"
 )
 
-// Nothing is allocated for a command: not by Propose, not by the Polls that bring it to a decision,
-// not by the followers that look at their logs and hand it out, and not by heartbeats, commit
-// pushes, words about disks and recycling meanwhile, over many laps of the log. One turn in the
-// count is one Poll of all.
+// A command causes no allocation, neither in Propose nor in Poll and Next on any replica. The run
+// covers many laps of the log, so it includes heartbeats, commit pushes, the indexes of disks and
+// recycling.
 func TestACommandAllocatesNothing(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		commandsAllocateNothing(t, size)
@@ -48,7 +47,7 @@ func commandsAllocateNothing(t *testing.T, size int) {
 			}
 		}
 	}
-	commands(20_000) // the fabric's own queues grow to their size
+	commands(20_000) // warm up, so that the simulated transport's queues reach their full size
 	laps := s.nodes[1].fuo.Offset / uint64(s.nodes[1].cfg.LogBytes)
 	if allocs := testing.AllocsPerRun(1, func() { commands(5000) }); allocs != 0 {
 		t.Errorf("%d replicas: %v allocations for 5000 commands", size, allocs)
@@ -66,8 +65,8 @@ func commandsAllocateNothing(t *testing.T, size int) {
 	}
 }
 
-// A lone command and its whole way, one at a time: propose, decided at the leader, commit pushed,
-// taken by both followers.
+// A single command also causes no allocation. Each command is proposed, committed, pushed and
+// applied by both followers before the next one begins.
 func TestALoneCommandAllocatesNothing(t *testing.T) {
 	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
 	s.startAll()

@@ -2,30 +2,32 @@ package consensus
 
 import "fmt"
 
-// halt stops the node because an invariant is violated: nothing that it would do from here on can
-// be trusted. It revokes all permissions, so that no leader counts it, and its counter stands
-// still, so that the others see it fail.
+// halt stops the node because an invariant is violated, so that its further actions cannot be
+// trusted. It revokes all access to its log, so that no leader counts it. Its heartbeat counter
+// stops, so that the other replicas see it fail.
 func (n *Node) halt(format string, args ...any) {
 	if n.err != nil {
 		return
 	}
-	n.err = fmt.Errorf("consensus: replica %d stopped: "+format+"; start it again, it will rejoin and catch up", append([]any{n.cfg.Local}, args...)...)
+	n.err = fmt.Errorf("consensus: replica %d stopped: "+format+"; start it again, it will rejoin and catch up",
+		append([]any{n.cfg.Local}, args...)...)
 	n.stepDown("stopped")
 	for _, p := range n.peers {
 		_ = p.log.ModifyAccess(0)
 	}
-	n.voter, n.empty = false, true
+	n.voter = false
+	n.empty = true
 	n.reason = n.err.Error()
 	n.publish()
 	n.tell(Event{Kind: Stopped, Reason: n.reason})
 }
 
-// Err is the reason why the node stopped, or nil. A stopped node does nothing: end the process and
-// start it again as a learner.
+// Err returns the reason why the node stopped, or nil. A stopped node does nothing. End the
+// process, and start it again as a learner.
 func (n *Node) Err() error { return n.err }
 
-// inspect checks the invariants between two Polls: applied <= handed <= FUO <= end, and the number
-// in our log's header never falls.
+// inspect checks the invariants in each Poll, and stops the node if one is violated. It checks that
+// applied <= handed <= FUO <= end, and the rules for the proposal number in this log's header.
 func (n *Node) inspect() {
 	end := n.fuo.Offset
 	if n.role == Leader {
@@ -34,12 +36,15 @@ func (n *Node) inspect() {
 	m := load(n.log.region, wordMinProposal)
 	switch {
 	case n.applied.Offset > n.handed.Offset || n.handed.Offset > n.fuo.Offset || n.fuo.Offset > end:
-		n.halt("invariant violated: applied %d <= handed %d <= committed %d <= end %d", n.applied.Offset, n.handed.Offset, n.fuo.Offset, end)
+		n.halt("invariant violated: applied %d <= handed %d <= committed %d <= end %d",
+			n.applied.Offset, n.handed.Offset, n.fuo.Offset, end)
 	case m < n.promised:
 		n.halt("the proposal number in this log's header fell from %d to %d", n.promised, m)
 	case n.role == Leader && n.lead.unplaced && n.lead.end.Offset > n.fuo.Offset:
-		n.halt("entries up to offset %d were proposed under number %d before a majority had it", n.lead.end.Offset, n.lead.proposal)
+		n.halt("entries up to offset %d were proposed under number %d before a majority had it",
+			n.lead.end.Offset, n.lead.proposal)
 	case n.role == Leader && m != n.lead.proposal:
-		n.halt("this replica leads with number %d, but its log's header has %d: another replica has written it", n.lead.proposal, m)
+		n.halt("this replica leads with number %d, but its log's header has %d: another replica has written it",
+			n.lead.proposal, m)
 	}
 }

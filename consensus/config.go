@@ -9,64 +9,68 @@ import (
 	"exchange/rdmaio"
 )
 
-// Config is the configuration of a node. Zero timings and bounds mean the defaults.
+// Config is the configuration of a node. For the sizes and the times, 0 selects the default, unless
+// the field's comment says otherwise.
 type Config struct {
 	Local   rdmaio.NodeID
 	Members []rdmaio.NodeID
-	// NonVoters are the Members without a seat: they get the log, never lead, and count for no
-	// majority. The other members must be the same everywhere, and an odd number.
+	// NonVoters are the Members that get the log, but never lead and never count towards a
+	// majority. The other members are the voters. All nodes must have the same voters, and their
+	// number must be odd.
 	NonVoters []rdmaio.NodeID
-	// Version is Voters.Version of these members. After a change, the number of voters may be even.
+	// Version is the Voters.Version that belongs to these members. If it is above 0, the number of
+	// voters may be even.
 	Version uint64
-	// Incarnation is the number of this start of the member, from 1.
+	// Incarnation counts the starts of this member, from 1.
 	Incarnation uint64
-	// Learner: the memory of an earlier start is lost, so this one does not vote until a leader has
-	// brought it up to date.
+	// Learner is true if the member has restarted and lost its memory. The node then does not vote
+	// until a leader has brought it up to date.
 	Learner bool
 	// Start is the position of the state that the application has at the start. All voters must
-	// begin with the same one: the cluster's log continues there. A learner may begin with any
-	// position that the cluster has decided, as after InstallSnapshot. Zero: the first entry
-	// follows.
+	// begin with the same position, because the cluster's log continues there. A learner may begin
+	// with any committed position, as after InstallSnapshot. The zero value is the beginning of the
+	// log.
 	Start Position
 
-	// LogBytes is the size of the circular log, a power of two. LogBytes and WindowBytes must be
-	// equal at all members: members with other values neither lead nor follow the others.
+	// LogBytes is the size of the log's ring buffer, a power of two. LogBytes and WindowBytes must
+	// be equal at all members. A member with other values neither leads nor follows the others.
 	LogBytes int
-	// MaxPayload bounds one entry.
+	// MaxPayload is the longest payload of an entry, in bytes.
 	MaxPayload int
-	// WindowBytes bounds what is written and not decided. A new leader reads that much from the end
-	// of every log.
+	// WindowBytes limits the bytes in flight: proposed, but not yet committed. A new leader reads
+	// up to that many bytes after the committed entries of each follower's log.
 	WindowBytes int
 
-	// DiskCopies is on how many members' disks an entry must be to be Durable; equal at all
-	// members. 0: the application keeps no log on disk.
+	// DiskCopies is the number of voters' disks that must have an entry before it is Durable. It
+	// must be equal at all members. It is 0 if the application keeps no log on disk.
 	DiskCopies int
 
-	// HeartbeatInterval is the time between two READs of each other's counter, ns.
+	// HeartbeatInterval is the time between two READs of a peer's heartbeat counter, in ns.
 	HeartbeatInterval int64
 	// SuspectAfter is the shortest time without progress after which a follower suspects the
-	// leader, ns. A leader that a majority suspects is replaced. The time grows with the host's
+	// leader, in ns. A leader that a majority suspects is replaced. The time grows with the host's
 	// delays and with false alarms. Set it only if a change of leader costs clients little, and
-	// mind LongestNap. 0: a leader is replaced when it is silent, after 14 heartbeats.
+	// never sleep longer than LongestNap. If it is 0, a hanging leader is replaced only after 14
+	// heartbeats.
 	SuspectAfter int64
-	// CommitPush is how long followers may not know that the last entry is decided when no other
-	// entry follows, ns.
+	// CommitPush is how long the leader waits for another entry before it writes the commit offset
+	// alone to the followers, in ns.
 	CommitPush int64
-	// MaxLogPin is how long a slow follower may keep the log from being recycled before it is
-	// dropped, ns.
+	// MaxLogPin is how long a slow follower may keep the log from being reused before the leader
+	// drops that follower, in ns.
 	MaxLogPin int64
 }
 
-// Scores of the pull-score election (paper, section 5.1): up by one for a READ that saw the counter
-// change, down by one for one that did not.
+// These are the scores of the pull-score election (section 5.1 of the paper). A peer's score rises
+// by one for each heartbeat in which its counter has changed, and falls by one otherwise.
 const (
 	scoreMax   = 15
-	scoreDead  = 2 // below: failed
-	scoreAlive = 6 // above: alive again
+	scoreDead  = 2 // a peer below this score has failed
+	scoreAlive = 6 // a failed peer above this score is alive again
 )
 
-// Defaults of Config: a profile for machines that share their processors, where a busy thread may
-// stand still for tens of milliseconds.
+// These are the defaults of Config. They suit machines with shared processors, where a busy thread
+// may be paused for tens of milliseconds.
 const (
 	DefaultLogBytes          = 4 << 20
 	DefaultMaxPayload        = 32 << 10
@@ -76,6 +80,7 @@ const (
 	DefaultMaxLogPin         = 1_000_000_000
 )
 
+// complete fills in the defaults, and returns an error if the configuration is invalid.
 func (c *Config) complete() error {
 	c.LogBytes = cmp.Or(c.LogBytes, DefaultLogBytes)
 	c.MaxPayload = cmp.Or(c.MaxPayload, min(DefaultMaxPayload, c.LogBytes/16))
@@ -87,7 +92,9 @@ func (c *Config) complete() error {
 	case c.LogBytes&(c.LogBytes-1) != 0 || c.LogBytes < 1<<12:
 		return fmt.Errorf("consensus: LogBytes %d: it must be a power of two, at least 4096", c.LogBytes)
 	case c.MaxPayload+2*align > c.WindowBytes || 4*c.WindowBytes > c.LogBytes:
-		return fmt.Errorf("consensus: MaxPayload %d, WindowBytes %d, LogBytes %d: an entry must fit the window, and four windows the log", c.MaxPayload, c.WindowBytes, c.LogBytes)
+		return fmt.Errorf(
+			"consensus: MaxPayload %d, WindowBytes %d, LogBytes %d: an entry must fit the window, and four windows the log",
+			c.MaxPayload, c.WindowBytes, c.LogBytes)
 	case c.Incarnation == 0:
 		return errors.New("consensus: Incarnation 0: incarnations count from 1")
 	case c.Start.Offset%align != 0 || (c.Start.Index == 0) != (c.Start.Offset == 0):
@@ -125,16 +132,17 @@ func (c *Config) seats() (s Seats) {
 	return s
 }
 
-// layout is what must be the same at all members. LogBytes is a power of two from 4096, so that its
-// low bits are free for the format.
+// layout packs the values that must be equal at all members into one word. LogBytes is a power of
+// two of at least 4096, so its low bits are free for layoutFormat.
 func (c *Config) layout() uint64 { return uint64(c.LogBytes|layoutFormat)<<32 | uint64(c.WindowBytes) }
 
-// Errors of Propose.
+// Propose returns these errors.
 var (
-	// ErrNotLeader: this node is not the leader; nothing was done.
+	// ErrNotLeader means that this node is not the leader. Nothing was proposed.
 	ErrNotLeader = errors.New("consensus: not the leader")
-	// ErrBusy: the window or the log is full; nothing was done. Poll and try again.
+	// ErrBusy means that the leader cannot take an entry at the moment, for example because the
+	// window or the log is full. Nothing was proposed. Call Poll and try again.
 	ErrBusy = errors.New("consensus: the log or its window is full; poll and try again")
-	// ErrTooLarge: the payload is longer than MaxPayload, or empty.
+	// ErrTooLarge means that the payload is longer than MaxPayload, or empty.
 	ErrTooLarge = errors.New("consensus: payload is empty or longer than MaxPayload")
 )

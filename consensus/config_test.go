@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// What a Config may not say, and the word of the error that tells.
+// New refuses each kind of invalid Config, with an error that names the problem.
 func TestConfigIsChecked(t *testing.T) {
 	good := func() Config {
 		c := smallConfig()
@@ -51,7 +51,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-// Ids need not be 1 to n, and their order in Members says nothing: the lowest leads.
+// Ids need not be 1 to n, and their order in Members does not matter. The lowest id leads.
 func TestAnyIDs(t *testing.T) {
 	net := sim.New(calmFabric())
 	nodes := map[rdmaio.NodeID]*Node{}
@@ -94,7 +94,7 @@ func TestPayloadBounds(t *testing.T) {
 	}
 }
 
-// Status tells how far each peer lags.
+// Status reports how far each peer lags.
 func TestStatusTellsTheLag(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.net.SetDelay(1, 3, int64(time.Millisecond))
@@ -114,8 +114,7 @@ func TestStatusTellsTheLag(t *testing.T) {
 	}
 }
 
-// What always must hold is looked at: a violated invariant stops the node with an error, and the
-// others go on without it.
+// A violated invariant stops the node with an error, and the other nodes continue without it.
 func TestAViolatedInvariantStopsTheNode(t *testing.T) {
 	for _, test := range []struct {
 		what  string

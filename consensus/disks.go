@@ -5,30 +5,34 @@ import (
 	"exchange/rdmaio"
 )
 
-// How far the log is on the disks of the members. This package writes no disk: the application
-// does, and answers its clients when enough disks have an entry. So the members tell each other:
+// This file tracks how much of the log is on the members' disks. This package writes no disk. The
+// application does that, and answers its clients when enough disks have an entry. The members
+// exchange their progress as follows:
 //
-//  1. SetStored: this member's disk has the log up to an index. The member WRITEs that into the
-//     memory of its leader.
-//  2. The leader knows the indexes of all. What as many disks have as Config.DiskCopies asks for is
-//     durable, and it WRITEs that index to the others.
-//  3. Durable returns it, on every member.
+//  1. The application calls SetStored when its disk has the log up to an index. The node WRITEs
+//     this stored index into the memory of its leader.
+//  2. The leader knows the stored index of every member. An entry is durable when Config.DiskCopies
+//     voters have stored it. The leader WRITEs the durable index to the other members.
+//  3. Durable returns that index, on every member.
 //
-// To each member one such WRITE is under way at a time, with the latest value.
+// At most one such WRITE is in flight to each member, and the next one carries the latest value.
 //
-// Why a late word does no harm: both words only ever say what is true for ever. A disk holds
-// decided entries only, and an index has one decided entry, whoever leads. So an index that a
-// deposed leader found durable is durable. It may be lower than one that is known already, and then
-// it is ignored: the index of Durable never falls. It needs no proposal number either.
+// A late WRITE does no harm, because what it says stays true. A disk holds only committed entries,
+// and each index has one committed entry under all leaders. So an index that a deposed leader found
+// durable is durable, and it needs no proposal number. A node ignores a durable index that is lower
+// than the one it knows.
 //
-// A member that starts again may have lost its disk. So its word is erased when the fabric says
-// that it started, and nothing that it wrote before arrives later (package rdmaio, Identity). Its
-// first new word may be erased too; so the words are repeated with each heartbeat.
+// A member that restarts may have lost its disk. So its stored index is erased when the transport
+// reports the restart. No WRITE of the previous incarnation arrives after that (see Identity in
+// package rdmaio). The first WRITE of the new incarnation may be erased too, so the indexes are
+// written again with each heartbeat.
 
-// SetStored says that this member's disk has everything up to the index: the entries, or a state
-// that contains them, and it will not remove them before a later state has taken their place. A
-// lower index than before is ignored. What this node has not given to the application does not
-// count yet: a disk may have more from before the start. Say it again then.
+// SetStored notifies the node that this member's disk has everything up to the index, either as
+// entries or in a snapshot. The application must keep that data until a later snapshot replaces it.
+//
+// SetStored ignores a lower index than before. It also limits the index to the last entry that the
+// application has got from this node. After a restart the disk may have more than that, so call
+// SetStored again later.
 func (n *Node) SetStored(index uint64) {
 	index = min(index, n.handed.Index)
 	if n.err != nil || n.cfg.DiskCopies == 0 || index <= n.stored {
@@ -39,22 +43,23 @@ func (n *Node) SetStored(index uint64) {
 	n.tellDisks()
 }
 
-// SetDiskCopies replaces Config.DiskCopies, for an application that decides the number in its log.
-// It holds for the entries up to an index: later ones may ask for more copies, so this node does
-// not find them durable yet.
+// SetDiskCopies replaces Config.DiskCopies, for an application that sets the number through its
+// log. The number applies to the entries up to the index until. Later entries may need more copies,
+// so this node does not yet compute them as durable.
 func (n *Node) SetDiskCopies(copies int, until uint64) {
 	n.cfg.DiskCopies, n.copiesUntil = copies, until
 }
 
-// Stored is the index up to which the member's disk has the log, as far as this node knows: a
-// leader knows it of all members, others only of themselves.
+// Stored returns the index up to which the member's disk has the log, as far as this node knows.
+// The leader knows the current index of every member, and another node only its own.
 func (n *Node) Stored(member rdmaio.NodeID) uint64 { return load(n.background, storedAt(member)) }
 
-// Durable is the index up to which Config.DiskCopies disks have the log. It never falls. It may be
-// above the last entry that this node has.
+// Durable returns the index up to which Config.DiskCopies disks have the log. The index never
+// falls, and may be above the last entry that this node has.
 func (n *Node) Durable() uint64 { return n.durable }
 
-// tellDisks takes in what the others said of their disks, and tells them what is new.
+// tellDisks updates the durable index. Then a follower sends its stored index to the leader, and
+// the leader sends the durable index to its peers, if these have changed.
 func (n *Node) tellDisks() {
 	if n.cfg.DiskCopies == 0 {
 		return
@@ -62,7 +67,8 @@ func (n *Node) tellDisks() {
 	if d := load(n.background, wordDurable); d > n.durable || planted.Bug("durable index falls") {
 		n.durable = d
 	}
-	// the leader knows most, and one disk may be enough
+	// Every node also computes the index itself. The leader knows all disks, and a follower's own
+	// disk may be enough.
 	n.durable = max(n.durable, min(n.storedBy(n.cfg.DiskCopies), n.copiesUntil))
 	if n.role != Leader {
 		if h := n.byID[n.holder]; h != nil && h.toldStored != n.stored && n.writeDisk(h, storedAt(n.cfg.Local), n.stored) {
@@ -71,13 +77,15 @@ func (n *Node) tellDisks() {
 		return
 	}
 	for _, p := range n.peers {
-		if p.toldDurable != n.durable && (n.seated(p.id) || p.toldReleased == n.released) && n.writeDisk(p, wordDurable, n.durable) {
+		if p.toldDurable != n.durable && (n.seated(p.id) || p.toldReleased == n.released) &&
+			n.writeDisk(p, wordDurable, n.durable) {
 			p.toldDurable = n.durable
 		}
 	}
 }
 
-// writeDisk writes one of the words, unless the last one is still under way.
+// writeDisk posts a WRITE of an index to the peer. It returns false if the previous such WRITE is
+// still in flight, or if it could not post this one.
 func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 	if p.telling || !n.writeBackgroundWord(p, at, index, op{kind: opDisk}) {
 		return false
@@ -86,12 +94,12 @@ func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 	return true
 }
 
-// storedBy is the index up to which so many disks of voters have the log.
+// storedBy returns the highest index that at least copies voters have on disk.
 func (n *Node) storedBy(copies int) uint64 {
 	if planted.Bug("one disk too few") {
 		copies--
 	}
-	var all [rdmaio.MaxNodes]uint64 // in falling order: there are few of them
+	var all [rdmaio.MaxNodes]uint64 // the voters' stored indexes, sorted in descending order
 	voters := n.order
 	if planted.Bug("non-voter's disk counts") {
 		voters = n.cfg.Members
@@ -109,7 +117,7 @@ func (n *Node) storedBy(copies int) uint64 {
 	return all[copies-1]
 }
 
-// repeatDisks makes the next tellDisks write the words again.
+// repeatDisks makes this node write the stored, durable and released indexes to its peers again.
 func (n *Node) repeatDisks() {
 	for _, p := range n.peers {
 		p.tellAnew()

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// sync brings the disk of a replica up to date, now and then, and checks what is said to be
-// durable: it never falls, and as many disks had it.
+// sync occasionally stores a replica's applied entries on its disk. It checks that the durable
+// index never falls, and that enough disks have had that entry.
 func (w *world) sync(id int) {
 	if w.copies == 0 {
 		return
@@ -27,8 +27,8 @@ func (w *world) sync(id int) {
 	}
 }
 
-// What a replica takes for durable is on that many disks, whatever happens to the leaders, and in
-// the end everything is.
+// Under random faults, an entry that a replica reports as durable is on enough disks. At the end,
+// the durable index has nearly caught up on every replica.
 func TestRandomDisks(t *testing.T) {
 	for seed := uint64(1); seed <= testnet.Share(uint64(8)); seed++ {
 		w := emptyWorld(t, 1000+seed, 3+2*int(seed%2), 0)
@@ -43,7 +43,7 @@ func TestRandomDisks(t *testing.T) {
 	}
 }
 
-// A replica that starts again may have another disk: what it said before counts no more.
+// A replica that restarts may have lost its disk, so its earlier stored index no longer counts.
 func TestADiskCountsForOneStart(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.CommitPush = 2, 10_000 })
 	at := s.propose(1, "on the disk of 2")
@@ -60,8 +60,8 @@ func TestADiskCountsForOneStart(t *testing.T) {
 	}
 }
 
-// A leader that stood still tells a follower late what was durable then. The follower knows more by
-// now.
+// A deposed leader's durable index reaches a follower late, when the follower already knows a
+// higher one. The follower's durable index must not fall.
 func TestALateWordAboutDisks(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.CommitPush = 2, 10_000 })
 	store := func(ids ...int) {
@@ -94,8 +94,8 @@ func TestALateWordAboutDisks(t *testing.T) {
 	}
 }
 
-// Words about disks are few: while one is on its way to a member, the next ones wait, and the last
-// of them goes.
+// Stored indexes are coalesced. While one WRITE of the index is in flight, newer indexes wait, and
+// only the latest is sent.
 func TestFewWordsAboutDisks(t *testing.T) {
 	s, meters := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.HeartbeatInterval = 2, int64(time.Hour) })
 	for range 100 {
@@ -119,8 +119,8 @@ func TestFewWordsAboutDisks(t *testing.T) {
 	}
 }
 
-// A replica that starts again may have more on disk than its node knows. It counts as soon as it
-// has that state.
+// After a restart, a replica's disk may have more entries than its node knows. The disk counts only
+// once the node has installed a state with those entries.
 func TestADiskMayHaveMoreThanTheNode(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.CommitPush = 2, 10_000 })
 	for range 3 {

@@ -1,160 +1,186 @@
 // Package consensus replicates a log with one-sided writes. It implements Mu (Aguilera et al.,
 // "Microsecond Consensus for Microsecond Applications", OSDI 2020).
 //
-// The leader writes each entry directly into the memory of its followers. An entry is decided when
-// a majority of these writes is complete; the followers' processors take no part. Payloads are
-// bytes. The application gets them in order from Next. Begin with the examples. Package replica (in
-// replica/) runs an application on a node and takes care of the duties listed below.
+// The leader writes each entry directly into the memory of its followers. An entry is committed
+// when it is in the memory of a majority. The followers' processors take no part in that. Payloads
+// are bytes, and the application gets them in order from Next. Begin with the examples. Package
+// replica (in replica/) runs an application on a node, and performs the duties that are listed
+// below.
 //
 // # Why it is correct
 //
-// Of 2f+1 replicas f may crash, and messages may take any time. Each replica grants the permission
-// to write its log to exactly one other replica, and revokes it before it grants it again. So when
-// a leader's WRITE completes, nobody else has written to that log since the leader got the
-// permission, and no second phase is needed. The WRITEs of a deposed leader fail, even if it does
-// not know that it was deposed. Any two majorities have a replica in common, so a new leader has
-// permission for at least one log with everything that the old leader decided. It proposes that
-// again before its own entries.
+// Of 2f+1 replicas, f may crash, and messages may take any time. Each replica grants write
+// permission for its log to one replica at a time, and revokes it before it grants it again. So
+// when a leader's WRITE completes, no other replica has written to that log since the leader got
+// the permission, and no second phase is needed. The WRITEs of a deposed leader fail, even if it
+// does not know that it was deposed. Any two majorities have a replica in common, so a new leader
+// has permission for at least one log with everything that the old leader committed. The new leader
+// proposes those entries again before its own.
+//
+// # Terms
+//
+//	node        one replica's instance of the protocol; the other members are its peers
+//	transport   the one-sided memory access (rdmaio.Provider); READ and WRITE are its operations
+//	pair        a connection to one peer, either to its log or to its background region
+//	record      the words in which a node publishes its status; its peers READ them
+//	holder      the replica that has write permission for a node's log
+//	FUO         the first undecided offset: everything before it is committed
+//	tail        the entries of a log after its FUO
+//	head        the offset of the first entry that the application has not yet applied
+//	chain       a running checksum over all payloads up to a position in the log
+//	window      the number of bytes that may be in flight (Config.WindowBytes)
+//	attempt     one try of a candidate to become the leader; to stand is to begin an attempt
+//	confirmed   the state of a follower that the leader writes to
+//	learner     a restarted replica that is catching up, and does not vote yet
+//	admission   the leader's confirmation that a learner has caught up
+//	seat        a member's place among the voters; a member without a seat is a non-voter
+//
+// Go names say "decided", as the paper does, where the manual says "committed". The paper's
+// proposal number is the manual's term, and Status.Epoch holds it. The paper's other terms map to
+// the code as follows:
+//
+//	background plane, replication plane   backgroundPD, logPD (layout.go)
+//	permission request array              requestArray
+//	minProposal                           wordMinProposal
+//	log head, recycling                   wordHead, recycle.go
+//	canary                                the entry's checksum (layout.go)
+//	replayer                              Next, and a follower's Poll (follower.go)
+//	fate sharing                          Poll itself raises the heartbeat counter (node.go)
 //
 // # One entry
 //
-//  1. leader.go     Propose appends the entry to the leader's own log and WRITEs it into the log of
+//  1. leader.go: Propose appends the entry to the leader's own log, and WRITEs it into the log of
 //     every confirmed follower.
-//  2. operation.go  Completions arrive. Each one says how much of the log that follower has.
-//  3. leader.go     What a majority of voters has is decided: the first undecided offset (FUO)
-//     rises.
-//  4. follower.go   Followers read their own memory. Each entry carries the commit offset; after
-//     the last entry the leader writes the offset alone.
-//  5. node.go       Next returns decided entries to the application, on every node.
+//  2. operation.go: Completions arrive. Each completion shows how much of the log a follower has.
+//  3. leader.go: The entries that a majority of the voters has are committed, and the FUO rises.
+//  4. follower.go: Followers read their own memory. Each entry carries the commit offset. After the
+//     last entry, the leader writes the commit offset alone.
+//  5. node.go: Next returns the committed entries to the application, on every node.
 //
 // # A change of leader
 //
-//  1. election.go   Every node READs the counter of every other node repeatedly (pull-score). The
-//     replica that has the permission for our log stays leader while it is alive and says that it
-//     leads. Otherwise the live voter with the lowest id among those that see a majority stands for
-//     leader.
-//  2. permission.go The candidate requests the permission to write every log. The owner of a log
+//  1. election.go: Every node regularly READs the heartbeat counter of every other node
+//     (pull-score). The holder of a node's log stays its leader while the holder is alive and
+//     publishes that it leads. Otherwise the live voter with the lowest id becomes a candidate.
+//     Voters that cannot reach a majority are skipped.
+//  2. permission.go: The candidate requests write permission for every log. The owner of a log
 //     revokes the old permission, grants the new one, and then answers. It lets candidates wait
-//     while the present leader is alive.
-//  3. catchup.go    From the first majority that answers, the candidate copies what is decided and
-//     brings the followers up to it. It WRITEs its proposal number (prepare), READs the ends of
-//     their logs, and proposes again what it finds there. Later entries need no prepare.
-//  4. handover.go   A leader can hand over on request. No entry is undecided then, and the
-//     successor does not have to wait until the old leader counts as silent.
-//  5. membership.go Replicas that join later are brought up to date and confirmed. A replica that
-//     lost its memory is a learner until then: it does not count for a majority.
-//  6. recycle.go    The log is a ring. It is reused up to the lowest log head of the confirmed
-//     followers. A follower that stays too far behind for too long is dropped and needs a state.
+//     while the current leader is alive.
+//  3. catchup.go: The candidate continues with the first majority that answers. It copies the
+//     committed entries that it lacks, and writes to each follower those that the follower lacks.
+//     It WRITEs its proposal number (prepare), READs the followers' tails, and proposes again the
+//     entries that it finds there. Later entries need no prepare.
+//  4. handover.go: A leader can hand over on request. No entry is in flight then, and the successor
+//     does not have to wait until the old leader times out.
+//  5. membership.go: The leader brings late replicas up to date, and confirms them. A replica that
+//     has lost its memory is a learner until then, and does not count towards a majority.
+//  6. recycle.go: The log is a ring buffer. The leader reuses it up to the lowest head of the
+//     confirmed followers. A follower that lags too far for too long is dropped, and may then need
+//     a snapshot.
 //
-// # Members without a vote
+// # Non-voters
 //
-// Config.NonVoters get the log, but never lead, count for no majority and delay nothing (seats.go).
-// An application that answers clients there waits for Released.
+// Config.NonVoters get the log, but they never lead, never count towards a majority and delay no
+// entry (seats.go). An application that answers clients at a non-voter must wait for Released.
 //
 // # Changes of members
 //
-// An entry of ProposeChange gives or takes one seat, or changes only what the application keeps
-// about the members. Each node finds it in DecidedChange, and calls SetPeers and SetVoters
-// (members.go).
+// An entry of ProposeChange adds or removes one voter, or changes only the application's data about
+// the members. On each node, the application gets the entry from DecidedChange, and then calls
+// SetPeers and SetVoters (members.go).
 //
 // # Disks
 //
-// A decided entry is in the memory of a majority. An application that also keeps the log on disk
-// answers its clients when enough disks have the entry: disks.go, SetStored and Durable. A cluster
-// that continues from disk begins its log at the position of the state that all voters have
+// A committed entry is in the memory of a majority. An application that also keeps the log on disk
+// answers its clients when enough disks have the entry: see SetStored and Durable in disks.go. A
+// cluster that restarts from disk begins its log at the position of the state that all voters have
 // (Config.Start).
 //
 // # Other files
 //
-//	config.go          Config, and its defaults
-//	log.go             the node's own log, a ring
-//	peers.go           for applications whose followers pass requests to the leader
+//	config.go          Config and its defaults
+//	log.go             the node's own log, a ring buffer
+//	peers.go           support for applications whose followers pass requests to the leader
 //	reconfirm.go       a leader checks that it still leads, without an entry in the log
 //	status.go          events, counters and the status
 //	leader_changes.go  counts changes of leader by their reason
-//	flapping.go        a leader whose links come and go gives up
-//	assert.go          the invariants below
-//	inspect.go         what a simulation or a test may read of a node
+//	flapping.go        a leader whose link fails repeatedly hands over
+//	assert.go          checks invariants, and stops the node if one is violated
+//	inspect.go         accessors for simulations, tests and applications
 //
-// # Duties of those who use this package without package replica
+// # Duties of an application that does not use package replica
 //
 //   - Give every start of a replica a higher Incarnation, and store it on disk before New. Set
-//     Learner for every start except the first. If the stored number is lost, ask the other members
-//     (Begun, Seen) whether this is the first start.
-//   - Call Poll in a loop that never blocks. The counter that other replicas watch rises only in
-//     Poll.
-//   - A new leader proposes an entry at once, and answers clients only when CaughtUp returns true.
-//   - After SnapshotNeeded, take the state of another replica at one Position, and call
+//     Learner for every start except the first. If the stored incarnation is lost, ask the other
+//     members (Begun, Seen) whether this is the first start.
+//   - Call Poll in a loop that never blocks. The heartbeat counter rises only in Poll and Beat.
+//   - On a new leader, propose an entry at once. Answer clients only when CaughtUp returns true.
+//   - After SnapshotNeeded, copy the state of another replica at one Position, and call
 //     InstallSnapshot. Then apply the entries that follow it.
 //   - Split payloads that are longer than MaxPayload.
 //   - If a leader's application has no state, call HandOver.
-//   - When an application needs long for one entry, call Beat meanwhile.
+//   - If one entry takes a long time to apply, call Beat meanwhile.
 //   - When Err returns an error, end the process and start it again as a learner.
-//
-// # Terms of the paper
-//
-//	background plane, replication plane   backgroundPD, logPD (layout.go)
-//	permission request array              requestArray
-//	confirmed followers                   peers in state confirmed
-//	FUO, first undecided offset           Node.fuo
-//	minProposal                           wordMinProposal
-//	log head, recycling                   wordHead, recycle.go
-//	canary                                the entry's checksum (layout.go)
-//	replayer                              Next; a follower's Poll (follower.go)
-//	fate sharing                          the counter is part of Poll (publish in node.go)
 //
 // # Invariants
 //
-// A node checks these in every Poll, or where the last column says. If one is violated, the node
+// The functions in parentheses maintain or check each invariant. A node that finds a violation
 // stops (Err).
 //
-//	applied <= handed <= FUO <= end; the FUO never falls                             inspect
-//	one writer per log; a permission is revoked before another one is granted        revoke; the fabric (stage_test.go, simulate)
-//	proposal numbers in a log never fall                                             follow, inspect
-//	the header of a leader's log has its own number                                  inspect
-//	nothing is proposed under a number before a majority has it                      Propose (draining), inspect
-//	a candidate chooses from the log ends of a majority, its own included            choose
-//	no entry there has a number equal to the candidate's or higher                   choose
-//	only voters count; a learner becomes one when all it was sent is decided         decide, admit
-//	a decided entry stays in the log until the application has taken it              Next
-//	an offset counts as decided if this log has all entries up to its chain value    confirm; believe
-//	a log begins at the state that its owner installed                               logStart (floor)
-//	a request for permission is not answered again after another replica got it      backgroundDone (opAck)
-//	an outcome of an earlier attempt to lead never counts for a later one            logDone
+//   - applied <= handed <= FUO <= end, and the FUO never falls (checkInvariants).
+//   - Each log has one writer. A permission is revoked before another is granted (revoke, and the
+//     transport; stage_test.go and package simulate check it).
+//   - The proposal number in a log's header never falls (follow, checkInvariants).
+//   - The header of a leader's log has the leader's own proposal number (checkInvariants).
+//   - Nothing is proposed under a proposal number before a majority has that number (Propose,
+//     checkInvariants).
+//   - A candidate chooses from the tails of a majority, its own included (choose).
+//   - A candidate adopts no entry whose proposal number is equal to its own or higher (choose).
+//   - Only voters count. A learner is admitted when all that it was sent is committed
+//     (advanceCommit, admit).
+//   - A committed entry stays in the log until the application has applied it (Next).
+//   - A node accepts a commit offset only if its own log has complete entries up to that offset,
+//     with the same chain (verifyCommit, advanceFUO).
+//   - A log begins at the snapshot that its owner installed (logStart).
+//   - A request for permission is not granted again after another replica has got the permission
+//     (servePermissions, backgroundDone).
+//   - A completion from an earlier attempt to lead never counts for a later attempt (logDone).
 //
-// Reasons for some of them:
+// The reasons for some of them are:
 //
-//   - A number that only the leader's own log has may be higher than the number of a later leader
-//     that other replicas elected. An entry under it would win against an entry that they have
-//     decided. So a leader that takes a new number, to confirm another follower, waits until a
-//     majority has the number, even if that follower does not join in the end.
+//   - A proposal number that only the leader's own log has may be higher than the number of a later
+//     leader that other replicas elected. An entry under that number would win against an entry
+//     that those replicas have committed. So a leader that takes a new number, to confirm another
+//     follower, waits until a majority has the number. It waits even if that follower does not join
+//     in the end.
 //   - A follower whose log is full is left out of an attempt to lead. If it counted, two followers
-//     that are left out in turn could hide a decided entry.
+//     that are left out one after the other could hide a committed entry.
 //   - A completion may be lost although the WRITE arrived. So an owner that has meanwhile granted
-//     permission to another replica must not repeat its answer: the first one may still be running
-//     and continue to write. The owner answers that the request failed, and gets a new one.
+//     permission to another replica must not repeat its answer to the first requester. That
+//     requester may still be running, and would continue to write. The owner answers that the
+//     request failed, and the requester asks again.
 //   - A network card may place separate WRITEs in any order. So a commit offset may arrive before
-//     its entries, while complete old entries of another leader are still there. The chain value
-//     sent with the offset tells them apart. By the same comparison a follower sees that it has
-//     everything that a candidate knows to be decided.
+//     its entries, while complete old entries of another leader are still in their place. The chain
+//     that is sent with the offset tells the old entries from the new ones. The same comparison
+//     shows a follower that it has everything that a candidate knows to be committed.
 //
-// Each entry has a chain value over all payloads before it. So the end of a log is adopted without
-// holes or not at all.
+// Each entry has the chain of all payloads before it. So a new leader cannot adopt a tail with
+// holes.
 //
 // # Failure detection
 //
-// The fabric reports at once that a process died. A process that stands still counts as failed
-// after 14 heartbeats, or later while processors are overloaded (timeout.go). With
+// The transport reports at once that a process has died. A process that hangs counts as failed
+// ("silent") after 14 heartbeats, or later while the processors are overloaded (timeout.go). With
 // Config.SuspectAfter, a leader is replaced sooner if a majority suspects it (suspicion.go). A
-// leader that cannot reach a majority steps down, also when nothing is proposed.
+// leader that cannot reach a majority steps down, even when it proposes nothing.
 //
 // # Tests
 //
-// testdata has stories on a simulated fabric: a leader dies, pauses, fails repeatedly or is cut
-// off; WRITEs are torn; majorities are lost. paper_test.go (replication plane) and
-// paper_background_test.go have a test for each claim of the paper, with its section. rules_test.go
-// covers rules that whole runs rarely need, random_test.go and overtaking_test.go random runs, and
-// alloc_test.go that a command allocates nothing. With the build tag planted, planted_test.go
-// inserts one bug after the other and expects its test to fail. model/ has the rules of permissions
-// and prepare in Promela.
+// testdata has stories (golden tests) on a simulated transport: a leader dies, pauses, fails
+// repeatedly or is cut off, WRITEs are torn, and majorities are lost. paper_test.go (replication
+// plane) and paper_background_test.go have a test for each claim of the paper, with its section.
+// rules_test.go covers rules that whole runs rarely need. random_test.go and overtaking_test.go
+// have random runs, and alloc_test.go checks that a command allocates nothing. With the build tag
+// planted, planted_test.go switches on one deliberate bug after the other, and expects its test to
+// fail. model/ has the rules for permissions and prepare in Promela.
 package consensus

@@ -6,8 +6,16 @@ import (
 	"exchange/rdmaio"
 )
 
-// heartbeat READs every peer's record once an interval. A peer whose counter stands still, or that
-// cannot be read, loses a point.
+// The election is the paper's pull-score scheme. It sends no votes:
+//
+//  1. In each heartbeat interval, a node READs the record (the published status) of every peer.
+//  2. A peer's score rises if its heartbeat counter has changed, and falls otherwise. The score
+//     determines whether the peer counts as alive.
+//  3. From the records, each node computes which replica should lead (preferred). If that is the
+//     node itself, it becomes a candidate (catchup.go).
+
+// heartbeat READs every peer's record once in each interval. A peer loses a point if its counter
+// has not changed, or if it cannot be read.
 func (n *Node) heartbeat() {
 	if n.now < n.heartbeatAt {
 		return
@@ -19,16 +27,16 @@ func (n *Node) heartbeat() {
 	n.watchLink()
 	n.repeatDisks()
 	for _, p := range n.peers {
-		// as soon as a READ ends: one that is slow says nothing, a slow network does not look like
-		// a death
+		// The peer is scored when the READ completes. A READ that is still in flight costs no
+		// point, so a slow network does not look like a failure.
 		p.due = true
 		if !p.reading && !n.look(p) {
-			n.score(p) // it cannot even be asked
+			n.score(p) // the READ could not even be posted
 		}
 	}
 }
 
-// learn takes in a record that was read.
+// learn decodes a peer's record after a successful READ, and reacts to what it shows.
 func (n *Node) learn(p *peer) {
 	old, oldFlags := p.fresh.counter, p.fresh.flags
 	p.seenAt = p.readAt
@@ -36,9 +44,14 @@ func (n *Node) learn(p *peer) {
 		p.roundTrip = trip
 	}
 	p.fresh = record{
-		counter: load(p.record, wordCounter), incarnation: load(p.record, wordIncarnation), flags: load(p.record, wordFlags),
-		head: load(p.record, wordHead), fuo: load(p.record, wordFUO), holder: load(p.record, wordHolder), layout: load(p.record, wordLayout),
-		chain: load(p.record, wordFUOChain),
+		counter:     load(p.record, wordCounter),
+		incarnation: load(p.record, wordIncarnation),
+		flags:       load(p.record, wordFlags),
+		head:        load(p.record, wordHead),
+		fuo:         load(p.record, wordFUO),
+		holder:      load(p.record, wordHolder),
+		layout:      load(p.record, wordLayout),
+		chain:       load(p.record, wordFUOChain),
 	}
 	if n.otherSeats(p) {
 		n.refuseSeats(p)
@@ -50,10 +63,10 @@ func (n *Node) learn(p *peer) {
 		n.signOfLife(p, p.readAt)
 	}
 	if old == 0 {
-		p.still = 0 // it was starting, not late
+		p.still = 0 // the peer was starting, which is no scheduling delay
 	}
 	if p.id == n.holder && p.readAt <= n.grantedAt {
-		p.fresh.flags |= flagLeading // it was let in since: it tries to
+		p.fresh.flags |= flagLeading // the record predates the grant, which shows that the peer wants to lead
 	}
 	if p.yieldedAt > 0 && p.readAt <= p.yieldedAt {
 		p.fresh.flags &^= flagLeading | flagEstablished
@@ -66,17 +79,19 @@ func (n *Node) learn(p *peer) {
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.fresh.flags&flagEstablished == 0 {
-		n.compare(p) // it wants to lead, and writes nothing here before it does
+		n.compare(p) // the holder is not the leader yet, so it may not have written its commit offset here
 	}
 }
 
-// score counts what was seen in an interval: the counter moved, or it did not.
+// score updates the peer's score for one heartbeat interval, and determines whether the peer counts
+// as alive.
 func (n *Node) score(p *peer) {
 	if p.moved {
 		if n.seated(p.id) {
 			n.delays.note(p.still*n.cfg.HeartbeatInterval, n.now, n.cfg.HeartbeatInterval)
 		}
-		p.score, p.movedAt, p.still = min(p.score+1, scoreMax), n.now, 0
+		p.score = min(p.score+1, scoreMax)
+		p.movedAt, p.still = n.now, 0
 	} else {
 		p.score = max(p.score-1, 0)
 		p.still++
@@ -91,9 +106,12 @@ func (n *Node) score(p *peer) {
 	}
 }
 
-// preferred is who should lead as far as this node can see: whoever holds our log's permission, as
-// long as it lives and leads or tries to; otherwise whoever lives and leads; otherwise the living
-// voter with the lowest id of those that see a majority.
+// preferred returns the replica that should lead, as far as this node can see. It takes the first
+// of these that is alive and not stalled:
+//
+//  1. The replica with write permission for this log, if it is the leader or a candidate.
+//  2. Any replica that publishes that it is the leader.
+//  3. The voter with the lowest id that is admitted, has a state and can reach a majority.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.fresh.flags&flagLeading != 0 || h.fresh.counter == 0) {
 		return n.holder
@@ -108,7 +126,7 @@ func (n *Node) preferred() rdmaio.NodeID {
 			return id
 		}
 		p := n.byID[id]
-		knows := p.fresh.seats() == 0 || p.fresh.seats().Has(int(id)) // that it has a seat
+		knows := p.fresh.seats() == 0 || p.fresh.seats().Has(int(id)) // the peer knows that it is a voter
 		if p.eligible() && knows && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
 			return id
 		}
@@ -116,9 +134,9 @@ func (n *Node) preferred() rdmaio.NodeID {
 	return n.cfg.Local
 }
 
-// elect starts or ends this node's own attempt to lead. A leader stays until it loses a permission
-// or its majority. Without a living majority an attempt cannot succeed: whoever sees none leaves it
-// to others that may see more.
+// elect starts or ends this node's attempt to lead. It never deposes a leader: a leader stays until
+// it loses a write permission or its majority. A node that cannot reach a majority does not try to
+// lead, and leaves that to replicas that may reach more.
 func (n *Node) elect() {
 	n.countVoters()
 	if n.role == Leader || !n.votes() || n.empty {
@@ -136,9 +154,8 @@ func (n *Node) elect() {
 	}
 }
 
-// countVoters finds out whether those that live with their memory, as far as this node can see, are
-// a majority, and says when they are none any more, and when they are again. As long as one that
-// lives has not been heard, the verdict stays.
+// countVoters updates n.noQuorum, and emits an event when the quorum is lost or regained. The value
+// stays unchanged while a live voter's record has not been read yet.
 func (n *Node) countVoters() {
 	voters, learners, sure := n.living()
 	if noQuorum := voters < n.majority; sure && noQuorum != n.noQuorum {
@@ -151,8 +168,9 @@ func (n *Node) countVoters() {
 	}
 }
 
-// living counts those that live, this node included: with their memory, and without. It is not sure
-// while one of them has not been heard.
+// living counts the live voters, including this node. voters counts those that are admitted, and
+// learners those that are still catching up. sure is false while the record of a live voter has not
+// been read yet.
 func (n *Node) living() (voters, learners int, sure bool) {
 	if n.votes() {
 		voters++

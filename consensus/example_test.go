@@ -11,14 +11,15 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// replica is what an application adds to a node: its state, and what an entry does to it.
+// replica is a node together with the application's function that applies an entry.
 type replica struct {
 	node  *consensus.Node
 	apply func(index uint64, command []byte)
 }
 
-// turn is one turn of a replica's loop. In a real process now is a monotonic clock and the loop is
-// one goroutine; here time is virtual, and one loop turns all three replicas.
+// turn is one pass of a replica's loop. In a real process, now comes from a monotonic clock, and
+// each replica has its own goroutine. Here the time is virtual, and one loop drives all three
+// replicas.
 func (r *replica) turn(now int64) {
 	r.node.Poll(now)
 	for {
@@ -30,8 +31,8 @@ func (r *replica) turn(now int64) {
 	}
 }
 
-// start makes three replicas on a simulated fabric and gives a function that lets time go by for
-// those that run.
+// start creates three replicas on a simulated network. The returned function run advances the time,
+// and polls the replicas that are in the map.
 func start(makeApply func(id int) func(uint64, []byte)) (replicas map[int]*replica, network *sim.Network, run func(microseconds int)) {
 	network = sim.New(sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})
 	replicas = map[int]*replica{}
@@ -58,7 +59,7 @@ func start(makeApply func(id int) func(uint64, []byte)) (replicas map[int]*repli
 	return replicas, network, run
 }
 
-// leader is the replica that leads, or nil.
+// leader returns the replica that leads, or nil.
 func leader(replicas map[int]*replica) *replica {
 	for _, r := range replicas {
 		if r.node.Leading() {
@@ -68,8 +69,8 @@ func leader(replicas map[int]*replica) *replica {
 	return nil
 }
 
-// A counter: every command adds a number. All replicas come to the same sum, and it outlives the
-// leader.
+// This example replicates a counter. Each command adds a number. All replicas compute the same sum,
+// and the sum survives the leader's crash.
 func Example_counter() {
 	sums := map[int]int64{}
 	replicas, network, run := start(func(id int) func(uint64, []byte) {
@@ -80,7 +81,7 @@ func Example_counter() {
 			if l := leader(replicas); l != nil {
 				if _, err := l.node.Propose(binary.LittleEndian.AppendUint64(nil, uint64(v))); err == nil {
 					return
-				} // consensus.ErrBusy or ErrNotLeader: later
+				} // after consensus.ErrBusy or ErrNotLeader, try again later
 			}
 			run(10)
 		}
@@ -91,7 +92,7 @@ func Example_counter() {
 	run(100)
 	fmt.Println("three replicas:", sums[1], sums[2], sums[3])
 
-	network.Crash(1) // the leader
+	network.Crash(1) // replica 1 is the leader
 	delete(replicas, 1)
 	add(100)
 	run(100)
@@ -103,15 +104,15 @@ func Example_counter() {
 	// now leads: 2
 }
 
-// A map of keys to values: a command is "key=value", and "key=" deletes. Reading goes to any
-// replica, which may be a moment behind; who must not be, proposes the read as well and answers
-// when it comes out of Next.
+// This example replicates a map. The command "key=value" sets a key, and "key=" deletes it. Any
+// replica can answer a read, but may lag slightly. For an up-to-date answer, propose the read as a
+// command too, and answer it when Next returns it.
 func Example_keyValueMap() {
 	maps := map[int]map[string]string{1: {}, 2: {}, 3: {}}
 	replicas, _, run := start(func(id int) func(uint64, []byte) {
 		return func(_ uint64, command []byte) {
-			// The payload lies in the log's memory until the next call of Next: what is kept is
-			// copied.
+			// The payload is valid only until the next call of Next, so the key and the value are
+			// copied into strings.
 			switch key, value, _ := bytes.Cut(command, []byte("=")); {
 			case len(value) == 0:
 				delete(maps[id], string(key))

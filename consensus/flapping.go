@@ -2,24 +2,26 @@ package consensus
 
 import "time"
 
-// A link that fails again and again for a moment does not make its leader count as silent, and the
-// followers take it for a busy host and wait ever longer (suspicion.go, timeout.go). Only the node
-// itself can tell the difference: it goes on running while no majority answers. So it counts such
-// breaks, and as a leader hands over after the second one.
+// A leader's network link may fail repeatedly for short moments, or "flap". The leader then never
+// reaches the failure timeout. Its followers mistake the breaks for a busy host, and wait longer
+// and longer (suspicion.go, timeout.go). Only the leader itself can tell the difference, because it
+// keeps running while no majority answers. So each node counts the breaks of its link, and a leader
+// hands over after the second break.
 
 const (
-	// shortestBreak is how much later than usual a READ must be for a break, ns. It is at least two
-	// heartbeats.
+	// shortestBreak is how much later than usual READs must be to count as a break of the link, in
+	// ns. If two heartbeat intervals are longer, watchLink uses those instead.
 	shortestBreak = int64(50 * time.Millisecond)
-	// flapWindow is within which time two breaks show a link that flaps, ns. A node hands over for
-	// that at most once in this time, because the fault may be in the whole network.
+	// flapWindow is the time within which two breaks show a flapping link, in ns. A node hands over
+	// for this reason at most once in that time, because the fault may be in the whole network.
 	flapWindow = int64(20 * time.Second)
 )
 
-// linkWatch is what a node has seen of its own link. Times are in ns; 0: never.
+// linkWatch tracks the breaks of a node's own link. Times are in ns, and 0 means never.
 type linkWatch struct {
 	polledAt int64
-	// awakeSince is when the node last paused itself. What it has asked before says nothing.
+	// awakeSince is when the node last resumed after a pause of its own. The time before that does
+	// not count as a break.
 	awakeSince int64
 	broken     bool
 	// brokeAt is when the last break began. The link counts as flapping until flapsUntil.
@@ -27,7 +29,8 @@ type linkWatch struct {
 	restsUntil          int64
 }
 
-// watchLink is called at each heartbeat.
+// watchLink detects breaks of this node's link, and makes a leader with a flapping link hand over.
+// It is called at each heartbeat.
 func (n *Node) watchLink() {
 	w := &n.link
 	late := max(shortestBreak, 2*n.cfg.HeartbeatInterval)
@@ -46,7 +49,7 @@ func (n *Node) watchLink() {
 	switch {
 	case n.now >= w.flapsUntil:
 	case n.role == Leader && !broken && n.lead.successor == nil:
-		_ = n.HandOver(0) // without a successor it is tried again
+		_ = n.HandOver(0) // if there is no successor, the next heartbeat tries again
 	case n.role != Leader && n.handedOver:
 		w.flapsUntil, w.restsUntil = 0, n.now+flapWindow
 	}
@@ -64,6 +67,6 @@ func (n *Node) isCutOff(late int64) bool {
 			answering++
 		}
 	}
-	// With one voter overdue, the fault may as well be in that voter's link.
+	// If only one voter is overdue, the fault may be in that voter's link.
 	return overdue >= 2 && answering < n.majority
 }

@@ -7,7 +7,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// patient is a cluster that 1 leads, and that takes a silent replica for dead only after 280 ms.
+// patient returns a cluster that replica 1 leads, with a failure timeout of 280 ms.
 func patient(t *testing.T) *stage {
 	s := newStage(t, 3, calmFabric(), func(int) Config {
 		c := smallConfig()
@@ -21,7 +21,7 @@ func patient(t *testing.T) *stage {
 	return s
 }
 
-// flap holds back all that a replica sends and gets, twice.
+// flap delays everything that the replica sends by 150 ms, in two separate periods.
 func (s *stage) flap(id int) {
 	for _, delay := range []time.Duration{150 * time.Millisecond, 0, 150 * time.Millisecond, 0} {
 		for other := 1; other <= s.size; other++ {

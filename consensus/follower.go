@@ -6,11 +6,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// entriesPerPoll bounds how much of its log a follower looks at in one Poll.
+// A follower gets no messages. It finds the leader's WRITEs by reading its own log:
+//
+//  1. It scans for complete entries. Each entry carries the leader's commit offset.
+//  2. A commit offset may also come alone, in the log's header or in a peer's record. Such an
+//     offset counts only if this log has the same chain (the checksum of all payloads) at that
+//     offset.
+//  3. The follower moves its first undecided offset (FUO) up to the commit offset. Next then
+//     returns the entries before it.
+
+// entriesPerPoll limits the entries that one scan of the log reads, so that a Poll stays short.
 const entriesPerPoll = 4096
 
-// follow looks at what was written into our log. What is complete counts as accepted; what lies
-// below the greatest commit offset seen is decided.
+// follow is the follower's part of a Poll. It scans the entries that the leader has written into
+// this log. A complete entry is accepted, and an entry below the highest known commit offset is
+// committed.
 func (n *Node) follow() {
 	if n.empty {
 		return
@@ -21,16 +31,18 @@ func (n *Node) follow() {
 			return
 		}
 		n.promised = m
-		n.scan = n.fuo // what lies behind it is another's, and may be written over
+		n.scan = n.fuo // the entries after the FUO have an older proposal number, and may be overwritten
 	}
 	n.examine(n.promised)
 	n.seeAdmission()
 }
 
-// examine goes through the complete entries that were written under a number from lowest on. An
-// older one behind what is decided is a tail that nobody has adopted yet: whoever goes past it
-// would not see what is written over it. The commit offset in an entry speaks of what lies before
-// it, and the entry's place in the chain shows that this is what lies here.
+// examine scans the complete entries, and raises the commit offset and the FUO.
+//
+// The scan stops at an uncommitted entry whose proposal number is below lowest. The current leader
+// has not adopted that entry and may overwrite it, which a scan that had passed it would miss. The
+// commit offset in an entry can be trusted at once, because the entry's chain proves that this log
+// has the same earlier entries as the writer's log.
 func (n *Node) examine(lowest uint64) {
 	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
 		n.commit = max(n.commit, h.fresh.fuo)
@@ -45,7 +57,8 @@ func (n *Node) examine(lowest uint64) {
 			break
 		}
 		n.commit = max(n.commit, h.commit)
-		n.scan, n.changed = h.after(), n.changed || h.change
+		n.scan = h.after()
+		n.changed = n.changed || h.change
 		if planted.Bug("apply above commit") {
 			n.commit = n.scan.Offset
 		}
@@ -54,11 +67,13 @@ func (n *Node) examine(lowest uint64) {
 	n.believe()
 }
 
-// confirm takes in that everything before an offset is decided, and which chain leads there. It
-// counts if our own log holds, complete, what has that chain, and not before: the word may have
-// come sooner than the entries that it speaks of, over a card that does not keep separate WRITEs in
-// order, or from a peer that wrote no entry here, and what somebody else left in their place is
-// complete too. Long ways are gone in several Polls.
+// confirm handles a commit offset that came without an entry. It accepts the offset only if this
+// log has complete entries up to it that end with the given chain.
+//
+// The check is needed because the offset may arrive before its entries. A network card may reorder
+// separate WRITEs, and the offset may come from a peer that has written no entry here. Another
+// leader's old entries may then still be in that place, and they are complete too. A long check
+// continues over several Polls.
 func (n *Node) confirm(offset uint64, chain uint32) {
 	if offset <= n.commit {
 		return
@@ -73,15 +88,17 @@ func (n *Node) confirm(offset uint64, chain uint32) {
 			n.ahead = n.fuo
 		}
 	}
-	// what was gone through before may have been written over
+	// The entries that an earlier call checked may have been overwritten since. So after a failure,
+	// check once more from the FUO.
 	if from := n.ahead.Offset; !n.reach(offset, chain) && from > n.fuo.Offset {
 		n.ahead = n.fuo
 		n.reach(offset, chain)
 	}
 }
 
-// reach goes on from where confirm stands towards the offset, and tells whether all that it found
-// may be what has the chain.
+// reach walks through the entries from n.ahead towards the offset, and accepts the offset as
+// committed if it arrives there with the given chain. It returns false if an entry is missing or
+// the log does not match. It also returns true if it has to continue in a later call.
 func (n *Node) reach(offset uint64, chain uint32) bool {
 	for range entriesPerPoll {
 		if n.ahead.Offset >= offset {
@@ -109,9 +126,9 @@ func (n *Node) reach(offset uint64, chain uint32) bool {
 	return true
 }
 
-// compare takes in what a peer says to be decided. Whoever holds the entries and only does not know
-// that they are decided needs nobody to write them again, who may not have them any more: a log
-// begins where its owner took a state.
+// compare checks this log against the FUO that a peer has published. This node may already have the
+// entries without knowing that they are committed. It then needs no other replica to write them
+// again. That matters because the others may not have them: a log begins at its owner's snapshot.
 func (n *Node) compare(p *peer) {
 	if !n.empty && p.fresh.flags&flagEmpty == 0 {
 		n.confirm(p.fresh.fuo, uint32(p.fresh.chain))
@@ -119,10 +136,12 @@ func (n *Node) compare(p *peer) {
 	}
 }
 
-// settle looks at all of a log that nobody else may write at the moment, and shows how far it is
-// decided. Whoever is let in READs one window behind that, and what may be decided beyond it would
-// be lost: every entry carries a commit offset that lies at most a window before its end, so after
-// settling no complete entry ends more than a window behind the first undecided offset.
+// settle scans the whole log and publishes the FUO. Call it only while no other replica may write
+// the log.
+//
+// The next candidate READs only one window after the published FUO, so a committed entry beyond
+// that would be lost. But every entry carries a commit offset that is at most one window before its
+// end. So after settle, no complete entry ends more than one window after the FUO.
 func (n *Node) settle() {
 	for !n.empty {
 		scan, fuo, ahead := n.scan.Offset, n.fuo.Offset, n.ahead.Offset
@@ -134,7 +153,7 @@ func (n *Node) settle() {
 	n.publishDecided()
 }
 
-// believe moves a follower's first undecided offset up to where its own log is known to be decided.
+// believe moves a follower's FUO towards the commit offset, as far as its log has complete entries.
 func (n *Node) believe() {
 	for range entriesPerPoll {
 		if n.fuo.Offset >= n.commit {
@@ -152,8 +171,8 @@ func (n *Node) believe() {
 	}
 }
 
-// next is the position behind the entry at the first undecided offset. One that was examined under
-// the present writer is complete.
+// next returns the position after the entry at the FUO, or false if that entry is incomplete. An
+// entry before n.scan has already been found complete, so its checksums are not verified again.
 func (n *Node) next() (after Position, ok bool) {
 	if n.fuo.Offset < n.scan.Offset {
 		after, _, _, ok = n.log.past(n.fuo)
@@ -163,10 +182,10 @@ func (n *Node) next() (after Position, ok bool) {
 	return h.after(), ok
 }
 
-// decideTo moves a leader's first undecided offset. Invariant: it never falls, and stands between
-// entries of our own.
+// decideTo moves the FUO of a leader or candidate up to the offset. Invariant: the FUO never falls,
+// and is always at the boundary of an entry in this log.
 func (n *Node) decideTo(offset uint64) {
-	if offset == n.lead.end.Offset && !n.lead.changing { // all there is, as after most proposals
+	if offset == n.lead.end.Offset && !n.lead.changing { // fast path: every entry is committed
 		n.fuo = n.lead.end
 		return
 	}
@@ -180,8 +199,9 @@ func (n *Node) decideTo(offset uint64) {
 	}
 }
 
-// seeAdmission makes a learner a voter once a leader has written, behind everything decided, that
-// it is one. Without a seat it becomes a follower only.
+// seeAdmission checks whether the leader has admitted this node. The leader writes the admission
+// word after the committed entries. A learner then becomes a follower, and may vote unless it is a
+// non-voter.
 func (n *Node) seeAdmission() {
 	word := load(n.log.region, wordAdmitted)
 	if n.voter || word&^(admittedToFollow|admittedToVote) != n.cfg.Incarnation {
@@ -197,14 +217,16 @@ func (n *Node) seeAdmission() {
 	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})
 }
 
-// InstallSnapshot says that the application now has the state at the position. Next continues from
-// there.
+// InstallSnapshot notifies the node that the application has loaded the state at the position. Next
+// continues from there. It returns an error on a leader or candidate, and if the position is too
+// old.
 func (n *Node) InstallSnapshot(at Position) error {
 	if n.role == Leader || n.role == Candidate {
 		return fmt.Errorf("consensus: a %v cannot install a snapshot", n.role)
 	}
 	if needed := load(n.background, wordNeedsState); at.Offset < n.fuo.Offset || at.Offset+1 < needed {
-		return fmt.Errorf("consensus: the snapshot at offset %d is too old: this log is at %d, the other logs begin at %d", at.Offset, n.fuo.Offset, max(needed, 1)-1)
+		return fmt.Errorf("consensus: the snapshot at offset %d is too old: this log is at %d, the other logs begin at %d",
+			at.Offset, n.fuo.Offset, max(needed, 1)-1)
 	}
 	n.beginAt(at)
 	store(n.background, wordNeedsState, 0)
@@ -212,9 +234,11 @@ func (n *Node) InstallSnapshot(at Position) error {
 	return nil
 }
 
-// beginAt makes our log begin at the position, whose state the application has.
+// beginAt makes the log begin at the position. The application must have the state at that
+// position.
 func (n *Node) beginAt(at Position) {
-	n.applied, n.handed, n.fuo, n.scan, n.change = at, at, at, at, Entry{}
+	n.applied, n.handed, n.fuo, n.scan = at, at, at, at
+	n.change = Entry{}
 	if !planted.Bug("floor not moved with a state") {
 		n.floor = at.Offset
 	}

@@ -7,29 +7,30 @@ import (
 	"exchange/rdmaio"
 )
 
-// A planned change of leader:
+// A handover is a planned change of leader:
 //
-//  1. HandOver names a successor among the confirmed followers that vote. From then on Propose says
+//  1. HandOver chooses a successor among the confirmed voters. From then on, Propose returns
 //     ErrBusy.
-//  2. When everything proposed is decided and lies with the successor, the leader steps down, shows
-//     that, and only then summons it by a word in its memory: whoever is summoned READs no older
-//     news.
-//  3. The successor stands at once. The old leader lets it into its log without delay, and with
-//     that the two of three are a majority; the third looks at the old leader when it is asked, and
-//     sees that it does not lead.
+//  2. The leader waits until every entry is committed and is in the successor's log. It steps down
+//     and publishes that. Only then does it write a summons into the successor's memory, so that
+//     the successor cannot READ an older status afterwards.
+//  3. The successor becomes a candidate at once. The old leader grants it write permission without
+//     delay, which makes a majority in a cluster of three. Another voter READs the old leader's
+//     record when it is asked, and sees that the old leader has stepped down.
 //
-// If 2 does not come about in time the leader goes on as before. If the successor dies after 2, or
-// does not stand in time, an ordinary election follows. So a hand-over that fails costs time, and
-// nothing else: the summons gives no rights. Each step gets handOverTime, so that a loaded host or
-// a slow network only delays it.
+// If step 2 does not happen in time, the leader continues as before. If the successor dies after
+// step 2, or does not become a candidate in time, an ordinary election follows. The summons gives
+// no rights, so a failed handover costs only time. Each step may take handOverTime, so that a
+// loaded host or a slow network only delays the handover.
 
-// ErrNoSuccessor: the member, or every member, is not a confirmed follower that votes. Nothing was
-// done.
+// ErrNoSuccessor means that HandOver found no confirmed voter to hand over to, or that the chosen
+// member is not one. Nothing was done.
 var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed follower that votes")
 
-// HandOver begins to hand the leadership over to the member; 0: to the follower that has most of
-// the log. It is complete when this node is no longer the leader. HandOverGivenUp reports a
-// failure. A repeated call does not prolong a hand-over to the same member.
+// HandOver begins to hand the leadership over to the member. If to is 0, it chooses the follower
+// that has the most of the log. The handover is complete when this node is no longer the leader.
+// The event HandOverGivenUp reports a failure. A repeated call for the same member does not extend
+// the timeout.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader
@@ -50,8 +51,9 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	return nil
 }
 
-// handOverTime is as long as a replica may be silent (timeout.go), and some round trips to the
-// farthest voter: in a move to another site, one round trip is longer than that silence.
+// handOverTime returns the timeout for one step of a handover. It is the failure timeout
+// (timeout.go), plus some round trips to the farthest voter. In a handover to another site, one
+// round trip may be longer than the failure timeout.
 func (n *Node) handOverTime() int64 {
 	var longest int64
 	for _, p := range n.peers {
@@ -62,7 +64,7 @@ func (n *Node) handOverTime() int64 {
 	return n.silentAfter() + 2*admissionTrips*longest
 }
 
-// handOver is step 2, a leader's part of a Poll.
+// handOver performs step 2 of a handover. The leader calls it in each Poll.
 func (n *Node) handOver() {
 	l := &n.lead
 	p := l.successor
@@ -70,7 +72,8 @@ func (n *Node) handOver() {
 	case p == nil:
 	case !n.counted(p) || !p.alive:
 		n.giveUpHandOver("it is no longer a confirmed follower")
-	case n.fuo.Offset == l.end.Offset && p.acked == l.end.Offset && !p.bgOps.full() && p.background.State() == rdmaio.StateReady:
+	case n.fuo.Offset == l.end.Offset && p.acked == l.end.Offset &&
+		!p.bgOps.full() && p.background.State() == rdmaio.StateReady:
 		number := l.proposal
 		n.stats.HandedOver++
 		n.handedOver = true
@@ -78,7 +81,7 @@ func (n *Node) handOver() {
 		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
-	case n.now >= l.successorUntil: // last: on a loaded host one turn may take longer than that
+	case n.now >= l.successorUntil: // checked last, because one turn may exceed the timeout on a loaded host
 		n.giveUpHandOver("it did not get all entries in time")
 	}
 }
@@ -88,8 +91,9 @@ func (n *Node) giveUpHandOver(why string) {
 	n.lead.successor = nil
 }
 
-// answerSummons is step 3. A summons counts only from the holder of our log, under the number that
-// it led by.
+// answerSummons performs step 3 of a handover: it makes this node a candidate if the leader has
+// chosen it as the successor. The summons counts only if it has the proposal number that is in this
+// log's header, which identifies the current holder.
 func (n *Node) answerSummons() {
 	number := load(n.background, wordSummons)
 	if number == n.summons {
@@ -100,7 +104,9 @@ func (n *Node) answerSummons() {
 	if h == nil || n.role != Follower || !n.votes() || n.empty || number != load(n.log.region, wordMinProposal) {
 		return
 	}
-	if n.cause != causeNone { // only a leader summons, though no read has shown yet that it leads
+	// The summons proves that the holder had become the leader, although no READ has shown that
+	// yet. So count that change of leader first.
+	if n.cause != causeNone {
 		n.succeeded()
 	}
 	h.yieldedAt = n.now
@@ -109,18 +115,19 @@ func (n *Node) answerSummons() {
 	n.lead.summonedUntil = n.now + n.handOverTime()
 }
 
-// summoned tells whether this attempt is one that the old leader asked for.
+// summoned reports whether this node is a candidate because of a handover that has not timed out.
 func (n *Node) summoned() bool { return n.role == Candidate && n.now < n.lead.summonedUntil }
 
-// awaited is a hand-over between its steps 2 and 3.
+// awaited describes a handover in which the old leader has stepped down, and the successor has not
+// yet taken over.
 type awaited struct {
 	from      rdmaio.NodeID
-	successor *peer // nil: only the old leader knows it
+	successor *peer // nil on all nodes except the old leader
 	until     int64
 }
 
-// awaitsSuccessor tells whether this node leaves the election to a successor that was summoned. An
-// attempt of its own would end the successor's, if it has the lower id.
+// awaitsSuccessor reports whether this node must not become a candidate, because a handover is in
+// progress. If this node has a lower id, its attempt would end the successor's attempt.
 func (n *Node) awaitsSuccessor() bool {
 	a := &n.awaited
 	if n.holder != a.from || n.now >= a.until {

@@ -7,28 +7,28 @@ import (
 	"exchange/rdmaio"
 )
 
-// What follows is for whoever watches a node from outside, between two Polls: a simulation, or a
-// test of an application.
+// These methods let a simulation, a test or the application inspect a node between two Polls.
 
-// MaxPayload is the longest payload that Propose takes, in bytes.
+// MaxPayload returns the longest payload that Propose accepts, in bytes.
 func (n *Node) MaxPayload() int { return n.cfg.MaxPayload }
 
-// Decided is the first undecided offset: everything before it is decided and lies in this node's
-// log.
+// Decided returns the first undecided offset (FUO). Everything before it is committed, and has
+// reached this node.
 func (n *Node) Decided() Position { return n.fuo }
 
-// Votes tells whether the node counts for majorities.
+// Votes reports whether the node counts towards majorities.
 func (n *Node) Votes() bool { return n.votes() && n.err == nil }
 
-// Admitted tells whether the node has all that it may have acknowledged: with a seat, it votes.
+// Admitted reports whether the node has every entry that it may have acknowledged. An admitted node
+// votes, unless it is a non-voter.
 func (n *Node) Admitted() bool { return n.voter }
 
-// Epoch is the highest proposal number in this node's log header; a leader's is its own.
+// Epoch returns the proposal number in this node's log header, which the manual calls the term. On
+// a leader, it is the leader's own proposal number.
 func (n *Node) Epoch() uint64 { return load(n.log.region, wordMinProposal) }
 
-// CheckDecided reads what is decided and not yet taken by the application from the log's memory
-// again, and says what is wrong with it. Nothing in there may change, so all of it must be complete
-// and end at the first undecided offset.
+// CheckDecided reads the committed entries that Next has not yet returned from the log again. They
+// must never change, so it returns an error unless they are complete and end at the FUO.
 func (n *Node) CheckDecided() error {
 	at := n.handed
 	for at.Offset < n.fuo.Offset {
@@ -45,21 +45,22 @@ func (n *Node) CheckDecided() error {
 	return nil
 }
 
-// Written is the offset behind everything that the node has proposed or written again in its
-// present or latest leadership.
+// Written returns the offset after the last entry that the node has proposed or adopted, in its
+// current or latest leadership.
 func (n *Node) Written() uint64 { return cmp.Or(n.lead.end.Offset, n.ledTo) }
 
-// Holds reads the entry behind the position from the log's memory, and tells whether every byte of
-// it is in place, and where it ends.
+// Holds reports whether the log has a complete entry after the position, and returns the position
+// after that entry.
 func (n *Node) Holds(at Position) (after Position, ok bool) {
 	h, _, ok := n.log.parse(at)
 	return h.after(), ok
 }
 
-// Role is what the node is.
+// Role returns the node's current role.
 func (n *Node) Role() Role { return n.role }
 
-// Undecided is how many bytes of a leader's log it has proposed and not seen decided; 0 for others.
+// Undecided returns the number of bytes that a leader has proposed and not yet committed. It
+// returns 0 on other nodes.
 func (n *Node) Undecided() uint64 {
 	if n.role != Leader {
 		return 0
@@ -67,9 +68,9 @@ func (n *Node) Undecided() uint64 {
 	return n.lead.end.Offset - n.fuo.Offset
 }
 
-// CheckCommit says whether a follower was told that more is decided than it believes, although its
-// own log holds all of that, complete: a Poll that finds both the commit offset and the entries
-// that it speaks of, goes on to there.
+// CheckCommit returns an error if a follower's FUO is below the commit offset in its log header,
+// although its log has all the entries up to that offset. A Poll that finds both the offset and the
+// entries must move the FUO there.
 func (n *Node) CheckCommit() error {
 	told, chain := load(n.log.region, wordCommit), uint32(load(n.log.region, wordCommitChain))
 	if n.role != Follower || n.empty || n.err != nil || told <= n.fuo.Offset {
@@ -89,11 +90,12 @@ func (n *Node) CheckCommit() error {
 	if at.Offset != told || at.Chain != chain {
 		return nil
 	}
-	return fmt.Errorf("consensus: replica %d has all entries up to the commit offset %d, but its FUO is only %d", n.cfg.Local, told, n.fuo.Offset)
+	return fmt.Errorf("consensus: replica %d has all entries up to the commit offset %d, but its FUO is only %d",
+		n.cfg.Local, told, n.fuo.Offset)
 }
 
-// Writes tells whether the node leads and counts on the member's log, and where what it has
-// proposed ends.
+// Writes reports whether this node is the leader and the member is its confirmed follower. If so,
+// end is the offset after the last proposed entry.
 func (n *Node) Writes(member rdmaio.NodeID) (end uint64, ok bool) {
 	p := n.byID[member]
 	if n.role != Leader || p == nil || p.state != confirmed {

@@ -12,97 +12,115 @@ import (
 	"exchange/rdmaio"
 )
 
-// Protection domains: one region each, so that the always-writable background plane can never reach
-// the log.
+// This file defines the memory that the nodes access in each other. Each node has two regions. The
+// background region has its published status, and the words that its peers write to it, such as
+// requests for permission. The log region has a header page and a ring buffer of entries. Only the
+// holder, the one replica with write permission, can write the log region.
+
+// Each region has its own protection domain. So a peer, which may always write the background
+// region, can never reach the log through it.
 const (
 	backgroundPD rdmaio.PD = 0
 	logPD        rdmaio.PD = 1
 )
 
-// The background region, in bytes. Words are 8 bytes and never torn. A peer READs the first
-// recordBytes as one.
+// These are the byte offsets in the background region. Each word has 8 bytes, and is read and
+// written atomically. The first recordBytes are the node's record: its published status, which a
+// peer gets with one READ.
 const (
-	wordCounter     = 0  // rises with every Poll: the heartbeat
-	wordIncarnation = 8  //
-	wordFlags       = 16 // flagVoter …
-	wordHead        = 24 // offset of the first entry the application has not taken
-	wordFUO         = 32 // first undecided offset
-	wordHolder      = 40 // who may write our log
-	// format, LogBytes and WindowBytes: the same at all members, or they cannot read each other
+	wordCounter     = 0  // the heartbeat counter, which rises with every Poll
+	wordIncarnation = 8  // Config.Incarnation
+	wordFlags       = 16 // flagVoter and the other flags below
+	wordHead        = 24 // offset of the first entry that the application has not applied
+	wordFUO         = 32 // first undecided offset: everything before it is committed
+	wordHolder      = 40 // id of the replica that may write this node's log
+	// wordLayout has the format, LogBytes and WindowBytes. Members can use each other's logs only
+	// if these are equal.
 	wordLayout   = 48
-	wordFUOChain = 56 // chain up to the first undecided offset
+	wordFUOChain = 56 // checksum of all payloads before the first undecided offset
 	recordBytes  = 64
 
-	requestArray = 64  // word per requester: number of its request for permission, 0 withdrawn
-	ackArray     = 256 // word per owner: ackOf(request number, voter), or voidOf(request number)
-	// written by the leader: our FUO lies below what the logs still hold; the leader's log start +
-	// 1
+	// requestArray has one word for each requester: the number of its request for write permission,
+	// or 0 if it has withdrawn the request.
+	requestArray = 64
+	// ackArray has one word for each peer: its answer to this node's request, from ackOf or voidOf.
+	ackArray = 256
+	// wordNeedsState is set when the other logs no longer have the entries that this node lacks. It
+	// has the lowest offset that a snapshot must reach, plus 1. The leader writes it, or the node
+	// itself as a candidate.
 	wordNeedsState = 448
-	wordSummons    = 456 // written by a leader that hands over to us: the number it led by
-	// written by a leader: index up to which enough disks have the log (disks.go)
+	// wordSummons is written by a leader that hands over to this node. It has that leader's
+	// proposal number.
+	wordSummons = 456
+	// wordDurable is written by the leader. It has the index up to which enough disks have the log
+	// (disks.go).
 	wordDurable  = 464
-	wordReleased = 472 // written by a leader to a member without a seat: see SetReleased
-	// word per member: index up to which its disk has the log; each writes its own
+	wordReleased = 472 // written by the leader, mainly to non-voters: see SetReleased
+	// storedArray has one word for each member: the index up to which its disk has the log. Each
+	// member writes its own word.
 	storedArray    = 512
 	backgroundSize = 4096
 )
 
 const (
-	flagVoter       = 1 << iota // counts for majorities
-	flagLeading                 // leads, or tries to
-	flagEmpty                   // a learner that has no state yet
-	flagEstablished             // leads: its attempt came to an end
-	flagNoQuorum                // sees no living majority, so that it cannot lead
-	flagHandedOver              // led last, and handed over
-	flagSuspectable             // has a Config.SuspectAfter: as a leader it may be replaced that soon
-	flagChangeable              // its program knows changes of members
+	flagVoter       = 1 << iota // the node is admitted: it counts towards majorities if it is a voter
+	flagLeading                 // the node is the leader or a candidate
+	flagEmpty                   // the node has no usable state, and waits for a snapshot
+	flagEstablished             // the node is the leader, not just a candidate
+	flagNoQuorum                // the node cannot reach a majority, so it cannot lead
+	flagHandedOver              // the node has handed over, and has not been a candidate since
+	flagSuspectable             // the node has Config.SuspectAfter, so followers may suspect it
+	flagChangeable              // the node's program supports changes of members
 )
 
-// Above these bits, wordFlags has three fields.
+// Above the flags, wordFlags has three fields.
 const (
 	versionShift = 8  // 32 bits: the member's Voters.Version
-	suspectShift = 40 // a byte: the id of the leader that the member suspects, or 0
-	seatsShift   = 48 // the member's Seats
+	suspectShift = 40 // 8 bits: the id of the leader that the member suspects, or 0
+	seatsShift   = 48 // 16 bits: the member's Seats
 )
 
-// The log region: a header page, written by the holder of the permission, and the circular log.
+// These are the byte offsets in the log region. It has a header page, which the replica with write
+// permission writes, and then the ring buffer of entries.
 const (
 	wordMinProposal = 0
-	wordCommit      = 8  // everything before this offset is decided,
-	wordCommitChain = 16 // and this is the chain up to there
-	wordAdmitted    = 24 // incarnation of the owner that was brought up to the decided state
+	wordCommit      = 8  // the commit offset: everything before it is committed
+	wordCommitChain = 16 // checksum of all payloads before the commit offset
+	wordAdmitted    = 24 // the owner's incarnation, written by the leader when the owner has caught up
 	logHeaderBytes  = 32
 	logStartBytes   = 4096
 )
 
-// A member with flagChangeable finds one of these bits in wordAdmitted, because it may not know yet
-// whether it has a seat.
+// The leader sets one of these bits in wordAdmitted if the member has flagChangeable. Such a member
+// may not know yet whether it is a voter, so the bit says so.
 const (
 	admittedToFollow = 1 << 62
 	admittedToVote   = 1 << 63
 )
 
-// layoutFormat counts the changes of what is laid out here.
+// layoutFormat is the version of the memory layout in this file. Raise it when the layout changes.
 const layoutFormat = 2
 
-// The header of an entry. Entries are aligned and never straddle the end of the circle: a skip
-// record fills what is left. Offsets are absolute, so an entry of an earlier lap is not taken for
-// one of this.
+// Each entry begins with the header below. Entries are aligned, and never wrap around the end of
+// the ring buffer: a skip record fills the remaining space instead. Offsets are absolute, so an
+// entry from an earlier lap of the ring is never mistaken for a current one.
 //
-//	 0 u64 index      of the entry; a skip record has that of the entry after it
+//	 0 u64 index      of the entry; a skip record has the index of the next entry
 //	 8 u64 offset
-//	16 u32 prevChain  chain before the entry
-//	20 u32 chain      CRC32C of the payload, continued from prevChain: the same whoever proposes the value again
-//	24 u32 length     of the payload in bytes; the top bit marks a skip record, the next a change of members
-//	28 u32 valueCheck of the 28 bytes before: the value
-//	32 u64 proposal   number under which it was written, bound to the value
-//	40 u64 commit     how far before the entry everything was decided when it was written, in bytes, bound to the value
+//	16 u32 prevChain  the chain before this entry
+//	20 u32 chain      CRC32C of the payload, continued from prevChain
+//	24 u32 length     of the payload; the top bit marks a skip record, the next a change of members
+//	28 u32 valueCheck checksum of the 28 bytes before it
+//	32 u64 proposal   the proposal number under which the entry was written
+//	40 u64 commit     distance in bytes from the writer's commit offset to this entry
 //
-// A later leader writes the value of an entry again where it stands, and may die at any point of
-// that. So the value's bytes are the same whoever writes them, and what differs are two words,
-// neither of which is ever torn: the entry is complete before, after and in between. Bound means
-// that the low 24 bits check the rest together with the value's check, so that neither word is
-// taken for one of another value in that place.
+// The first 32 bytes and the payload are the entry's value. A later leader may write an entry again
+// in place, and may die at any point of that WRITE. The value is the same for every writer. Only
+// the last two words differ, and a word is never torn. So the entry is complete before, during and
+// after the WRITE.
+//
+// The last two words are bound to the value: their low 24 bits are a checksum of their other bits
+// and of valueCheck. So a word that remains from another entry in the same place is not accepted.
 const (
 	headerBytes = 48
 	align       = 64
@@ -112,31 +130,37 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Position is a place in the log between two entries: Index of the last entry before it (0: none),
-// Offset behind that, Chain over all payloads up to it.
+// Position is a place in the log between two entries. Index is the index of the entry before it, or
+// 0 at the beginning of the log. Offset is the byte offset at which the next entry begins. Chain is
+// a running checksum over all payloads before it.
 type Position struct {
 	Index  uint64 `json:"index"`
 	Offset uint64 `json:"offset"`
 	Chain  uint32 `json:"chain"`
 }
 
-// AppendTo appends the position in 20 bytes, little endian.
+// AppendTo appends the position to dst as 20 bytes, little endian.
 func (p Position) AppendTo(dst []byte) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, p.Index)
 	dst = binary.LittleEndian.AppendUint64(dst, p.Offset)
 	return binary.LittleEndian.AppendUint32(dst, p.Chain)
 }
 
-// DecodePosition reads what AppendTo wrote and returns what follows it; false: too short.
+// DecodePosition decodes a position that AppendTo wrote, and returns the bytes after it. It returns
+// false if src is too short.
 func DecodePosition(src []byte) (p Position, rest []byte, ok bool) {
 	if len(src) < 20 {
 		return p, src, false
 	}
-	p = Position{binary.LittleEndian.Uint64(src), binary.LittleEndian.Uint64(src[8:]), binary.LittleEndian.Uint32(src[16:])}
+	p = Position{
+		Index:  binary.LittleEndian.Uint64(src),
+		Offset: binary.LittleEndian.Uint64(src[8:]),
+		Chain:  binary.LittleEndian.Uint32(src[16:]),
+	}
 	return p, src[20:], true
 }
 
-// header is an entry's header, decoded.
+// header is the decoded header of an entry.
 type header struct {
 	index, offset, proposal, commit uint64
 	prevChain, chain                uint32
@@ -144,13 +168,13 @@ type header struct {
 	skip, change                    bool
 }
 
-// size is what the entry takes in the log.
+// size returns the bytes that the entry occupies in the log, with its header and padding.
 func (h *header) size() uint64 { return entrySize(int(h.length)) }
 
 func entrySize(payload int) uint64 { return uint64(headerBytes+payload+align-1) &^ (align - 1) }
 
-// valueCheck is 32 bits that all of a value's first 28 bytes go into: two products of 128 bits, and
-// one of what they fold to. A CRC of so few bytes costs three times as much.
+// valueCheck returns a 32-bit checksum of the first 28 bytes of a header. It uses three 128-bit
+// multiplications, because a CRC of so few bytes costs three times as much.
 func valueCheck(index, offset, chains uint64, length uint32) uint32 {
 	h0, l0 := bits.Mul64(index^0xa0761d6478bd642f, offset^0xe7037ed1a0b428db)
 	h1, l1 := bits.Mul64(chains^0x8ebc6af09c88c6e3, uint64(length)^0x589965cc75374cc3)
@@ -158,14 +182,16 @@ func valueCheck(index, offset, chains uint64, length uint32) uint32 {
 	return uint32((h ^ l) >> 32)
 }
 
-// valueIn is the check of the header in b as it stands there.
+// valueIn computes valueCheck for the encoded header in b.
 func valueIn(b []byte) uint32 {
 	b = b[:headerBytes]
-	return valueCheck(binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:]), binary.LittleEndian.Uint64(b[16:]), binary.LittleEndian.Uint32(b[24:]))
+	return valueCheck(binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:]),
+		binary.LittleEndian.Uint64(b[16:]), binary.LittleEndian.Uint32(b[24:]))
 }
 
-// put writes the header by words, as it is read: what is read wider than it was just written waits
-// until it has left the processor's buffer.
+// put encodes the header into b. It writes whole words, because the header is read in words. A load
+// that is wider than the preceding stores would wait until they have left the processor's store
+// buffer.
 func (h *header) put(b []byte) {
 	length := h.length
 	if h.skip {
@@ -185,7 +211,8 @@ func (h *header) put(b []byte) {
 	binary.LittleEndian.PutUint64(b[40:], bind(h.offset-h.commit, value))
 }
 
-// bind packs a number below 1<<40 with a check of it and of the value that it belongs to.
+// bind packs v, which must be below 1<<40, into a word with a 24-bit checksum. The checksum covers
+// v and value, which is the valueCheck of the entry.
 func bind(v uint64, value uint32) uint64 {
 	if v >= 1<<40 {
 		panic(fmt.Sprintf("consensus: %d does not fit 40 bits", v))
@@ -200,15 +227,18 @@ func check(v uint64, value uint32) uint64 {
 	return x >> 40
 }
 
-// bound tells whether a word belongs to the value.
+// bound reports whether bind made the word for the entry whose valueCheck is value.
 func bound(word uint64, value uint32) bool { return word&(1<<24-1) == check(word>>24, value) }
 
-// decode reads a header without checking anything but that it is one in length.
+// decode decodes the header in b without verifying it. b must have at least headerBytes.
 func decode(b []byte) header {
 	h := header{
-		index: binary.LittleEndian.Uint64(b), offset: binary.LittleEndian.Uint64(b[8:]),
-		prevChain: binary.LittleEndian.Uint32(b[16:]), chain: binary.LittleEndian.Uint32(b[20:]), length: binary.LittleEndian.Uint32(b[24:]),
-		proposal: binary.LittleEndian.Uint64(b[32:]) >> 24,
+		index:     binary.LittleEndian.Uint64(b),
+		offset:    binary.LittleEndian.Uint64(b[8:]),
+		prevChain: binary.LittleEndian.Uint32(b[16:]),
+		chain:     binary.LittleEndian.Uint32(b[20:]),
+		length:    binary.LittleEndian.Uint32(b[24:]),
+		proposal:  binary.LittleEndian.Uint64(b[32:]) >> 24,
 	}
 	h.commit = h.offset - binary.LittleEndian.Uint64(b[40:])>>24
 	h.skip, h.change = h.length&skipBit != 0, h.length&changeBit != 0
@@ -216,13 +246,14 @@ func decode(b []byte) header {
 	return h
 }
 
-// follows tells whether the entry stands at the position and has it as its predecessor.
+// follows reports whether the entry directly follows the position: its index, offset and previous
+// chain must all match.
 func (h *header) follows(at Position) bool {
 	return h.index == at.Index+1 && h.offset == at.Offset && h.prevChain == at.Chain
 }
 
-// parse reads the entry that follows at in b, which starts at at.Offset and holds what can be seen
-// from there. It is complete only if every byte of it is in place.
+// parse decodes the entry that follows the position at. b has the log's bytes from at.Offset on.
+// parse returns false unless the entry is complete, with every byte in place.
 func parse(b []byte, at Position) (h header, payload []byte, ok bool) {
 	if len(b) < headerBytes || binary.LittleEndian.Uint64(b[8:]) != at.Offset {
 		return h, nil, false
@@ -243,20 +274,20 @@ func parse(b []byte, at Position) (h header, payload []byte, ok bool) {
 	return h, payload, planted.Bug("canary ignored") || crc32.Update(at.Chain, castagnoli, payload) == h.chain
 }
 
-// tellsWhat tells whether b, which starts at at.Offset, is long enough to tell whether an entry
-// stands there and which.
+// tellsWhat reports whether b, which has the log's bytes from at.Offset on, is long enough for
+// parse to give a final answer. If it is not, the caller must read more of the log.
 func tellsWhat(b []byte, at Position) bool {
 	if len(b) < headerBytes {
 		return false
 	}
 	if binary.LittleEndian.Uint64(b[8:]) != at.Offset || valueIn(b) != binary.LittleEndian.Uint32(b[28:]) {
-		return true // no entry's
+		return true // b has no valid header, so more bytes would not help
 	}
 	h := decode(b)
 	return uint64(len(b)) >= h.size()
 }
 
-// after is the position behind the entry.
+// after returns the position after the entry.
 func (h *header) after() Position {
 	p := Position{Index: h.index, Offset: h.offset + h.size(), Chain: h.chain}
 	if h.skip {
@@ -265,13 +296,15 @@ func (h *header) after() Position {
 	return p
 }
 
-// word is an aligned 8-byte word of a region, which peers write and read as a whole.
+// word returns the address of an aligned 8-byte word in a region. Peers read and write such a word
+// atomically.
 func word(region []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&region[at])) }
 
 func load(region []byte, at int) uint64     { return atomic.LoadUint64(word(region, at)) }
 func store(region []byte, at int, v uint64) { atomic.StoreUint64(word(region, at), v) }
 
-// update is store for a word that only this node writes, and seldom changes: each store is a fence.
+// update is like store, but writes only if the value has changed, because each atomic store is a
+// memory fence. Use it for words that only this node writes.
 func update(region []byte, at int, v uint64) {
 	if load(region, at) != v {
 		store(region, at, v)
@@ -282,7 +315,8 @@ func requestAt(requester rdmaio.NodeID) int { return requestArray + 8*int(reques
 func ackAt(owner rdmaio.NodeID) int         { return ackArray + 8*int(owner) }
 func storedAt(member rdmaio.NodeID) int     { return storedArray + 8*int(member) }
 
-// ackOf packs what an owner answers to a request.
+// ackOf encodes the answer that grants a request for write permission. The lowest bit says whether
+// the log's owner is admitted.
 func ackOf(request uint64, voter bool) uint64 {
 	a := request << 1
 	if voter {
@@ -291,8 +325,9 @@ func ackOf(request uint64, voter bool) uint64 {
 	return a
 }
 
-// voidOf is the answer to a request that came to nothing.
+// voidOf encodes the answer that a request has failed and must be made again.
 func voidOf(request uint64) uint64 { return ^request }
 
-// proposal numbers are unique by their lowest byte, the proposer's id.
+// proposalAbove returns a proposal number above highest. Its lowest byte is the proposer's id, so
+// two replicas never use the same number.
 func proposalAbove(highest uint64, id rdmaio.NodeID) uint64 { return (highest>>8+1)<<8 | uint64(id) }

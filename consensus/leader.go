@@ -5,8 +5,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// Propose writes the payload behind everything proposed before. It is decided when Next gives it
-// out. The payload is copied.
+// The leader's work for an entry:
+//
+//  1. Propose appends the entry to the leader's own log, and posts a WRITE of it to every confirmed
+//     follower.
+//  2. Each completion raises the follower's acked offset (operation.go).
+//  3. The leader moves its first undecided offset (FUO) to the offset that a majority has. The
+//     entries before it are committed.
+//  4. The next entry carries that offset to the followers. If none follows, pushCommit writes it.
+
+// Propose copies the payload to the end of the log, and returns the position after the new entry.
+// The entry is committed when Next returns it.
 func (n *Node) Propose(payload []byte) (Position, error) { return n.propose(payload, false) }
 
 func (n *Node) propose(payload []byte, change bool) (Position, error) {
@@ -25,13 +34,15 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 	if planted.Bug("skip record left out of the room check") {
 		to = l.end.Offset + entrySize(len(payload))
 	}
-	if l.draining || l.successor != nil || l.end.Offset+needs-n.fuo.Offset > uint64(n.cfg.WindowBytes) || to > l.lowest+uint64(n.cfg.LogBytes) {
+	if l.draining || l.successor != nil ||
+		l.end.Offset+needs-n.fuo.Offset > uint64(n.cfg.WindowBytes) || to > l.lowest+uint64(n.cfg.LogBytes) {
 		return Position{}, ErrBusy
 	}
 	if l.changing || n.change.Payload != nil {
 		return Position{}, ErrBusy
 	}
-	l.changing, n.changed = change, n.changed || change
+	l.changing = change
+	n.changed = n.changed || change
 	l.end = n.log.append(l.end, l.proposal, n.fuo.Offset, payload, change)
 	l.proposed = n.now
 	for _, p := range n.peers {
@@ -44,7 +55,8 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 	return l.end, n.err
 }
 
-// send writes the follower what it has not been sent, in as few pieces as the circle allows.
+// send posts WRITEs of all entries that the follower has not been sent yet. It splits the data only
+// where the ring buffer wraps around.
 func (n *Node) send(p *peer) {
 	for p.sent < n.lead.end.Offset {
 		piece := min(n.lead.end.Offset-p.sent, n.log.untilEnd(p.sent))
@@ -56,7 +68,7 @@ func (n *Node) send(p *peer) {
 	}
 }
 
-// replicate is a leader's part of a Poll.
+// replicate is the leader's part of a Poll.
 func (n *Node) replicate() {
 	n.takeIn()
 	for _, p := range n.peers {
@@ -76,13 +88,13 @@ func (n *Node) replicate() {
 	n.handOver()
 }
 
-// decide moves the first undecided offset to what a majority of voters has in its memory, ours
-// included.
+// decide moves the leader's FUO to the highest offset that a majority of the voters has in memory,
+// counting the leader. The leader steps down if its confirmed followers no longer make a majority.
 func (n *Node) decide() {
 	if n.role != Leader {
 		return
 	}
-	// If a majority has everything that was proposed, there is nothing to sort.
+	// Fast path: if a majority has every proposed entry, the offsets need no sorting.
 	if n.quorum(func(p *peer) bool { return p.acked == n.lead.end.Offset }) && n.lead.end.Offset > n.fuo.Offset {
 		n.decideTo(n.lead.end.Offset)
 		return
@@ -94,7 +106,7 @@ func (n *Node) decide() {
 		if !n.counted(p) {
 			continue
 		}
-		// Kept in falling order: there are few of them.
+		// An insertion sort keeps the few offsets in descending order.
 		at := k
 		for ; at > 0 && acked[at-1] < p.acked; at-- {
 			acked[at] = acked[at-1]
@@ -115,7 +127,8 @@ func (n *Node) decide() {
 	}
 }
 
-// quorum tells whether this leader and the counting followers that fit are a majority.
+// quorum reports whether the leader has a majority with the counted followers for which fits
+// returns true.
 func (n *Node) quorum(fits func(*peer) bool) bool {
 	k := 1
 	for _, p := range n.peers {
@@ -126,7 +139,8 @@ func (n *Node) quorum(fits func(*peer) bool) bool {
 	return k >= n.majority
 }
 
-// pushCommit tells followers of the last decision when nothing follows that would.
+// pushCommit writes the commit offset to the followers if every entry is committed and nothing has
+// been proposed for Config.CommitPush. Under load, the next entry carries the offset instead.
 func (n *Node) pushCommit() {
 	if n.fuo.Offset != n.lead.end.Offset || n.now-n.lead.proposed < n.cfg.CommitPush {
 		return
@@ -138,8 +152,9 @@ func (n *Node) pushCommit() {
 	}
 }
 
-// writeCommit tells a follower how far everything is decided, and the chain up to there: it
-// believes that as soon as its own log has the same.
+// writeCommit posts a WRITE of the commit offset and its chain checksum to a follower. The follower
+// accepts the offset as soon as its own log has the same chain there. writeCommit returns false if
+// it could not post the WRITE.
 func (n *Node) writeCommit(p *peer) bool {
 	if !n.postLog(p, op{kind: opSmall}, rdmaio.Write, wordCommit, n.small(n.fuo.Offset, uint64(n.fuo.Chain))) {
 		return false
@@ -148,14 +163,14 @@ func (n *Node) writeCommit(p *peer) bool {
 	return true
 }
 
-// drop stops writing to a follower. With it may go the majority.
+// drop stops writing to a follower. If no majority remains without it, this node steps down.
 func (n *Node) drop(p *peer, why string) {
 	was := p.state
 	if was == unknown {
 		return
 	}
 	p.forget()
-	p.asked = 0 // permission is asked for again before anything is written to it
+	p.asked = 0 // the leader must ask for permission again before it writes to the peer
 	p.recall()
 	if was != lacksState {
 		n.stats.Dropped++
@@ -168,17 +183,22 @@ func (n *Node) drop(p *peer, why string) {
 	n.decide()
 }
 
-// recall drops the writes on their way to a peer's log, which nobody waits for any more. The peer's
-// next grant does not admit them in any case.
+// recall cancels the operations in flight on a peer's log, because this node no longer waits for
+// them. The peer's next grant would not allow those WRITEs anyway.
 func (p *peer) recall() {
 	if !p.logOps.empty() {
 		_ = p.log.Reset()
 	}
 }
 
-// forget makes the peer unknown to this leader.
+// forget resets the leader's replication state for the peer.
 func (p *peer) forget() {
-	p.state, p.voter, p.counts, p.admitting, p.parts, p.waiting = unknown, false, false, false, 0, 0
-	p.sent, p.acked, p.pushed, p.pinnedSince, p.under, p.given, p.number = 0, 0, 0, 0, 0, 0, 0
-	p.roundSent, p.roundAcked, p.lap = 0, 0, lap{}
+	p.state = unknown
+	p.voter, p.counts, p.admitting = false, false, false
+	p.parts, p.waiting = 0, 0
+	p.sent, p.acked, p.pushed = 0, 0, 0
+	p.pinnedSince = 0
+	p.under, p.given, p.number = 0, 0, 0
+	p.roundSent, p.roundAcked = 0, 0
+	p.lap = lap{}
 }

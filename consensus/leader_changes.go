@@ -2,18 +2,18 @@ package consensus
 
 import "fmt"
 
-// Changes counts the changes of leader that a node saw, by the reason why the previous leadership
-// ended. A leader that loses its majority and then leads again is counted only by itself: the
-// permissions for the other logs did not change.
+// Changes counts the changes of leader that a node has seen, by the reason why the previous
+// leadership ended. If a leader loses its majority and then leads again, only that leader counts a
+// change, because the write permissions for the other logs stay the same.
 type Changes struct {
-	First      uint64 // no earlier leader, as far as this node knew
-	Died       uint64 // the leader's process had ended
-	Silent     uint64 // it had stood still for too long
-	HandedOver uint64 // it had been asked to
-	GaveUp     uint64 // it had lost its majority or its own log, or had stopped
+	First      uint64 // this node knew of no earlier leader
+	Died       uint64 // the leader's process ended
+	Silent     uint64 // the leader made no progress for too long
+	HandedOver uint64 // the leader handed over
+	GaveUp     uint64 // the leader lost its majority or its own log, or stopped itself
 }
 
-// cause is what ended a leadership.
+// cause is the reason why a leadership ended.
 type cause uint8
 
 const (
@@ -26,31 +26,34 @@ const (
 	causes
 )
 
-// blame records what ended the last leadership. The first cause counts: attempts that fail do not
-// change the leader.
+// blame records why the last leadership ended. It keeps the first cause until there is a new
+// leader, because failed attempts are no changes of leader.
 func (n *Node) blame(c cause) {
 	if n.cause == causeNone {
 		n.cause = c
 	}
 }
 
-// succeeded counts the change when there is a new leader.
+// succeeded counts a change of leader under the recorded cause. Call it when there is a new leader.
 func (n *Node) succeeded() {
 	n.changes[n.cause]++
 	n.cause = causeNone
 }
 
-// countedChanges are the changes since this node started.
+// countedChanges returns the changes of leader since this node started.
 func (n *Node) countedChanges() Changes {
 	c := &n.changes
-	return Changes{First: c[causeFirst], Died: c[causeDied], Silent: c[causeSilent], HandedOver: c[causeHandedOver], GaveUp: c[causeGaveUp]}
+	return Changes{
+		First: c[causeFirst], Died: c[causeDied], Silent: c[causeSilent],
+		HandedOver: c[causeHandedOver], GaveUp: c[causeGaveUp],
+	}
 }
 
-// gaveWay is the reason of a leader or candidate that grants its own log to another replica; its
-// status reason says more.
+// gaveWay is the reason in the event of a leader or candidate that grants its own log to another
+// replica. Status.Reason keeps the more exact reason from stepDown.
 const gaveWay = "this replica gave up the leadership"
 
-// whyNotHolder returns the reason why the present holder loses the permission for our log.
+// whyNotHolder returns the reason why the current holder loses write permission for this log.
 func (n *Node) whyNotHolder() (cause, string) {
 	switch h := n.byID[n.holder]; {
 	case n.holder == 0:

@@ -5,9 +5,9 @@ import (
 	"hash/crc32"
 )
 
-// circle is the own log's memory.
+// circle is the memory of a node's own log: a header page and a ring buffer of entries.
 type circle struct {
-	region []byte // header page and circle
+	region []byte // the header page and the ring buffer
 	ring   []byte
 	mask   uint64
 }
@@ -17,17 +17,18 @@ func newCircle(region []byte) circle {
 	return circle{region: region, ring: ring, mask: uint64(len(ring) - 1)}
 }
 
-// at is what can be seen from the offset to the end of the circle.
+// at returns the bytes from the offset to the end of the ring buffer.
 func (c *circle) at(offset uint64) []byte { return c.ring[offset&c.mask:] }
 
-// untilEnd is how many bytes lie between the offset and the end of the circle.
+// untilEnd returns the number of bytes from the offset to the end of the ring buffer.
 func (c *circle) untilEnd(offset uint64) uint64 { return uint64(len(c.ring)) - offset&c.mask }
 
-// parse reads the entry that follows the position.
+// parse decodes the entry that follows the position. It returns false if no complete entry is
+// there.
 func (c *circle) parse(at Position) (header, []byte, bool) { return parse(c.at(at.Offset), at) }
 
-// append writes an entry behind at and gives the position behind it. Where it does not fit before
-// the end of the circle, a skip record goes first.
+// append writes an entry at the position, and returns the position after it. If the entry does not
+// fit before the end of the ring buffer, a skip record fills that space first.
 func (c *circle) append(at Position, proposal, commit uint64, payload []byte, change bool) Position {
 	if left := c.untilEnd(at.Offset); left < entrySize(len(payload)) {
 		skip := header{
@@ -39,14 +40,14 @@ func (c *circle) append(at Position, proposal, commit uint64, payload []byte, ch
 	}
 	b := c.at(at.Offset)
 	copy(b[headerBytes:], payload)
-	var h header // by fields, not copied from where the compiler would put them together
+	var h header // set field by field, because a composite literal would cost a copy
 	h.index, h.offset, h.proposal, h.commit, h.prevChain = at.Index+1, at.Offset, proposal, commit, at.Chain
 	h.chain, h.length, h.change = crc32.Update(at.Chain, castagnoli, payload), uint32(len(payload)), change
 	h.put(b)
 	return h.after()
 }
 
-// needs is how far append would move the end, skip record included.
+// needs returns the bytes that append would use at the offset, including a skip record.
 func (c *circle) needs(at uint64, payload int) uint64 {
 	size := entrySize(payload)
 	if left := c.untilEnd(at); left < size {
@@ -55,8 +56,8 @@ func (c *circle) needs(at uint64, payload int) uint64 {
 	return size
 }
 
-// adopt writes an entry read elsewhere behind at under a new proposal number, and gives the
-// position behind it. The payload may lie in the same place already.
+// adopt writes an existing entry at the position under a new proposal number, and returns the
+// position after it. The payload may already be in that place.
 func (c *circle) adopt(at Position, h header, payload []byte, proposal, commit uint64) Position {
 	h.proposal, h.commit = proposal, commit
 	b := c.at(at.Offset)
@@ -67,16 +68,19 @@ func (c *circle) adopt(at Position, h header, payload []byte, proposal, commit u
 	return h.after()
 }
 
-// changeAt tells whether the complete entry at the offset is a change of members.
+// changeAt reports whether the entry at the offset, which must be complete, is a change of members.
 func (c *circle) changeAt(offset uint64) bool {
 	return binary.LittleEndian.Uint32(c.at(offset)[24:])&changeBit != 0
 }
 
-// past is parse for an entry that was seen complete before, or made here: without checksums, and
-// without what only matters until it is decided. ok is false if no entry follows at.
+// past is a faster parse for an entry that this node has written, or has already found complete. It
+// skips the checksums, the proposal number and the commit offset. ok is false if the entry there
+// does not follow the position.
 func (c *circle) past(at Position) (after Position, payload []byte, skip, ok bool) {
 	b := c.at(at.Offset)[:headerBytes]
-	index, chains, length := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[16:]), binary.LittleEndian.Uint32(b[24:])
+	index := binary.LittleEndian.Uint64(b)
+	chains := binary.LittleEndian.Uint64(b[16:])
+	length := binary.LittleEndian.Uint32(b[24:])
 	if index != at.Index+1 || binary.LittleEndian.Uint64(b[8:]) != at.Offset || uint32(chains) != at.Chain {
 		return at, nil, false, false
 	}

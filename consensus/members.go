@@ -10,32 +10,36 @@ import (
 	"exchange/rdmaio"
 )
 
-// The voters change by entries of the log, one seat at a time, so that every majority before a
-// change overlaps every majority after it. model/members.pml has these rules:
+// Entries of the log change the voters, one voter at a time. So every majority before a change
+// overlaps every majority after it. model/members.pml checks these rules:
 //
-//  1. A member gets a seat only after it was admitted like a restarted voter (nominate).
-//  2. The leader proposes a change after an entry of its own, when a majority has the last change
-//     (Settled) and a majority of the new voters follows it. It proposes nothing behind the change.
-//  3. The old voters decide the change. It holds at each node from the moment that the node's FUO
-//     passes it, whatever the application has taken: until SetVoters, that node neither proposes
-//     nor becomes leader.
-//  4. A candidate that copies a change stands again under it. A candidate that finds a change in a
-//     tail adopts nothing behind it, and goes on as in 3.
+//  1. A member becomes a voter only after the leader has admitted it like a restarted voter
+//     (nominate).
+//  2. The leader proposes a change only after it has committed an entry of its own. A majority must
+//     have the previous change (Settled), and a majority of the new voters must follow the leader.
+//     The leader proposes nothing else until the change is in effect.
+//  3. The old voters commit the change. It applies at each node as soon as the node's FUO passes
+//     it, even if the application has not got that far. Until SetVoters is called, that node
+//     neither proposes nor becomes the leader.
+//  4. A candidate that copies a committed change begins a new attempt with the new voters. A
+//     candidate that finds an uncommitted change adopts no entry after it, and continues as in rule
+//     3.
 //
-// Which members are connected is a separate matter (SetPeers), on which no majority depends.
+// SetPeers separately determines which members are connected. No majority depends on that.
 
-// Voters says who votes since a change.
+// Voters describes the voters after a change of members.
 type Voters struct {
 	Seats   Seats
-	Version uint64 // counts the changes; 0: there was none
-	Index   uint64 // of the change's entry
-	// Promoted got its seat by this change; 0: no member did. See OnProbation.
+	Version uint64 // number of changes so far
+	Index   uint64 // index of the log entry with the change
+	// Promoted is the member that this change made a voter, or 0. See OnProbation.
 	Promoted rdmaio.NodeID
 }
 
-// ProposeChange is Propose for an entry after which the members in next vote. The payload says the
-// same to DecidedChange. With ErrBusy the leader may have begun to prepare the change: poll and try
-// again. Other errors are those of Propose and CheckChange.
+// ProposeChange is like Propose, for an entry that makes the members in next the voters. The
+// payload must encode next, because DecidedChange returns only the entry. After ErrBusy, the leader
+// may have begun to prepare the change, so call Poll and try again. The other errors are those of
+// Propose and CheckChange.
 func (n *Node) ProposeChange(payload []byte, next Seats) (Position, error) {
 	if err := n.CheckChange(next); err != nil {
 		return Position{}, err
@@ -54,7 +58,8 @@ func (n *Node) ProposeChange(payload []byte, next Seats) (Position, error) {
 	return n.propose(payload, true)
 }
 
-// CheckChange says why the leader would not propose a change after which the members in next vote.
+// CheckChange returns the reason why the leader would refuse to make the members in next the
+// voters, or nil.
 func (n *Node) CheckChange(next Seats) error {
 	switch {
 	case n.role != Leader:
@@ -83,13 +88,14 @@ func (n *Node) CheckChange(next Seats) error {
 		following |= gained
 	}
 	if following.Count() < next.Majority() {
-		return fmt.Errorf("the cluster would lose its quorum: %d of the voters %v are needed, and replica %v is not reachable "+
-			"or has not caught up. Bring it back or remove it first", next.Majority(), next, next&^following)
+		return fmt.Errorf("the cluster would lose its quorum: %d of the voters %v are needed, "+
+			"and replica %v is not reachable or has not caught up. Bring it back or remove it first",
+			next.Majority(), next, next&^following)
 	}
 	return nil
 }
 
-// gains returns the peer that has a seat in next and none at present, or nil.
+// gains returns the peer that is a voter in next but not at present, or nil.
 func (n *Node) gains(next Seats) *peer {
 	if gained := next &^ n.seats; gained != 0 {
 		return n.byID[bits.TrailingZeros16(uint16(gained))+1]
@@ -97,18 +103,19 @@ func (n *Node) gains(next Seats) *peer {
 	return nil
 }
 
-// notReady says why a member cannot get a seat now; empty: it can.
+// notReady returns the reason why a member cannot become a voter now, or "" if it can.
 func (n *Node) notReady(p *peer) string {
 	switch {
 	case p == nil || !p.alive || p.fresh.counter == 0:
 		return "is not reachable"
 	case p == n.lead.nominee && p.state != unknown && p.state != lacksState && !p.counts:
-		return "" // it is being admitted
+		return "" // the peer is being admitted
 	case p.fresh.flags&flagEmpty != 0:
 		return "has no state yet"
 	case p.state != confirmed || p.fresh.version() != n.voters.Version ||
 		n.lead.end.Offset-min(p.fresh.head, n.lead.end.Offset) > uint64(n.cfg.LogBytes/readyPart):
-		// A process that a change has moved away or removed never shows that change's version.
+		// The version check also refuses the old process of a member that was moved or removed.
+		// That process never publishes the version of the change.
 		return "lacks entries"
 	case !n.hasDisk(p.id, n.voters.Index):
 		return "has not stored its journal yet"
@@ -116,15 +123,18 @@ func (n *Node) notReady(p *peer) string {
 	return ""
 }
 
-// readyPart is which part of the log a member may have left to apply when it gets a seat.
+// readyPart limits the lag of a member that becomes a voter. It may have at most LogBytes/readyPart
+// bytes left to apply.
 const readyPart = 4
 
-// hasDisk tells whether a member's disk counts and has the entry, or no disks are used.
+// hasDisk reports whether a member has the entry with the index on its disk, and at least entry 1.
+// It returns true if the cluster uses no disks.
 func (n *Node) hasDisk(id rdmaio.NodeID, index uint64) bool {
 	return n.cfg.DiskCopies == 0 || n.Stored(id) >= max(index, 1)
 }
 
-// nominate has a member without a seat admitted, unless another one is being admitted.
+// nominate begins to admit a non-voter so that it can become a voter. It does nothing while another
+// member is being admitted.
 func (n *Node) nominate(p *peer) {
 	if other := n.lead.nominee; other == nil || other != p && (other.counts || n.notReady(other) != "") {
 		n.lead.nominee = p
@@ -132,16 +142,17 @@ func (n *Node) nominate(p *peer) {
 	}
 }
 
-// rejoin makes a follower that was only attached go through join, as a voter must.
+// rejoin makes a follower that was confirmed as a non-voter go through join, as every voter must.
 func (p *peer) rejoin() {
 	if p.state == confirmed && !p.counts {
 		p.state, p.admitting = granted, false
 	}
 }
 
-// Settled tells whether this node leads, no change is under way, and a majority of the voters has
-// the last change: in force, and on its disks if there are any. So a restart from disks never finds
-// majorities that are two changes apart.
+// Settled reports whether this node is the leader and the last change of members is complete. A
+// majority of the voters must have that change in effect, and on disk if the cluster uses disks.
+// The next change waits for this, so that a restart from the disks never finds majorities that are
+// two changes apart.
 func (n *Node) Settled() bool {
 	if n.role != Leader || n.lead.changing || n.change.Payload != nil {
 		return false
@@ -157,12 +168,14 @@ func (n *Node) Settled() bool {
 	return have >= n.majority
 }
 
-// pass moves the FUO behind the next entry, and keeps that entry if it is a change.
+// pass moves the FUO past the next entry, which ends at after. If that entry is a change of
+// members, pass keeps a copy for DecidedChange.
 func (n *Node) pass(after Position) {
 	if n.log.changeAt(n.fuo.Offset) {
 		_, payload, _, _ := n.log.past(n.fuo)
 		n.change = Entry{Index: after.Index, Payload: slices.Clone(payload), after: after}
-		n.changed, n.lead.changing = true, false
+		n.changed = true
+		n.lead.changing = false
 		if planted.Bug("a change holds when it is applied") {
 			n.change = Entry{}
 		}
@@ -170,15 +183,17 @@ func (n *Node) pass(after Position) {
 	n.fuo = after
 }
 
-// DecidedChange returns the last decided entry of ProposeChange, until SetVoters is called. Look
-// for it after each Poll. Next returns the entry too, in its order.
+// DecidedChange returns the last committed entry of ProposeChange, until SetVoters is called. Call
+// it after each Poll. Next also returns the entry, at its place in the log.
 func (n *Node) DecidedChange() (Entry, bool) { return n.change, n.change.Payload != nil }
 
-// SetVoters puts a change in force: that of DecidedChange, or the last one in the state of
-// Config.Start or InstallSnapshot.
+// SetVoters puts a change of members into effect. Pass the change from DecidedChange, or the last
+// change in the state that belongs to Config.Start or InstallSnapshot.
 func (n *Node) SetVoters(v Voters) {
 	was := n.seats
-	n.voters, n.change, n.lead.nominee = v, Entry{}, nil
+	n.voters = v
+	n.change = Entry{}
+	n.lead.nominee = nil
 	n.changed = n.changed || v.Version > 0
 	if n.role == Candidate && planted.Bug("a candidate keeps the old majority") {
 		return
@@ -189,7 +204,7 @@ func (n *Node) SetVoters(v Voters) {
 			p.rejoin()
 		}
 		if p.id == v.Promoted && !p.fresh.earlierProgram() {
-			p.fresh.flags |= flagVoter // it was admitted for this change: its record may be older
+			p.fresh.flags |= flagVoter // the peer was admitted for this change, even if its record is older
 		}
 	}
 	if n.role == Leader && !n.seated(n.cfg.Local) {
@@ -199,7 +214,8 @@ func (n *Node) SetVoters(v Voters) {
 	n.decide()
 }
 
-// standAgain ends an attempt to lead that may have counted earlier voters.
+// standAgain ends a candidate's attempt, because the attempt may have counted the previous voters.
+// The next attempt may begin at once.
 func (n *Node) standAgain() {
 	if n.role == Candidate {
 		n.stepDown("the members have changed")
@@ -208,7 +224,8 @@ func (n *Node) standAgain() {
 }
 
 func (n *Node) setSeats(seats Seats) {
-	n.seats, n.majority, n.order = seats, seats.Majority(), n.order[:0]
+	n.seats, n.majority = seats, seats.Majority()
+	n.order = n.order[:0]
 	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
 		if n.seated(id) && (id == n.cfg.Local || n.byID[id] != nil) {
 			n.order = append(n.order, id)
@@ -216,19 +233,20 @@ func (n *Node) setSeats(seats Seats) {
 	}
 }
 
-// OnProbation tells whether the member is the newest voter, and its seat is not durable yet. A
-// restart would then go by the earlier voters, so this member's disk or journal alone makes no
-// entry safe. It still gets Released.
+// OnProbation reports whether the member is the newest voter, and the change that promoted it is
+// not durable yet. A restart of the cluster would then use the previous voters, so this member's
+// disk or journal alone makes no entry safe. The member still gets Released, like a non-voter.
 func (n *Node) OnProbation(id rdmaio.NodeID) bool {
 	return id == n.voters.Promoted && n.durable < n.voters.Index && n.cfg.DiskCopies > 0 &&
 		!planted.Bug("the disk of a new voter counts at once")
 }
 
-// EndProbation is for a node with a disk in a cluster that waits for no disks.
+// EndProbation ends the probation of the newest voter on this node. Call it on a node that uses a
+// disk while the cluster waits for no disks, because the change would never become durable.
 func (n *Node) EndProbation() { n.voters.Promoted = 0 }
 
-// SetPeers connects this node with the members, and takes all rights from others. The provider must
-// know the members. After rdmaio.ErrNotFenced, call it again.
+// SetPeers connects this node to the members, and revokes all access of the other nodes. The
+// transport must already know the members. If SetPeers returns rdmaio.ErrNotFenced, call it again.
 func (n *Node) SetPeers(members []rdmaio.NodeID) (err error) {
 	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes && err == nil; id++ {
 		switch p, stays := n.byID[id], slices.Contains(members, id); {
@@ -257,9 +275,10 @@ func (n *Node) addPeer(id rdmaio.NodeID) error {
 		n.met[id] = p
 	}
 	p := n.met[id]
-	n.renounce(p) // the id may have been another member's
+	n.renounce(p) // another member may have had this id before
 	n.forgetDisk(p)
-	p.score, p.alive, p.died, p.still, p.movedAt = scoreMax, true, false, 0, n.now
+	p.score, p.alive, p.died = scoreMax, true, false
+	p.still, p.movedAt = 0, n.now
 	n.byID[id] = p
 	return nil
 }
@@ -269,7 +288,10 @@ func (n *Node) removePeer(p *peer) error {
 		return rdmaio.ErrNotFenced
 	}
 	n.drop(p, "is no member at this address any more")
-	_, _ = p.background.ModifyAccess(0), p.log.ModifyAccess(0) // its requests are not served either way
-	p.alive, p.due, n.byID[p.id] = false, false, nil
+	// Errors do not matter here: this node no longer serves the peer's requests.
+	_ = p.background.ModifyAccess(0)
+	_ = p.log.ModifyAccess(0)
+	p.alive, p.due = false, false
+	n.byID[p.id] = nil
 	return nil
 }

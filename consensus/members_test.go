@@ -7,9 +7,10 @@ import (
 )
 
 // The simulations of package replica and of the exchange change members under faults. These tests
-// have what they cannot show.
+// cover the cases that the simulations cannot show.
 
-// followChanges lets time pass, and puts decided changes in force. A payload is the next seats.
+// followChanges advances the time, and puts committed changes of members into effect. The first
+// byte of a change's payload is the new set of voters.
 func (s *stage) followChanges(d time.Duration, each func()) {
 	for end := s.net.Now() + int64(d); s.net.Now() < end; s.turn() {
 		for _, n := range s.nodes[1:] {
@@ -43,7 +44,7 @@ func TestNothingIsProposedBehindAnUndecidedChange(t *testing.T) {
 	if _, err := n.ProposeChange([]byte{0b011}, 0b011); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // until it is decided, and then until it is in force
+	for range 2 { // first while the change is uncommitted, then while it is not yet in effect
 		if _, err := n.Propose([]byte("behind")); err != ErrBusy {
 			t.Errorf("an entry behind the change: %v", err)
 		}
@@ -56,7 +57,8 @@ func TestNothingIsProposedBehindAnUndecidedChange(t *testing.T) {
 	}
 }
 
-// asEarlierProgram polls a node as one whose record does not show flagChangeable.
+// asEarlierProgram returns a function that polls the node and clears its flagChangeable, so that it
+// looks like an older program.
 func (s *stage) asEarlierProgram(id int) func() {
 	s.asleep[id] = true
 	return func() {

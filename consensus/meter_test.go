@@ -8,12 +8,13 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// meter is a provider that counts what its process posts, and notes how rights are given and taken.
+// meter wraps a transport. It records the READs and WRITEs that its node posts, and each change of
+// access rights.
 type meter struct {
 	rdmaio.Provider
 	posts  []posted
 	rights []right
-	watch  func(posted) // called for each post, unless nil
+	watch  func(posted) // if not nil, called for each posted request
 }
 
 type posted struct {
@@ -60,7 +61,7 @@ func (q *meteredPair) ModifyAccess(a rdmaio.Access) error {
 	return err
 }
 
-// count is how many requests were posted that fit.
+// count returns the number of posted requests for which fits returns true.
 func (m *meter) count(fits func(posted) bool) (k int) {
 	for _, p := range m.posts {
 		if fits(p) {
@@ -74,8 +75,8 @@ func onLog(op rdmaio.Opcode) func(posted) bool {
 	return func(p posted) bool { return p.pd == logPD && p.opcode == op }
 }
 
-// metered is a stage with a leader, 1, that all others follow, and a meter on everyone. Nothing is
-// pushed unless a test wants it: CommitPush is an hour.
+// metered returns a cluster in which replica 1 leads all others, and a meter for each replica.
+// CommitPush is an hour, so no commit offset is pushed unless the test changes that.
 func metered(t *testing.T, size int, fabric sim.Config, change func(*Config)) (*stage, []*meter) {
 	t.Helper()
 	meters := make([]*meter, size+1)
@@ -99,7 +100,7 @@ func metered(t *testing.T, size int, fabric sim.Config, change func(*Config)) (*
 	return s, meters
 }
 
-// propose proposes and fails the test if that is refused.
+// propose proposes the text at the replica, and fails the test if Propose returns an error.
 func (s *stage) propose(id int, text string) Position {
 	s.t.Helper()
 	at, err := s.nodes[id].Propose([]byte(text))

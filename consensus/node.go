@@ -8,7 +8,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// Role of a node.
+// Role is the current part of a node in the protocol. A Learner is a replica that is catching up
+// after a restart.
 type Role uint8
 
 const (
@@ -20,77 +21,79 @@ const (
 
 func (r Role) String() string { return [...]string{"follower", "learner", "candidate", "leader"}[r] }
 
-// Node is one member. All its methods are called by one goroutine.
+// Node runs the protocol for one member. All its methods must be called by the same goroutine.
 type Node struct {
 	cfg      Config
 	provider rdmaio.Provider
 	cq       rdmaio.CompletionQueue
 	seats    Seats
-	majority int    // of the seats
-	voters   Voters // the change that the seats are from
-	change   Entry  // a decided change that is not in force yet; without a payload: none
-	changed  bool   // a change was seen, decided or not: earlier programs are refused
+	majority int    // number of voters that make a majority
+	voters   Voters // the last change of members that is in effect
+	change   Entry  // a committed change that is not yet in effect; its Payload is nil if there is none
+	changed  bool   // the node has seen a change of members, so it refuses programs that support none
 
 	background []byte
 	log        circle
-	catchup    []byte  // as large as the circle
-	peers      []*peer // all members but this one, by id
+	catchup    []byte  // buffer for entries that a candidate copies; as large as the log
+	peers      []*peer // the other members, sorted by id
 	byID       [rdmaio.MaxNodes + 1]*peer
-	met        [rdmaio.MaxNodes + 1]*peer // also those that are no members any more
-	order      []rdmaio.NodeID            // the members with a seat, by id
+	met        [rdmaio.MaxNodes + 1]*peer // like byID, but keeps the peers that have left the cluster
+	order      []rdmaio.NodeID            // ids of the voters, sorted
 
 	now      int64
 	role     Role
-	voter    bool // it is admitted: with a seat, it votes
-	empty    bool // a learner without state
+	voter    bool // the node is admitted: it has all entries that it may have acknowledged
+	empty    bool // the node has no usable state, and waits for InstallSnapshot
 	holder   rdmaio.NodeID
 	reason   string
-	noQuorum bool  // no majority lives with its memory, as far as can be seen
-	err      error // what must hold did not: the node has stopped
+	noQuorum bool  // this node cannot reach a majority of admitted voters
+	err      error // the violated invariant that has stopped the node, or nil
 
-	// Invariant: applied <= handed <= fuo <= scan (follower) or end (leader), by offset.
-	applied Position // the application has taken everything before it
-	handed  Position // given out by Next, not yet taken
-	fuo     Position // first undecided offset: everything before it is decided and lies in our log
-	scan    Position // follower: complete entries end here
-	floor   uint64   // lowest offset that our log ever held
-	ledTo   uint64   // see Written; a new attempt to lead forgets lead.end
-	commit  uint64   // everything before it is decided, and lies in our log
-	ahead   Position // so far our log was compared with what is said to be decided (confirm)
+	// Invariant: applied <= handed <= fuo, by offset. On a follower fuo <= scan, and on a leader
+	// fuo <= lead.end.
+	applied Position // the application has applied everything before it
+	handed  Position // end of the last entry that Next has returned
+	fuo     Position // first undecided offset: everything before it is committed and in this log
+	scan    Position // on a follower, the end of the complete entries found so far
+	floor   uint64   // offset at which this log began, at the start or at the last snapshot
+	ledTo   uint64   // lead.end of the last leadership, kept for Written during a new attempt
+	commit  uint64   // highest offset known to be committed; a follower's fuo advances to it
+	ahead   Position // how far the log has been checked against a received commit offset
 
-	minProposal uint64 // highest number seen anywhere
-	promised    uint64 // the one in our log's header, as last seen
-	request     uint64 // number of our last request for permission
-	served      [rdmaio.MaxNodes + 1]uint64
-	// last request to which we have sent an answer: it may have arrived whatever its completion
-	// says
+	minProposal uint64 // the last proposal number that this node has taken
+	promised    uint64 // the proposal number in this log's header, as a follower last saw it
+	request     uint64 // counts this node's requests for write permission
+	// served has, for each peer, the number of its last request that this node has handled.
+	served [rdmaio.MaxNodes + 1]uint64
+	// replied has, for each peer, the last request for which this node has posted a grant. The
+	// grant may have arrived even if its completion reported an error.
 	replied [rdmaio.MaxNodes + 1]uint64
-	// request whose answer may be lost and is not repeated: to be said; 0: none
+	// void has, for each peer, a request that this node still has to answer with voidOf, or 0.
 	void        [rdmaio.MaxNodes + 1]uint64
-	challenged  [rdmaio.MaxNodes + 1]uint64 // last request for our log that came while we led
-	grantedAt   int64                       // when our log's holder was let in
+	challenged  [rdmaio.MaxNodes + 1]uint64 // the peer's last request that made defers READ records
+	grantedAt   int64                       // when the current holder got write permission for this log
 	heartbeatAt int64
-	standAt     int64 // not before that, after an attempt or a leadership that ended
+	standAt     int64 // earliest time for the next attempt to lead
 
-	stored      uint64 // index up to which our disk has the log
-	durable     uint64 // and that up to which enough disks have it
+	stored      uint64 // index up to which this node's disk has the log
+	durable     uint64 // index up to which enough disks have the log
 	copiesUntil uint64 // see SetDiskCopies
 	released    uint64 // see SetReleased
 
-	summons uint64 // as last seen in our memory
-	told    uint64 // the same of the word that a state is needed,
-	toldAt  int64  // and when that was first seen
+	summons uint64 // wordSummons, as this node last saw it
+	told    uint64 // wordNeedsState, as this node last saw it
+	toldAt  int64  // when this node first saw that value
 
-	cause      cause // what ended the last leadership, until another leads
+	cause      cause // why the last leadership ended; reset when there is a new leader
 	changes    [causes]uint64
-	handedOver bool // this one led last, and handed over
+	handedOver bool // this node has handed over, and has not been a candidate since
 	awaited    awaited
 	delays     delays
 	watch      suspicion
 	link       linkWatch
 
 	lead  leadership
-	round uint64 // the last one of Reconfirm
+	round uint64 // the last round that Reconfirm began
 	wrID  uint64
 	stats Counters
 
@@ -98,11 +101,11 @@ type Node struct {
 	completions [64]rdmaio.Completion
 	async       [16]rdmaio.AsyncEvent
 	wr          rdmaio.WorkRequest
-	inline      [64][16]byte // sources of small writes, used in turn
+	inline      [64][16]byte // source buffers for small WRITEs, used round-robin
 	inlineAt    int
 }
 
-// peer is what a node knows of another member.
+// peer is a node's knowledge of another member, and its connections to that member.
 type peer struct {
 	id         rdmaio.NodeID
 	background rdmaio.QueuePair
@@ -110,65 +113,70 @@ type peer struct {
 	bgOps      opQueue
 	logOps     opQueue
 
-	record   []byte // last READ of its background record
-	fresh    record // what that said
-	header   []byte // READ of its log header
-	tail     []byte // READ of its tail,
-	tailRead int    // of which so much has been asked for
-	reading  bool   // a READ of the record is out
-	readAt   int64  // when that was posted
-	seenAt   int64  // when the last READ that came back was posted
-	seen     uint64 // the latest incarnation that one showed
+	record   []byte // buffer for the READ of the peer's record, its published status
+	fresh    record // the last record that was read, decoded
+	header   []byte // buffer for the READ of the peer's log header
+	tail     []byte // buffer for the READs of the peer's uncommitted entries
+	tailRead int    // bytes of tail for which READs have been posted
+	reading  bool   // a READ of the record is in flight
+	readAt   int64  // when the last READ of the record was posted
+	seenAt   int64  // when the last successful READ of the record was posted
+	seen     uint64 // the highest incarnation that a record has shown
 	score    int
-	moved    bool  // the counter was seen to change since the last score
-	due      bool  // an interval has no score yet
+	moved    bool  // the heartbeat counter has changed since the peer was last scored
+	due      bool  // the current heartbeat interval has not been scored yet
 	movedAt  int64 // when the counter was last seen to have changed
-	still    int64 // scores since then
+	still    int64 // number of intervals scored since movedAt
 	alive    bool
-	died     bool // the system said so
-	refused  bool // its layout was
-	parts    int  // of knowing, still to come
-	waiting  int  // READs of an attempt to lead that are still to come
+	died     bool // the transport has reported the peer's death
+	refused  bool // a LayoutRefused event has been emitted for this incarnation
+	parts    int  // pending READs of the record and the log header, in state knowing
+	waiting  int  // pending READs of log entries during an attempt to lead
 
-	suspected bool // this node suspects it as the leader, and has seen no sign of life since
-	stalled   bool // a majority did: it is passed over
+	suspected bool // this node suspects the peer as the leader, and has seen no progress since
+	stalled   bool // a majority suspects the peer, so the election skips it
 	stalledAt int64
 
-	asked uint64 // number of our request that its array holds; 0: none
+	asked uint64 // number of this node's current request for the peer's log, or 0
 	state followerState
-	// Rounds of Reconfirm: the last one written to it, and the last one that it has taken.
+	// roundSent is the last round of Reconfirm that was written to the peer, and roundAcked the
+	// last round whose WRITE succeeded.
 	roundSent, roundAcked uint64
-	// Offsets of its log: written by us, and known to be placed there.
+	// sent is the offset up to which the leader has posted WRITEs to the peer's log. acked is the
+	// offset up to which the peer is known to have the log.
 	sent, acked uint64
-	counts      bool // it is admitted: with a seat, its completions count
-	voter       bool // it had its memory when it let a leader in
+	counts      bool // the peer is admitted, so its completions count if it is a voter
+	voter       bool // the peer was already admitted when it granted write permission
 	pushed      uint64
-	under       uint64 // number that was new when it waited to be written to; 0: none
-	given       uint64 // the proposal number that it was written last,
-	number      uint64 // and the one known to be placed in its header
+	under       uint64 // the proposal number that was taken for this peer to join, or 0
+	given       uint64 // the last proposal number that was posted to the peer
+	number      uint64 // the proposal number that is known to be in the peer's log header
 	pinnedSince int64
-	// not before that: a peer that was told to take a state has to be seen doing it
+	// tellAgain is the earliest time to notify the peer again that it needs a snapshot. The delay
+	// gives its record time to show the reaction.
 	tellAgain    int64
 	admitting    bool
-	roundTrip    int64 // the shortest READ of this incarnation's record; 0: none yet
+	roundTrip    int64 // duration of the fastest READ of this incarnation's record, or 0
 	lap          lap
-	telling      bool   // a word about disks is on its way to it
-	toldStored   uint64 // what it was told of our disk,
-	toldDurable  uint64 // and of enough disks
+	telling      bool   // a WRITE of a stored, durable or released index is in flight
+	toldStored   uint64 // the last stored index that was sent to the peer
+	toldDurable  uint64 // the last durable index that was sent to the peer
 	toldReleased uint64
-	yieldedAt    int64 // when it summoned us: what was READ of it before that is out of date
+	yieldedAt    int64 // when the peer handed over to this node; earlier READs are out of date
 }
 
-// record is a peer's published state.
+// record is the status that a peer publishes in its background region (layout.go).
 type record struct{ counter, incarnation, flags, head, fuo, holder, layout, chain uint64 }
 
-// New registers the memory and connects to all members. The node does nothing before Poll.
+// New registers the node's memory and connects to all members. The node does nothing until the
+// first Poll.
 func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
 	}
 	n := &Node{cfg: cfg, provider: provider, seats: cfg.seats(), empty: cfg.Learner, reason: "started"}
-	n.voters, n.changed = Voters{Seats: n.seats, Version: cfg.Version}, cfg.Version > 0
+	n.voters = Voters{Seats: n.seats, Version: cfg.Version}
+	n.changed = cfg.Version > 0
 	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted.Bug("restarted replica votes"))
 	n.copiesUntil = math.MaxUint64
 	if cfg.Learner {
@@ -182,7 +190,8 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("consensus: log region: %w", err)
 	}
-	n.background, n.log = background.Bytes(), newCircle(log.Bytes())
+	n.background = background.Bytes()
+	n.log = newCircle(log.Bytes())
 	if cfg.Start != (Position{}) {
 		n.beginAt(cfg.Start)
 	}
@@ -201,6 +210,7 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	return n, nil
 }
 
+// meet connects to a member, and allocates the buffers for READs of its memory.
 func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 	p = &peer{id: id}
 	p.background, err = n.provider.Connect(id, backgroundPD, n.cq)
@@ -219,16 +229,16 @@ func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 	return p, nil
 }
 
-// Poll makes all progress there is, without waiting. now is monotonic, in ns.
+// Poll does all work that is possible without waiting. now is a monotonic time in ns. The steps
+// are:
 //
-//  1. What the fabric says: deaths, completions. Whether the leader has stalled.
-//  2. Serve requests for permission, before anything that relies on holding one.
+//  1. Handle the transport's events and completions, and check whether the leader has stalled.
+//  2. Serve requests for write permission. This comes before any step that relies on a permission.
 //  3. Follow or lead.
-//  4. Show our own progress, also that of our disk; read the others'.
-//  5. See who should lead.
+//  4. Publish this node's status and its disk's progress, and READ the peers' status.
+//  5. Determine which replica should lead.
 //
-// A node that finds that something does not hold which always must, stops: see Err. It then does
-// nothing any more.
+// A node that finds a violated invariant stops: see Err. Poll does nothing after that.
 func (n *Node) Poll(now int64) {
 	if n.err != nil {
 		return
@@ -259,9 +269,11 @@ func (n *Node) Poll(now int64) {
 	n.elect()
 }
 
-// publish shows the others what they READ of us.
+// publish updates this node's record, the status that its peers READ, and raises the heartbeat
+// counter.
 func (n *Node) publish() {
-	flags := uint64(n.seats)<<seatsShift | uint64(uint32(n.voters.Version))<<versionShift | flagChangeable | n.suspectFlags()
+	flags := uint64(n.seats)<<seatsShift | uint64(uint32(n.voters.Version))<<versionShift |
+		flagChangeable | n.suspectFlags()
 	if n.voter {
 		flags |= flagVoter
 	}
@@ -290,23 +302,23 @@ func (n *Node) publish() {
 	store(b, wordCounter, load(b, wordCounter)+1)
 }
 
-// publishDecided shows what is decided here. Who READs both words while they change finds a chain
-// that is not that of any log at the offset.
+// publishDecided publishes the FUO and its chain checksum. A peer may READ the two words while they
+// change. The chain then matches no log at that offset, so the peer ignores the pair.
 func (n *Node) publishDecided() {
 	update(n.background, wordFUO, n.fuo.Offset)
 	update(n.background, wordFUOChain, uint64(n.fuo.Chain))
 }
 
-// Beat shows the others that this node lives, between two Polls: for an application that takes long
-// over one entry, and goes on with it.
+// Beat raises the heartbeat counter between two Polls. An application calls it while it makes
+// progress on a slow entry, so that the other replicas do not regard this node as failed.
 func (n *Node) Beat() {
 	if n.err == nil {
 		store(n.background, wordCounter, load(n.background, wordCounter)+1)
 	}
 }
 
-// Next gives the next decided entry, if there is one; the entry before it counts as taken. The
-// payload lies in the log and stays until the next call.
+// Next returns the next committed entry, or false if there is none. Each call marks the previous
+// entry as applied. The payload points into the log, and is valid until the next call.
 func (n *Node) Next() (Entry, bool) {
 	n.applied = n.handed
 	for n.err == nil && n.handed.Offset < n.fuo.Offset {
@@ -325,25 +337,26 @@ func (n *Node) Next() (Entry, bool) {
 	return Entry{}, false
 }
 
-// Entry is one decided entry.
+// Entry is one committed entry of the log.
 type Entry struct {
-	// Index counts entries from 1.
+	// Index is the entry's position in the log, counted from 1.
 	Index   uint64
 	Payload []byte
 	after   Position
 }
 
-// After is the position behind the entry: where a snapshot taken after it stands.
+// After returns the position after the entry. A snapshot that is taken after the entry has this
+// position.
 func (e Entry) After() Position { return e.after }
 
-// stepDown gives up leading, or trying to.
+// stepDown turns a leader or a candidate into a follower. It does nothing on other nodes.
 func (n *Node) stepDown(reason string) {
 	if n.role != Leader && n.role != Candidate {
 		return
 	}
 	was := n.role
 	n.role = Follower
-	n.standAt = n.now + n.cfg.HeartbeatInterval // whoever ended it goes first
+	n.standAt = n.now + n.cfg.HeartbeatInterval // give the replica that displaced this node time to lead
 	n.lead.attempt++
 	n.reason = reason
 	for _, p := range n.peers {
@@ -351,7 +364,8 @@ func (n *Node) stepDown(reason string) {
 		p.recall()
 	}
 	n.withdraw()
-	// What we wrote and did not see decided is a tail like any other's.
+	// The entries that this node wrote and did not see committed may be overwritten by the next
+	// leader, so they must be scanned again.
 	n.scan = n.fuo
 	if was == Leader {
 		n.stats.StepDowns++

@@ -2,9 +2,9 @@ package consensus
 
 import "testing"
 
-// A candidate stands still between writing its number into a follower's log and reading the tail
-// there. Meanwhile that follower lets another in, which writes an entry under a higher number. The
-// candidate sees it when it goes on: it is late, and nothing is wrong with it.
+// A candidate is paused between writing its proposal number to a follower and reading that
+// follower's tail. Meanwhile another leader writes an entry there under a higher number. When the
+// candidate finds that entry, it must step down, and must not report a violated invariant.
 func TestACandidateThatWasOvertakenStepsDown(t *testing.T) {
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes = 1 << 16 })
 	r.until("1 leads", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 2 })

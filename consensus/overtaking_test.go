@@ -7,17 +7,16 @@ import (
 	"exchange/testnet"
 )
 
-// Over a fabric that does not keep separate WRITEs in order nothing is lost, doubled or made up
-// either.
+// No entry is lost, duplicated or invented, even on a transport that reorders separate WRITEs.
 func TestRandomWithOvertaking(t *testing.T) {
 	for seed := uint64(1); seed <= testnet.Share(uint64(10)); seed++ {
 		runSeed(t, seed, 3+2*int(seed%2), 0.5, false)
 	}
 }
 
-// Of five, 1 writes an entry that only 2 gets; 3 leads next and decides another in its place. When
-// 2 is taken in, the word that says so may come before that entry: what 2 has there until then is
-// complete, and nobody's any more.
+// In a cluster of five, replica 1 writes an entry that only replica 2 gets. Replica 3 leads next,
+// and commits another entry at that position. When it confirms replica 2, the commit offset may
+// arrive before the new entry. Replica 2 must not apply the old entry, although that is complete.
 func TestACommitWordOvertakesItsEntry(t *testing.T) {
 	early := 0
 	for seed := uint64(1); seed <= 30; seed++ {

@@ -9,11 +9,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// The background plane (section 5 of the paper).
+// This file tests the claims about the background plane (section 5 of the paper).
 
-// Section 3.1: two planes, each with its own pairs and memory. Through the background pair, which
-// anyone may write at any time, the log cannot be reached; through the log pair only its holder
-// WRITEs.
+// Section 3.1: each of the two planes has its own connections and memory. Any peer may write the
+// background region at any time, but cannot reach the log through it. Only the replica with write
+// permission can WRITE the log.
 func TestPaperTwoPlanes(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	for id := 2; id <= 3; id++ {
@@ -30,7 +30,7 @@ func TestPaperTwoPlanes(t *testing.T) {
 			}
 		}
 	}
-	// 2 WRITEs into the log of 3 without holding it.
+	// Replica 2 WRITEs into the log of replica 3 without permission.
 	n, p := s.nodes[2], s.nodes[2].byID[3]
 	if !n.writeLogWord(p, logStartBytes, 42, op{kind: opSmall}) {
 		t.Fatal("not posted")
@@ -41,8 +41,8 @@ func TestPaperTwoPlanes(t *testing.T) {
 	}
 }
 
-// Section 5.1, pull-score: a READ that sees the counter unchanged costs a point, of 15 at most;
-// below 2 is failed, above 6 is alive again.
+// Section 5.1, pull-score: the score is at most 15, and each READ that finds the counter unchanged
+// costs a point. A peer has failed below 2 points, and is alive again above 6.
 func TestPaperPullScore(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.run(2 * time.Millisecond)
@@ -70,7 +70,7 @@ func TestPaperPullScore(t *testing.T) {
 	}
 }
 
-// Section 5.1: a slow network slows the READs down, and does not look like a death.
+// Section 5.1: a slow network delays the READs, but does not make a peer look failed.
 func TestPaperASlowNetworkIsNoDeath(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	for id := rdmaio.NodeID(2); id <= 3; id++ { // a round trip is 20 heartbeat intervals
@@ -84,8 +84,8 @@ func TestPaperASlowNetworkIsNoDeath(t *testing.T) {
 	}
 }
 
-// Section 5.1, fate sharing: the loop that replicates is the one that counts. If it stands still,
-// so does the counter, however well the memory answers.
+// Section 5.1, fate sharing: the loop that replicates also raises the heartbeat counter. If the
+// loop hangs, the counter stops, although the replica's memory can still be read.
 func TestPaperFateSharing(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true
@@ -99,9 +99,9 @@ func TestPaperFateSharing(t *testing.T) {
 	}
 }
 
-// Section 5.2: at most one may write a log. An owner takes the right from the old holder before it
-// gives it to the next, and the old one's WRITEs fail from then on. Here leaders stop and wake up
-// fifty times, with proposals of both on their way.
+// Section 5.2: at most one replica may write a log. The owner revokes the old permission before it
+// grants the next, and the old holder's WRITEs then fail. The test pauses and wakes the leader
+// fifty times, and the paused leader proposes before and after it is deposed.
 func TestPaperOneWriterPerLog(t *testing.T) {
 	s, m := metered(t, 3, calmFabric(), nil)
 	m[1].rights, m[2].rights, m[3].rights = nil, nil, nil
@@ -157,8 +157,8 @@ func TestPaperOneWriterPerLog(t *testing.T) {
 	}
 }
 
-// Section 5.2, the permission request array: an owner answers requests one at a time, in the order
-// of the requesters' ids.
+// Section 5.2, the permission request array: the owner of a log answers requests one at a time, in
+// the order of the requesters' ids.
 func TestPaperRequestsInOrderOfIDs(t *testing.T) {
 	s, m := metered(t, 5, calmFabric(), nil)
 	owner := s.nodes[5]
@@ -185,8 +185,8 @@ func TestPaperRequestsInOrderOfIDs(t *testing.T) {
 	}
 }
 
-// Section 5.3, log recycling: the leader writes over nothing that a confirmed follower has not
-// applied, and over everything that all have.
+// Section 5.3, log recycling: the leader overwrites no entry that a confirmed follower has not
+// applied. It reuses the space as soon as all of them have applied the entries.
 func TestPaperRecycling(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.MaxLogPin, c.CommitPush = int64(time.Hour), 10_000 })
 	s.holds[3] = true
@@ -226,9 +226,8 @@ func TestPaperRecycling(t *testing.T) {
 	}
 }
 
-// Section 5.3: a new leader takes no entry of an earlier lap for one of its own: what lies behind
-// the end is as good as empty. The paper zeroes what it recycles; here an entry says at which
-// offset it stands.
+// Section 5.3: a new leader must not adopt an entry from an earlier lap of the ring buffer. The
+// paper zeroes recycled memory for this. Here each entry has its absolute offset instead.
 func TestPaperAnEarlierLapIsEmpty(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.CommitPush = 10_000 })
 	for done := 0; done < 777; {
@@ -246,8 +245,8 @@ func TestPaperAnEarlierLapIsEmpty(t *testing.T) {
 	}
 }
 
-// Section 5.2: an answer may be long on its way, and the log have gone to another since. Who gets
-// it READs the owner's record, and does not take it for granted.
+// Section 5.2: a grant may arrive late, when the owner has already revoked it. So the candidate
+// READs the owner's record to check that it still has the permission.
 func TestPaperALateAnswerIsNotBelieved(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.crash(1)
@@ -255,7 +254,7 @@ func TestPaperALateAnswerIsNotBelieved(t *testing.T) {
 	s.net.SetDelay(3, 2, 20_000)
 	owner := s.nodes[3]
 	s.must("3 grants", time.Millisecond, func() bool { return owner.holder == 2 })
-	if !owner.revoke(3) { // it stands itself, before 2 has the answer
+	if !owner.revoke(3) { // replica 3 takes its log back before replica 2 has the answer
 		t.Fatal("not revoked")
 	}
 	store(owner.background, wordHolder, 0)

@@ -9,12 +9,12 @@ import (
 	"exchange/rdmaio"
 )
 
-// One test for each claim of the paper: here the replication plane (section 4), in
+// Each claim of the paper has one test. This file covers the replication plane (section 4), and
 // paper_background_test.go the background plane (section 5).
 
-// Section 4, the steady state: a command is one WRITE to each follower and nothing else on the
-// replication plane, and it is decided one round trip after it was proposed. No follower's
-// processor takes part.
+// Section 4, the steady state: a command costs one WRITE to each follower's log, and no other
+// access to the logs. It is committed one round trip after its proposal, without work by the
+// followers.
 func TestPaperOneWriteRound(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		fabric := calmFabric()
@@ -40,8 +40,8 @@ func TestPaperOneWriteRound(t *testing.T) {
 	}
 }
 
-// Section 3: the followers' processors are idle. Not polled at all, they have the entries in their
-// memory, and the leader decides them.
+// Section 3: the followers' processors are idle. Even if the followers are never polled, the
+// entries reach their memory, and the leader commits them.
 func TestPaperFollowersAreIdle(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[2], s.asleep[3] = true, true
@@ -66,8 +66,9 @@ func TestPaperFollowersAreIdle(t *testing.T) {
 	}
 }
 
-// Section 4, the proposal: nobody waits for all. Two of five that cannot be reached hold up neither
-// a decision nor a change of leader.
+// Section 4: no step waits for all replicas. With two of five unreachable, the leader still
+// commits. After the leader dies, the remaining two elect no leader until the other two are
+// reachable again.
 func TestPaperAMajorityIsEnough(t *testing.T) {
 	s, _ := metered(t, 5, calmFabric(), nil)
 	for _, far := range []rdmaio.NodeID{4, 5} {
@@ -88,8 +89,9 @@ func TestPaperAMajorityIsEnough(t *testing.T) {
 	s.must("the entry", 10*time.Millisecond, func() bool { return s.states[2].Index == 1 })
 }
 
-// Section 4, prepare: of several accepted values for one place the new leader proposes the one with
-// the highest number. 5 holds one of the first leader, 4 one of the second; the third sees both.
+// Section 4, prepare: if several values were accepted at one position, the new leader adopts the
+// one with the highest proposal number. Replica 5 has a value from the first leader, and replica 4
+// a value from the second leader. The third leader sees both.
 func TestPaperTheHighestAcceptedValueIsAdopted(t *testing.T) {
 	s, _ := metered(t, 5, calmFabric(), nil)
 	only := func(leader, at int) {
@@ -118,9 +120,9 @@ func TestPaperTheHighestAcceptedValueIsAdopted(t *testing.T) {
 	}
 }
 
-// Section 4.2, followers commit in the background: an entry tells that the one before it is
-// decided, so a follower applies i when i+1 comes, and without anything that follows when the
-// commit offset is pushed.
+// Section 4.2, followers commit in the background: each entry carries the commit offset. So a
+// follower applies entry i when entry i+1 arrives. It applies the last entry when the leader pushes
+// the commit offset.
 func TestPaperCommitIsPiggybacked(t *testing.T) {
 	s, m := metered(t, 3, calmFabric(), nil)
 	applied := func(want uint64) {
@@ -144,16 +146,15 @@ func TestPaperCommitIsPiggybacked(t *testing.T) {
 	}
 }
 
-// Section 4.2 with several proposals in flight: what one follower holds is not decided, however
-// much follows it, so it does not apply it; and when some of it is, it applies that much. Of three
-// the leader waits for the completions of what 2 holds, of five for another follower. Then the
-// leader dies with all of it under way, and the next one finds the end of what was accepted, and
-// decides that, no more and no less.
+// Section 4.2, with several proposals in flight: a follower applies only committed entries, however
+// many more it has. Replica 2 gets the entries at once, but the commit is delayed: by slow
+// completions in a cluster of three, and by the other followers in a cluster of five. Then the
+// leader dies with entries in flight, and the next leader commits the entries that it finds.
 func TestPaperNothingAboveTheCommitIsApplied(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		s, _ := metered(t, size, calmFabric(), nil)
 		if size == 3 {
-			s.net.SetDelay(2, 1, int64(time.Millisecond)) // completions
+			s.net.SetDelay(2, 1, int64(time.Millisecond)) // delay the completions from replica 2
 		}
 		for id := rdmaio.NodeID(3); int(id) <= size; id++ {
 			s.net.SetDelay(1, id, int64(time.Millisecond))
@@ -179,7 +180,7 @@ func TestPaperNothingAboveTheCommitIsApplied(t *testing.T) {
 			s.propose(1, fmt.Sprint("at its death ", k))
 		}
 		s.step = 100
-		s.run(600 * time.Nanosecond) // some have arrived somewhere
+		s.run(600 * time.Nanosecond) // some of the entries have reached a follower
 		s.crash(1)
 		s.step = 2000
 		s.must("another leads", 10*time.Millisecond, func() bool { return s.nodes[2].Leading() })
@@ -196,8 +197,8 @@ func TestPaperNothingAboveTheCommitIsApplied(t *testing.T) {
 	}
 }
 
-// Section 4.2, prepare is left out once a leader has found a place that is empty everywhere, and
-// comes back with the next leader.
+// Section 4.2: a leader omits the prepare phase once it has found a position that is empty in all
+// logs. The next leader prepares again.
 func TestPaperPrepareIsLeftOut(t *testing.T) {
 	s, m := metered(t, 3, calmFabric(), nil)
 	prepares := func(id int) int {
@@ -227,8 +228,8 @@ func TestPaperPrepareIsLeftOut(t *testing.T) {
 	}
 }
 
-// Section 4.2, growing confirmed followers: one that comes late is first brought up to date, and
-// then prepare is made again: a new number for all.
+// Section 4.2, growing the set of confirmed followers: the leader brings a late follower up to
+// date. It also prepares again, so all followers get a new proposal number.
 func TestPaperConfirmedFollowersGrow(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.net.Partition(1, 3)
@@ -252,9 +253,9 @@ func TestPaperConfirmedFollowersGrow(t *testing.T) {
 	}
 }
 
-// Section 4.2, bringing stragglers up to date: a new leader that lacks entries READs them from the
-// follower that has most, and WRITEs what they lack to the others. 4 has everything, 2 leads, 3
-// lags with it.
+// Section 4.2, bringing stragglers up to date: a new leader READs its missing entries from the
+// follower that has the most, and WRITEs them to the followers that lack them. Here replica 4 has
+// all entries, while the new leader 2 and replica 3 have none.
 func TestPaperStragglersAreBroughtUp(t *testing.T) {
 	s, m := metered(t, 5, calmFabric(), nil)
 	for _, id := range []rdmaio.NodeID{2, 3} {
@@ -267,7 +268,7 @@ func TestPaperStragglersAreBroughtUp(t *testing.T) {
 	}
 	s.crash(1)
 	s.crash(5)
-	s.run(100 * time.Microsecond) // nothing of 1 is on its way any more
+	s.run(100 * time.Microsecond) // no WRITE of replica 1 is in flight any more
 	s.net.HealAll()
 	s.must("2 leads", 10*time.Millisecond, func() bool { return s.nodes[2].Leading() })
 	covers := func(to rdmaio.NodeID, op rdmaio.Opcode) bool {
@@ -287,12 +288,12 @@ func TestPaperStragglersAreBroughtUp(t *testing.T) {
 	}
 }
 
-// Section 4, a failed operation ends the attempt: before it proposes again, a leader whose WRITE
-// was denied asks for permission and prepares anew.
+// Section 4: a denied WRITE ends the leadership. Before the replica proposes again, it must ask for
+// permission and prepare again.
 func TestPaperADeniedWriteEndsLeadership(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	n := s.nodes[1]
-	for id := 2; id <= 3; id++ { // as if another had been let in
+	for id := 2; id <= 3; id++ { // revoke the permission, as if another replica had got it
 		if err := s.nodes[id].byID[1].log.ModifyAccess(rdmaio.RemoteRead); err != nil {
 			t.Fatal(err)
 		}
@@ -313,8 +314,8 @@ func TestPaperADeniedWriteEndsLeadership(t *testing.T) {
 	s.must("its own tail is decided", time.Millisecond, func() bool { return s.values[1] == "denied" })
 }
 
-// Section 4, the canary: an entry counts only if every byte of it is in place. Here each bit of it
-// is wrong once.
+// Section 4, the canary: an entry counts only if every byte of it is in place. The test flips each
+// bit of an entry, one at a time.
 func TestPaperAnIncompleteEntryIsNone(t *testing.T) {
 	region := make([]byte, logStartBytes+1<<12)
 	c := newCircle(region)

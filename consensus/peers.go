@@ -2,10 +2,11 @@ package consensus
 
 import "exchange/rdmaio"
 
-// What an application needs whose followers pass requests to the leader. Nothing here allocates.
+// These methods serve an application whose followers pass requests to the leader. None of them
+// allocates.
 
-// Writer is the member that may write this node's log: the leader, or a candidate. It is this node
-// if that leads or stands; 0: none.
+// Writer returns the member that may write this node's log, or 0 if there is none. That member is a
+// leader or a candidate, and may be this node itself.
 func (n *Node) Writer() rdmaio.NodeID {
 	if n.role == Leader || n.role == Candidate {
 		return n.cfg.Local
@@ -13,8 +14,8 @@ func (n *Node) Writer() rdmaio.NodeID {
 	return n.holder
 }
 
-// Led tells whether this node leads, or its Writer is alive and leads. behind: when that leader was
-// last read, it had decided more than this node knows of.
+// Led reports whether this node is the leader, or its Writer is alive and is the leader. behind
+// reports whether the Writer, when it was last read, had committed more than this node knows of.
 func (n *Node) Led() (led, behind bool) {
 	h := n.byID[n.Writer()]
 	if h == nil {
@@ -23,7 +24,8 @@ func (n *Node) Led() (led, behind bool) {
 	return h.alive && h.fresh.flags&flagEstablished != 0, h.fresh.fuo > n.fuo.Offset
 }
 
-// Alive tells whether another member shows signs of life. died: the fabric has reported its death.
+// Alive reports whether another member counts as alive. died reports whether the transport has
+// reported the member's death.
 func (n *Node) Alive(id rdmaio.NodeID) (alive, died bool) {
 	p := n.byID[id]
 	if p == nil {
@@ -32,9 +34,9 @@ func (n *Node) Alive(id rdmaio.NodeID) (alive, died bool) {
 	return p.alive, !p.alive && p.died
 }
 
-// PushCommit makes a leader write to one follower how far the log is decided, without waiting for
-// Config.CommitPush. false: nothing was written, because the follower is not confirmed or its queue
-// is full.
+// PushCommit makes a leader write its commit offset to one follower, without waiting for
+// Config.CommitPush. It returns false if this node is not the leader, the follower is not
+// confirmed, or the follower's queue is full.
 func (n *Node) PushCommit(id rdmaio.NodeID) bool {
 	p := n.byID[id]
 	if n.role != Leader || p == nil || p.state != confirmed || p.sent < n.fuo.Offset {
@@ -43,6 +45,6 @@ func (n *Node) PushCommit(id rdmaio.NodeID) bool {
 	if p.pushed < n.fuo.Offset && !n.writeCommit(p) {
 		return false
 	}
-	n.complete() // a provider may keep requests until it is polled
+	n.complete() // a transport may hold requests back until it is polled
 	return true
 }

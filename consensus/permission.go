@@ -7,22 +7,33 @@ import (
 	"exchange/rdmaio"
 )
 
-// servePermissions answers what others ask of our log, one at a time, in the order of their ids:
-// revoke, then grant, then say so.
+// Only one replica, the holder, has write permission for a log. The permission moves as follows:
+//
+//  1. A candidate or leader WRITEs a request number into the background region of the log's owner
+//     (ask).
+//  2. The owner may let the request wait, for example while the current leader is alive (defers).
+//  3. The owner revokes the old permission, scans its log, grants the new permission, and WRITEs
+//     its answer into the requester's background region (servePermissions).
+//  4. The requester finds the answer in its own memory (answered).
+
+// servePermissions handles the peers' requests for write permission, one at a time and in the order
+// of their ids. It revokes the old permission, then grants the new one, and then answers.
 func (n *Node) servePermissions() {
 	for _, p := range n.peers {
 		request := load(n.background, requestAt(p.id))
 		if request <= n.served[p.id] {
-			if void := n.void[p.id]; void != 0 && n.writeBackgroundWord(p, ackAt(n.cfg.Local), voidOf(void), op{kind: opVoid, arg: void}) {
+			void := n.void[p.id]
+			if void != 0 && n.writeBackgroundWord(p, ackAt(n.cfg.Local), voidOf(void), op{kind: opVoid, arg: void}) {
 				n.void[p.id] = 0
 			}
 			continue
 		}
 		if p.background.State() != rdmaio.StateReady || p.log.State() != rdmaio.StateReady || n.empty {
-			continue // without its state a node cannot say what is decided in its log
+			continue // a node without a state cannot say which entries of its log are committed
 		}
-		// An answer may have arrived although its completion failed. If others were let in since,
-		// whoever led then would write here again without knowing of them: it has to ask anew.
+		// An answer may have arrived although its completion failed. If another replica has had the
+		// permission since, a second grant would let the requester continue to write without
+		// knowing of that replica. So the requester must ask again.
 		if request == n.replied[p.id] && n.holder != p.id && !planted.Bug("request served twice") {
 			n.served[p.id], n.void[p.id] = request, request
 			continue
@@ -35,7 +46,7 @@ func (n *Node) servePermissions() {
 			_ = p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite)
 		}
 		if !n.revoke(p.id) {
-			return // not fenced: nobody gets anything
+			return // the old holder may still be able to write, so no request can be granted
 		}
 		if !planted.Bug("granted without settling") {
 			n.settle()
@@ -44,7 +55,7 @@ func (n *Node) servePermissions() {
 			return
 		}
 		if !n.mayLead(p) {
-			continue // settling has found a change of members
+			continue // settle has found a change of members
 		}
 		if err := p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite); err != nil {
 			continue
@@ -59,23 +70,26 @@ func (n *Node) servePermissions() {
 		}
 		n.holder = p.id
 		n.acquit(p)
-		p.fresh.flags |= flagLeading // who asks tries to: its record may be older
-		// before the answer: whoever gets that READs this
+		p.fresh.flags |= flagLeading // the peer wants to lead, even if its last record does not say so
+		// Publish the holder before answering, because the requester READs it after the answer.
 		store(n.background, wordHolder, uint64(p.id))
-		// the new holder may write other entries there
+		// The new holder may overwrite the entries after the FUO, so they must be scanned again.
 		n.scan = n.fuo
 		if !n.writeBackgroundWord(p, ackAt(n.cfg.Local), ackOf(request, n.voter), op{kind: opAck, arg: request}) {
-			continue // again at the next Poll
+			continue // the next Poll tries again
 		}
-		n.served[p.id], n.replied[p.id], n.void[p.id] = request, request, 0
+		n.served[p.id], n.replied[p.id] = request, request
+		n.void[p.id] = 0
 		n.stats.Granted++
 	}
 }
 
-// defers tells whether a request waits: while the holder of our log lives and leads, one that
-// cannot see it changes nothing. Otherwise two that are cut off from each other would take a third
-// from each other for ever. A leader does not give up its own log either: whether it still leads is
-// for its followers to say, so it looks at them at once.
+// defers reports whether a request for write permission must wait. A request waits while the
+// current holder is alive and leads. Otherwise two replicas that cannot reach each other would take
+// the log of a third replica from each other forever.
+//
+// A leader does not give up its own log either. Only its followers can show that it has been
+// deposed, so it READs their records at once.
 func (n *Node) defers(asker *peer, request uint64) bool {
 	if n.role == Leader {
 		if n.challenged[asker.id] != request {
@@ -87,7 +101,7 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 		return true
 	}
 	if n.role == Candidate && n.cfg.Local < asker.id && asker.fresh.flags&flagEstablished == 0 {
-		return true // two stand at once, and ask each other: the lower id gets it
+		return true // two candidates ask each other, and the one with the lower id wins
 	}
 	h := n.byID[n.holder]
 	if h == nil || h == asker || !h.eligible() {
@@ -95,11 +109,11 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 	}
 	if h.fresh.flags&flagEstablished != 0 && n.challenged[asker.id] != request {
 		n.challenged[asker.id] = request
-		n.look(h) // it may have handed over since we looked
+		n.look(h) // the holder may have handed over since the last READ
 	}
-	// One that has just been let in gets an interval's time for its attempt before the next may end
-	// that, and what came of it is judged by a look that is no older, if one comes back within
-	// another interval.
+	// A new holder gets one heartbeat interval for its attempt before another request may end it.
+	// The result is judged by a READ that was posted after that interval. The request waits at most
+	// one more interval for such a READ.
 	since := n.now - n.grantedAt
 	if h.seenAt-n.grantedAt < n.cfg.HeartbeatInterval {
 		since -= n.cfg.HeartbeatInterval
@@ -107,15 +121,16 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 	return h.fresh.flags&flagEstablished != 0 || since < n.cfg.HeartbeatInterval
 }
 
-// watchHolder ends a leadership that a follower no longer knows of. With proposals under way a
-// denied WRITE says the same.
+// watchHolder lets a leader notice from a follower's record that it has lost write permission for
+// that log. A busy leader learns the same from a denied WRITE.
 func (n *Node) watchHolder(p *peer) {
 	if n.role == Leader && p.state == confirmed && p.fresh.holder != uint64(n.cfg.Local) {
 		n.denied(p)
 	}
 }
 
-// revoke takes the permission from whoever has it, unless that is to.
+// revoke takes write permission from the current holder, unless the holder is the replica to. It
+// returns false if the transport cannot guarantee that the holder's WRITEs have stopped.
 func (n *Node) revoke(to rdmaio.NodeID) bool {
 	switch n.holder {
 	case 0, to:
@@ -123,8 +138,8 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 	case n.cfg.Local:
 		n.stepDown(fmt.Sprintf("replica %d requested write permission for this log", to))
 	default:
-		// With a peer that is gone there is nobody left to grant reading to; taking everything away
-		// then says that it is fenced.
+		// Reducing the access to reading fails if the peer is gone. Removing all access then shows
+		// whether the peer is fenced.
 		log := n.byID[n.holder].log
 		if !planted.Bug("no revocation") && log.ModifyAccess(rdmaio.RemoteRead) != nil && log.ModifyAccess(0) != nil {
 			n.stats.NotFenced++
@@ -135,9 +150,10 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 	return true
 }
 
-// ask requests permission of a peer, if that has not been done or came to nothing.
+// ask requests write permission from a peer, unless a request is already pending or granted.
 func (n *Node) ask(p *peer) {
-	if p.asked != 0 && load(n.background, ackAt(p.id)) != voidOf(p.asked) || p.fresh.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {
+	requested := p.asked != 0 && load(n.background, ackAt(p.id)) != voidOf(p.asked)
+	if requested || p.fresh.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {
 		return
 	}
 	if p.fresh.counter != 0 && p.fresh.layout != n.cfg.layout() {
@@ -147,8 +163,8 @@ func (n *Node) ask(p *peer) {
 	if n.otherSeats(p) {
 		return
 	}
-	// A WRITE of an earlier attempt that is still on its way would be let through by the new
-	// permission, over what others wrote between the two.
+	// Wait for the operations of an earlier attempt. The new permission would allow a WRITE that is
+	// still in flight, and it could overwrite what other leaders have written in between.
 	if !p.logOps.empty() && !planted.Bug("asked with writes under way") {
 		return
 	}
@@ -159,24 +175,25 @@ func (n *Node) ask(p *peer) {
 	}
 }
 
-// refuse says, once, that a member was started with another layout: its log cannot be written to or
-// read in the right places.
+// refuse emits an event, once, if a member was started with another layout. The offsets in that
+// member's log differ, so this node can neither read nor write it.
 func (n *Node) refuse(p *peer) {
 	if !p.refused {
 		p.refused = true
-		n.tell(Event{Kind: LayoutRefused, Peer: p.id, Reason: "its LogBytes, WindowBytes or version differs from this replica's: make them equal"})
+		n.tell(Event{Kind: LayoutRefused, Peer: p.id,
+			Reason: "its LogBytes, WindowBytes or version differs from this replica's: make them equal"})
 	}
 }
 
-// answered tells whether the peer has granted what was last asked of it, and whether it is
-// admitted.
+// answered reports whether the peer has granted this node's last request, and whether the peer was
+// admitted when it answered.
 func (n *Node) answered(p *peer) (granted, voter bool) {
 	ack := load(n.background, ackAt(p.id))
 	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0
 }
 
-// withdraw takes back what has not been served yet, so that it is not served when nobody wants it
-// any more.
+// withdraw takes back this node's requests for write permission, so that no peer grants one after
+// the attempt has ended.
 func (n *Node) withdraw() {
 	for _, p := range n.peers {
 		if p.asked != 0 {

@@ -11,14 +11,15 @@ import (
 	"exchange/internal/planted"
 )
 
-// plantedFor is the bug that a process of TestPlantedBugsAreFound has.
+// plantedFor is the environment variable that names the bug for a child process of
+// TestPlantedBugsAreFound.
 const plantedFor = "CONSENSUS_PLANTED_BUG"
 
 func init() { planted.Plant(os.Getenv(plantedFor)) }
 
-// TestPlantedBugsAreFound puts in one bug after the other and runs the test that is there for it,
-// in a process of its own. The test has to fail and to say why: a story that merely reads
-// differently is not enough.
+// TestPlantedBugsAreFound switches on one deliberate bug at a time, and runs the test for that bug
+// in a child process. The test must fail with the expected message. A story whose output merely
+// differs is not enough.
 func TestPlantedBugsAreFound(t *testing.T) {
 	if os.Getenv(plantedFor) != "" {
 		t.Skip("this process has a bug")
@@ -51,8 +52,10 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"durable index falls", "TestALateWordAboutDisks", "which knew of entry 2"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
+			// With -rewrite, a story runs to its end even if its output differs. It rewrites a copy
+			// of testdata.
 			run := exec.Command(os.Args[0], "-test.run", "^"+strings.ReplaceAll(c.test, "/", "$/^")+"$", "-rewrite")
-			run.Dir = t.TempDir() // a story goes on to its end, whatever it says on the way
+			run.Dir = t.TempDir()
 			if err := os.CopyFS(run.Dir+"/testdata", os.DirFS("testdata")); err != nil {
 				t.Fatal(err)
 			}
@@ -65,8 +68,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// A bug that takes a standstill to show, longer than a simulation's log: an owner that lets another
-// in before it has looked through its log.
+// With this bug, the owner of a log grants write permission before it has scanned its log. The bug
+// shows only after a pause that covers more entries than a simulation's log holds, so it needs its
+// own test.
 func TestPlantedGrantWithoutSettling(t *testing.T) {
 	planted.Plant("granted without settling")
 	defer planted.Plant("")

@@ -16,24 +16,24 @@ type world struct {
 	net   *sim.Network
 	rng   *rand.Rand
 	n     int
-	nodes []*Node // by id
+	nodes []*Node // indexed by id
 	inc   []uint64
 	alive []bool
-	until []int64 // paused until
-	// streams: payload by index, as applied by anyone
+	until []int64 // time until which each replica is paused
+	// truth has the payload for each index, as any replica applied it.
 	truth  map[uint64]string
 	chain  map[uint64]uint32
-	got    []uint64 // last index applied by each
-	need   []bool   // waits for a state
+	got    []uint64 // last index that each replica has applied
+	need   []bool   // the replica waits for a snapshot
 	acked  map[string]uint64
 	next   int
 	last   int64
 	trace  bool
-	handed int // hand-overs begun
+	handed int // number of handovers that were begun
 
-	begins Position // of the state that the voters begin with
-	copies int      // disks that must have an entry; 0: there are no disks
-	disks  []uint64 // index up to which the disk of each ever had the log
+	begins Position // position of the state with which the voters begin
+	copies int      // Config.DiskCopies; 0 if there are no disks
+	disks  []uint64 // highest index that each replica has ever had on disk
 }
 
 func newWorld(t *testing.T, seed uint64, n int, overtaking float64) *world {
@@ -144,14 +144,15 @@ func (w *world) voters() (k int) {
 	return k
 }
 
-// runSeed tells how many hand-overs were begun.
+// runSeed runs one random scenario, and returns the number of handovers that were begun.
 func runSeed(t *testing.T, seed uint64, n int, overtaking float64, trace bool) int {
 	w := newWorld(t, seed, n, overtaking)
 	w.trace = trace
 	return w.live()
 }
 
-// live lets random things happen, and then all of them recover.
+// live injects random faults, then repairs everything, and checks that all replicas recover. It
+// returns the number of handovers that were begun.
 func (w *world) live() int {
 	t, seed, n, trace := w.t, w.seed, w.n, w.trace
 	say := func(f string, a ...any) {

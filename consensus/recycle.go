@@ -5,9 +5,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// logStart is the lowest offset that our log still holds for sure. Behind what is decided a tail
-// may have been written that nobody counts any more; it lies within two windows, since a leader
-// keeps its end within one of what it knows to be decided, and says so in every entry.
+// logStart returns the lowest offset that this log is certain to still have. Abandoned entries
+// after the FUO may have overwritten older entries in the ring buffer. They end within two windows
+// of the FUO, because a leader keeps at most one window in flight, and writes its commit offset
+// into every entry.
 func (n *Node) logStart() uint64 {
 	end := max(n.lead.end.Offset, n.fuo.Offset) + 2*uint64(n.cfg.WindowBytes)
 	if end <= uint64(n.cfg.LogBytes) {
@@ -16,9 +17,10 @@ func (n *Node) logStart() uint64 {
 	return max(n.floor, end-uint64(n.cfg.LogBytes))
 }
 
-// recycle finds out how far the log may be written over: not past the head of anyone that is
-// written to. One that holds the log up for too long is dropped; when it comes back the log may no
-// longer help it.
+// recycle computes how far the leader may reuse its log. The limit is the lowest head (first
+// unapplied offset) of the leader, its confirmed followers and the voters that are about to be
+// confirmed. A follower that keeps the log full for too long is dropped, and may need a snapshot
+// when it returns.
 func (n *Node) recycle() {
 	lowest := n.applied.Offset
 	for _, p := range n.peers {
@@ -28,7 +30,7 @@ func (n *Node) recycle() {
 				lowest = min(lowest, p.fresh.head)
 			}
 		case lacksState:
-			n.look(p) // as soon as it has a state, the log from there on is kept for it
+			n.look(p) // notice its snapshot early, so that the entries after it are kept
 		case unknown:
 			if planted.Bug("the dead hold the log") {
 				lowest = min(lowest, p.fresh.head)
@@ -57,12 +59,13 @@ func (n *Node) recycle() {
 	}
 }
 
-// fillsLog tells whether less than a window of the log is free because of the peer.
+// fillsLog reports whether the peer's unapplied entries leave less than one window of the log free.
 func (n *Node) fillsLog(p *peer) bool {
 	return n.lead.end.Offset-p.fresh.head > uint64(n.cfg.LogBytes-n.cfg.WindowBytes)
 }
 
-// look READs a peer's record, unless that is being done; false: it cannot be.
+// look posts a READ of a peer's record, unless one is already in flight. It returns false if it
+// could not post the READ.
 func (n *Node) look(p *peer) bool {
 	if !p.reading {
 		p.reading = n.postBackground(p, op{kind: opRecord}, rdmaio.Read, 0, p.record)
@@ -71,7 +74,8 @@ func (n *Node) look(p *peer) bool {
 	return p.reading
 }
 
-// pinsTooLong tells whether the peer has held the log up, without a break, for longer than it may.
+// pinsTooLong reports whether the peer has kept the log from being reused for longer than
+// Config.MaxLogPin. The first call starts the timer.
 func (n *Node) pinsTooLong(p *peer) bool {
 	if p.pinnedSince == 0 {
 		p.pinnedSince = n.now
@@ -79,7 +83,7 @@ func (n *Node) pinsTooLong(p *peer) bool {
 	return n.now-p.pinnedSince > n.cfg.MaxLogPin
 }
 
-// spare tells whether a majority remains without the peer.
+// spare reports whether the leader still has a majority without the peer.
 func (n *Node) spare(without *peer) bool {
 	return !n.counted(without) || n.quorum(func(p *peer) bool { return p != without })
 }

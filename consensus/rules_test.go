@@ -9,14 +9,15 @@ import (
 	"exchange/rdmaio"
 )
 
-// Rules that a whole run hardly needs, since others stand behind them: a test for each.
+// This file tests rules that whole runs rarely depend on, because other rules usually hide their
+// absence.
 
-// A replica that stood several times without getting to write has a number in its own log that
-// nobody else knows. Whoever takes it in goes above that.
+// After several failed attempts to lead, a replica's log has a proposal number that no other
+// replica knows. A leader that confirms this replica must take a higher number.
 func TestAJoiningPeersNumberIsSurpassed(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true
-	for round := range 4 { // 2 gets the log of 3, takes a number, and is cut off
+	for round := range 4 { // replica 2 gets permission from 3, takes a proposal number, and is cut off
 		before := s.nodes[2].minProposal
 		for turns := 0; s.nodes[2].minProposal == before || s.nodes[2].role != Candidate; turns++ {
 			if turns == 20_000 {
@@ -53,8 +54,8 @@ func TestAJoiningPeersNumberIsSurpassed(t *testing.T) {
 	}
 }
 
-// Who returns with an old copy of its directory has to be told which number it had: nobody lets in
-// a lower one.
+// A node remembers the last incarnation of a dead peer. A replica that restarts from an old copy of
+// its directory needs that number, because its peers refuse a lower incarnation.
 func TestIncarnationsOfTheDeadAreKnown(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.crash(3)
@@ -67,8 +68,9 @@ func TestIncarnationsOfTheDeadAreKnown(t *testing.T) {
 	}
 }
 
-// The log is full when an entry and the skip record before it do not both fit: the lowest head
-// stands just behind where the circle begins.
+// An entry needs room for the skip record before it too. The test stops a follower's application
+// just after the start of the ring buffer, where the leader would overwrite its entries if it
+// ignored the skip record.
 func TestASkipRecordNeedsRoomToo(t *testing.T) {
 	for unread := range 12 {
 		s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.MaxLogPin, c.CommitPush = int64(time.Hour), 10_000 })
@@ -82,13 +84,13 @@ func TestASkipRecordNeedsRoomToo(t *testing.T) {
 			}
 			return false
 		}
-		// one lap and a little, in the smallest entries
+		// Fill a little more than one lap of the log with entries of the smallest size.
 		for range s.nodes[1].cfg.LogBytes/align + unread {
 			fill(16)
 		}
 		s.run(200 * time.Microsecond)
 		s.holds[2] = true
-		for fill(464) { // eight times as long: the last does not end where the circle does
+		for fill(464) { // entries of eight times that size, so that the last one needs a skip record
 		}
 		s.holds[2] = false
 		s.run(200 * time.Microsecond)
@@ -98,8 +100,8 @@ func TestASkipRecordNeedsRoomToo(t *testing.T) {
 	}
 }
 
-// A learner is told that it is a voter when nothing is under way and all that was proposed lies in
-// its log.
+// The leader admits a learner only when no entry is in flight, and the learner's log has every
+// proposed entry.
 func TestALearnerIsAdmittedWhenAllIsDecided(t *testing.T) {
 	admitted := 0
 	for start := range 20 {
@@ -125,7 +127,7 @@ func TestALearnerIsAdmittedWhenAllIsDecided(t *testing.T) {
 			if turns == 10_000 {
 				t.Fatalf("3 is never admitted\n%s", s.statuses())
 			}
-			// something is nearly always under way
+			// Propose in every turn, so that an entry is almost always in flight.
 			_, _ = leader.Propose(fmt.Appendf(nil, "%d", turns))
 			s.turn()
 		}
@@ -135,8 +137,9 @@ func TestALearnerIsAdmittedWhenAllIsDecided(t *testing.T) {
 	}
 }
 
-// A peer's answer is long on its way, and it has let somebody else in since. The leader does not
-// write to it, which would end its leadership for nothing: it asks again.
+// A peer's grant arrives late, when the peer has already granted its log to another replica. The
+// leader must ask again. If it wrote to the peer, the denied WRITE would needlessly end its
+// leadership.
 func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	leader, owner := s.nodes[1], s.nodes[3]
@@ -145,7 +148,7 @@ func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	s.must("1 asks 3", time.Millisecond, func() bool {
 		return leader.byID[3].asked != 0 && load(owner.background, requestAt(1)) == leader.byID[3].asked
 	})
-	owner.Poll(s.net.Now()) // grants, and answers
+	owner.Poll(s.net.Now()) // replica 3 grants the request and answers
 	if owner.holder != 1 {
 		t.Fatalf("the log of 3 is held by %d", owner.holder)
 	}
@@ -163,9 +166,9 @@ func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	}
 }
 
-// The completion of an answer fails while the asker still holds the log, and the pair is not ready
-// again before another was let in. The answer had arrived: the old request is not served again,
-// whose owner would go on writing where it stopped.
+// A grant arrives, but its completion fails. Before the connection is ready again, the owner grants
+// its log to another replica. The owner must not serve the old request again, because the old
+// leader would continue to write where it had stopped.
 func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true
@@ -197,8 +200,9 @@ func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s.must("2 has it", 50*time.Millisecond, func() bool { return s.states[2].Index >= at.Index })
 }
 
-// One that gave its permission dies, unnoticed, before it is read, and without it there is no
-// majority yet. The attempt ends, and the next one has the permission of another.
+// A peer grants permission and then dies unnoticed, before the candidate has read it. Without that
+// peer the attempt has no majority. The attempt must end, so that the next one can use another
+// peer.
 func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 	s, _ := metered(t, 5, calmFabric(), nil)
 	s.crash(1)
@@ -213,15 +217,16 @@ func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 	if candidate.lead.phase != phaseAsk || !candidate.byID[3].reading && !candidate.look(candidate.byID[3]) {
 		t.Fatal("2 has gone on already")
 	}
-	s.net.CrashUnnoticed(3) // while its record is being read, as it is again and again
+	s.net.CrashUnnoticed(3) // replica 3 dies while a heartbeat READ of its record is in flight
 	s.nodes[3] = nil
 	s.net.HealAll()
 	s.step = 2000
 	s.must("another leads", 60*time.Millisecond, func() bool { return s.leads(2, 2) || s.leads(4, 2) || s.leads(5, 2) })
 }
 
-// A thread may lose its processor between a request and the end of its Poll. Who grants and then
-// READs that the asker does not try to lead would stand against it.
+// A candidate must publish its role before it asks for permission, because its thread may be
+// descheduled before the end of the Poll. Otherwise a peer could grant permission, READ that the
+// asker is no candidate, and become a candidate itself.
 func TestACandidateShowsItselfWhenItAsks(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	n := s.nodes[2]

@@ -9,35 +9,38 @@ import (
 	"exchange/rdmaio"
 )
 
-// A vote needs a seat, and the memory of everything that the member has acknowledged (admission). A
-// member without a seat gets the log like any other, and is otherwise left out:
+// A member has a seat if the list of members makes it a voter. To vote, it must also be admitted,
+// which means that it has every entry that it has acknowledged. A non-voter gets the log like any
+// other member, but differs as follows:
 //
-//  1. It is never admitted to a vote, so it never leads, and neither its log nor its disk counts.
+//  1. It is never admitted to vote. So it never leads, and neither its log nor its disk counts.
 //  2. The leader begins to write to it without a new proposal number, so no entry waits (attach).
-//  3. If it refuses a WRITE or fills the log, the leader drops it at once, and attaches it later.
-//  4. It grants its log to the member that a majority of the voters follows (followsVoters).
-//  5. It has no vote on when an entry is safe either: the leader tells it (SetReleased).
+//  3. If it denies a WRITE or fills the log, the leader drops it at once, and attaches it again
+//     later.
+//  4. It grants write permission to the member that a majority of the voters follows
+//     (followsVoters).
+//  5. It does not work out when an entry is safe. The leader sends it that index (SetReleased).
 //
-// Members show their seats in their records. Members with different seats neither lead nor follow
-// each other, because their majorities need not overlap, unless the log has changed the seats
-// (members.go). They may differ in the members without a seat.
+// Each member publishes its set of voters in its record. Members with different voters neither lead
+// nor follow each other, because their majorities need not overlap. This check ends once the log
+// has changed the voters (members.go). Members may have different lists of non-voters.
 
-// Seats is the set of members that may vote.
+// Seats is the set of voters, with one bit for each member id.
 type Seats uint16
 
-// With returns the set with one more member, whose id is 1 to rdmaio.MaxNodes.
+// With returns the set with the member added. The id must be from 1 to rdmaio.MaxNodes.
 func (s Seats) With(id int) Seats { return s | 1<<uint(id-1) }
 
-// Has tells whether the member has a seat.
+// Has reports whether the member is in the set.
 func (s Seats) Has(id int) bool { return s>>uint(id-1)&1 != 0 }
 
-// Count is the number of seats.
+// Count returns the number of voters in the set.
 func (s Seats) Count() int { return bits.OnesCount16(uint16(s)) }
 
-// Majority is the lowest number of seats that is more than half.
+// Majority returns the smallest number of voters that is more than half of the set.
 func (s Seats) Majority() int { return s.Count()/2 + 1 }
 
-// String lists the ids, like "1, 2, 3".
+// String returns the ids, such as "1, 2, 3".
 func (s Seats) String() string {
 	var ids []string
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
@@ -48,44 +51,49 @@ func (s Seats) String() string {
 	return strings.Join(ids, ", ")
 }
 
-// Seats returns the members that may vote.
+// Seats returns the current voters.
 func (n *Node) Seats() Seats { return n.seats }
 
 func (n *Node) seated(id rdmaio.NodeID) bool { return n.seats.Has(int(id)) }
 
-// votes tells whether this node has a seat and is admitted.
+// votes reports whether this node is a voter and is admitted.
 func (n *Node) votes() bool { return n.voter && n.seated(n.cfg.Local) }
 
-// counted tells whether a leader counts the peer's completions.
+// counted reports whether the leader counts the peer's completions towards a majority.
 func (n *Node) counted(p *peer) bool {
 	return p.state == confirmed && p.counts && (n.seated(p.id) || planted.Bug("non-voter counts"))
 }
 
-// toVote tells whether a leader takes the peer in as a voter: it has a seat, or is about to.
+// toVote reports whether the leader confirms the peer as a voter: the peer is a voter, or is about
+// to become one.
 func (n *Node) toVote(p *peer) bool { return n.seated(p.id) || p == n.lead.nominee }
 
-// hasNonVoters tells whether any member is without a seat.
+// hasNonVoters reports whether any member is a non-voter.
 func (n *Node) hasNonVoters() bool { return len(n.order) <= len(n.peers) }
 
-// seats returns the seats that a record shows; 0: it is of an earlier program.
+// seats returns the voters that the record publishes. It returns 0 for an older program, which does
+// not publish them.
 func (r *record) seats() Seats { return Seats(r.flags >> seatsShift) }
 
 func (r *record) version() uint64 { return uint64(uint32(r.flags >> versionShift)) }
 
-// earlierProgram tells whether the record is of a program that knows no changes of members.
+// earlierProgram reports whether the record is from an older program that does not support changes
+// of members.
 func (r *record) earlierProgram() bool { return r.counter != 0 && r.flags&flagChangeable == 0 }
 
-// otherSeats tells whether the peer is known to count other majorities. An earlier program counts
-// all its members, and does not show them.
+// otherSeats reports whether the peer is known to have other voters than this node. An older
+// program publishes no voters, and treats all its members as voters. After a change of members,
+// otherSeats is true only for programs that do not support such changes.
 func (n *Node) otherSeats(p *peer) bool {
 	if n.changed || p.fresh.version() > 0 {
 		return p.fresh.earlierProgram()
 	}
 	theirs := p.fresh.seats()
-	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) && !planted.Bug("seats not compared")
+	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) &&
+		!planted.Bug("seats not compared")
 }
 
-// refuseSeats says, once, that a member was started with other seats.
+// refuseSeats emits an event, once, if a member was started with other voters.
 func (n *Node) refuseSeats(p *peer) {
 	if p.refused {
 		return
@@ -100,8 +108,8 @@ func (n *Node) refuseSeats(p *peer) {
 	n.tell(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
 }
 
-// mayLead tells whether a request for our log may be served. A candidate compares the seats too,
-// unless it is an earlier program.
+// mayLead reports whether this node may grant the asker write permission: the two must agree on the
+// voters. A candidate checks that too, but an older program does not.
 func (n *Node) mayLead(asker *peer) bool {
 	if !n.hasNonVoters() && !n.changed {
 		return true
@@ -113,8 +121,9 @@ func (n *Node) mayLead(asker *peer) bool {
 	return !n.otherSeats(asker)
 }
 
-// followsVoters tells whether this node has no seat, and a majority of the voters has granted the
-// asker their logs. Then this node need not wait until it finds the old leader silent itself.
+// followsVoters reports whether this node is a non-voter, and a majority of the voters has granted
+// write permission to the asker. This node then need not wait for its own timeout of the old
+// leader.
 func (n *Node) followsVoters(asker *peer) bool {
 	if n.seated(n.cfg.Local) {
 		return false
@@ -130,15 +139,15 @@ func (n *Node) followsVoters(asker *peer) bool {
 	return granted >= n.majority
 }
 
-// attach starts writing to a member without a seat whose state is known.
+// attach makes a non-voter in state known a confirmed follower, without a new proposal number.
 //
-// A deposed leader may do so without harm. The member counts for nothing, and takes for decided
-// only what a commit offset says. The caller has checked that its log continues into ours, and
-// that its number does not fall.
+// A deposed leader can do this without harm. The non-voter counts towards no majority, and treats
+// entries as committed only up to a commit offset. The caller has checked that the non-voter's
+// committed entries match this log, and that its proposal number will not fall.
 func (n *Node) attach(p *peer) {
 	switch {
 	case !n.canTake(p, n.cfg.WindowBytes):
-		p.state = granted // look again
+		p.state = granted // READ its record again
 	case n.lead.unplaced:
 	case !n.writeNumber(p) || !n.bringUp(p):
 		p.state = granted
@@ -148,8 +157,8 @@ func (n *Node) attach(p *peer) {
 	}
 }
 
-// continues tells whether what the peer has decided is a beginning of what is decided here. A
-// member without a seat may have outlived a cluster that its voters have since begun anew.
+// continues reports whether the peer's committed entries are a prefix of this node's committed
+// entries. They may not be, if a non-voter kept running while the voters began a new cluster.
 func (n *Node) continues(p *peer) bool {
 	at, chain := p.decidedAt(), uint32(p.fresh.chain)
 	if at >= n.fuo.Offset {
@@ -159,7 +168,7 @@ func (n *Node) continues(p *peer) bool {
 	return h.offset == at && h.prevChain == chain
 }
 
-// shed drops the members without a seat that the next entry might have to wait for.
+// shed drops the non-voters that lag so far that the next entry might have to wait for them.
 func (n *Node) shed() {
 	for _, p := range n.peers {
 		if p.state == confirmed && !n.seated(p.id) && n.fillsLog(p) && !planted.Bug("non-voter pins the log") {
@@ -168,7 +177,8 @@ func (n *Node) shed() {
 	}
 }
 
-// denied handles the news that the peer has granted its log to another member.
+// denied handles a peer that has granted write permission to another member. If the peer is a
+// voter, this node steps down. A non-voter is only dropped.
 func (n *Node) denied(p *peer) {
 	if n.seated(p.id) || planted.Bug("non-voter deposes the leader") {
 		n.stepDown(fmt.Sprintf("replica %d granted write permission to another replica", p.id))
@@ -177,9 +187,9 @@ func (n *Node) denied(p *peer) {
 	}
 }
 
-// SetReleased says that the leader's application has made the entries up to the index as safe as it
-// promises to its clients. Members without a seat get the index from Released. On other nodes than
-// the leader it does nothing.
+// SetReleased notifies the leader that the entries up to the index meet the application's
+// durability policy. Non-voters then get the index from Released. SetReleased does nothing on other
+// nodes than the leader.
 func (n *Node) SetReleased(index uint64) {
 	if n.role == Leader && index > n.released {
 		n.released = index
@@ -187,15 +197,15 @@ func (n *Node) SetReleased(index uint64) {
 	}
 }
 
-// Released is the highest index that a leader has passed to SetReleased, as far as this member
-// without a seat knows. It never falls, and may be above the last entry that this node has.
+// Released returns the highest index that a leader has passed to SetReleased, as far as this
+// non-voter knows. The index never falls, and may be above the last entry that this node has.
 func (n *Node) Released() uint64 {
 	n.released = max(n.released, load(n.background, wordReleased))
 	return n.released
 }
 
-// tellReleased writes the index as tellDisks writes its words, and for the same reason a late WRITE
-// does no harm.
+// tellReleased writes the released index to the non-voters, and to a voter on probation. A late
+// WRITE does no harm, for the same reason as with the durable index (disks.go).
 func (n *Node) tellReleased() {
 	if !n.hasNonVoters() && !n.OnProbation(n.voters.Promoted) {
 		return

@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// withNonVoters starts members 1 and 2 without a seat, and the voters 3, 4 and 5. 3 leads.
+// withNonVoters starts the non-voters 1 and 2, and the voters 3, 4 and 5. Replica 3 leads.
 func withNonVoters(t *testing.T, copies int) *stage {
 	s := newStage(t, 5, calmFabric(), func(int) Config {
 		c := smallConfig()
@@ -28,7 +28,8 @@ func (s *stage) writes(leader, to int) bool {
 	return ok
 }
 
-// catchUp lets a member take the leader's state whenever it needs one, until it has all entries.
+// catchUp runs until a member has all entries, and installs the leader's state whenever the member
+// needs a snapshot.
 func (s *stage) catchUp(id, leader int) {
 	s.t.Helper()
 	s.must("it catches up", 20*time.Millisecond, func() bool {
@@ -94,7 +95,8 @@ func TestTheDiskOfANonVoterDoesNotCount(t *testing.T) {
 	s.must("1 knows", time.Millisecond, func() bool { return s.nodes[1].Durable() == at.Index && s.nodes[1].Released() == at.Index })
 }
 
-// The leader finds a refusal in a WRITE's completion, or when it is idle in the member's record.
+// A non-voter revokes the leader's permission, and the leader only drops it. A busy leader notices
+// that from a denied WRITE, and an idle leader from the non-voter's record.
 func TestANonVotersRefusalDeposesNobody(t *testing.T) {
 	for _, idle := range []bool{false, true} {
 		s := withNonVoters(t, 0)
@@ -111,7 +113,7 @@ func TestANonVotersRefusalDeposesNobody(t *testing.T) {
 	}
 }
 
-// Whatever happens to a member without a seat, the leader takes an entry in every turn.
+// Whatever happens to a non-voter, the leader accepts a new entry in every turn.
 func TestANonVoterDelaysNothing(t *testing.T) {
 	for name, fault := range map[string]func(s *stage, on bool){
 		"stalled":          func(s *stage, on bool) { s.asleep[1] = on },
@@ -148,7 +150,8 @@ func TestANonVoterDelaysNothing(t *testing.T) {
 	}
 }
 
-// At another site, a member of a busy cluster always lacks more than admissionLag.
+// A member at another site of a busy cluster always lacks more than admissionLag bytes. It must
+// still be admitted, and be able to become a voter.
 func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
 	const delay = 400_000
 	s := newStage(t, 4, calmFabric(), func(int) Config {
@@ -175,7 +178,7 @@ func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
 			return so()
 		})
 	}
-	s.starts[4]++ // it returns as a learner
+	s.starts[4]++ // make this start a restart, so that replica 4 is a learner
 	s.start(4)
 	if err := s.nodes[4].InstallSnapshot(leader.applied); err != nil {
 		t.Fatal(err)
@@ -193,7 +196,7 @@ func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
 	}
 }
 
-// A round trip to another site takes longer than a voter may be silent.
+// A handover succeeds even if a round trip to the other site is longer than the failure timeout.
 func TestAHandOverReachesAnotherSite(t *testing.T) {
 	const delay = 600_000
 	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
@@ -215,7 +218,7 @@ func TestAHandOverReachesAnotherSite(t *testing.T) {
 	}
 }
 
-// A member without a seat follows the voters to a new leader, although the old one seems to lead.
+// A non-voter follows the voters to a new leader, although the old leader still looks alive to it.
 func TestANonVoterFollowsTheVoters(t *testing.T) {
 	s := newStage(t, 4, calmFabric(), func(id int) Config {
 		c := smallConfig()
@@ -233,7 +236,8 @@ func TestANonVoterFollowsTheVoters(t *testing.T) {
 	s.must("2 writes to 4", 5*time.Millisecond, func() bool { return s.writes(2, 4) })
 }
 
-// 3 would make a majority for both 1 (of 1, 2, 3) and 4 (of 3, 4, 5) in turn.
+// The replicas disagree about who the voters are. Replica 3 could complete a majority both for
+// replica 1 (voters 1, 2, 3) and for replica 4 (voters 3, 4, 5). Two leaders must not result.
 func TestOtherSeatsGiveNoSecondMajority(t *testing.T) {
 	s := newStage(t, 5, calmFabric(), func(id int) Config {
 		c := smallConfig()
@@ -264,7 +268,8 @@ func TestOtherSeatsGiveNoSecondMajority(t *testing.T) {
 	}
 }
 
-// A member that has outlived its cluster is not written the entries of the next one.
+// A non-voter that remains from an earlier cluster has another log, so the leader must not write to
+// it.
 func TestANonVoterOfAnEarlierClusterIsNotAttached(t *testing.T) {
 	s := withNonVoters(t, 0)
 	s.propose(3, "one")

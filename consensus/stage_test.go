@@ -11,14 +11,13 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// stage is a cluster in virtual time. After every turn it checks what must hold whatever happens
-// (consensus.md's invariants, stated at check), and it writes down a line for each thing that
-// happened:
+// stage is a test cluster that runs in virtual time. After every Poll it checks the invariants (see
+// check), and it writes a line to a transcript for each event:
 //
 //	   time   1   2   3
 //	0.104ms  [L]  f   f   1 leads …
 //
-// The columns show what every replica was at that moment, the brackets who did it.
+// The columns show each replica's role at that moment. The brackets mark the replica that acted.
 type stage struct {
 	t      *testing.T
 	net    *sim.Network
@@ -27,31 +26,33 @@ type stage struct {
 	config func(id int) Config
 	wrap   func(id int, p rdmaio.Provider) rdmaio.Provider
 
-	nodes  []*Node // by id; nil: dead
-	last   []*Node // the same, and of the dead the last
+	nodes  []*Node // indexed by id; nil for a dead replica
+	last   []*Node // like nodes, but keeps the last node of a dead replica
 	starts []uint64
 	asleep []bool
-	holds  []bool // the application takes nothing
+	holds  []bool // the replica's application applies no entries
 	states []Position
 	seen   []watched
 
-	values  map[uint64]string // by index, as given to any application
+	values  map[uint64]string // payloads by index, as any application got them
 	chains  map[uint64]uint32
-	decided map[uint64]uint32 // chain by index, as any node took it for decided
+	decided map[uint64]uint32 // chains by index, as any node had them at its FUO
 
 	lines  []string
-	silent bool // write down no entries
+	silent bool // applied entries are left out of the transcript
 }
 
-// watched is what must never fall at a node.
+// watched has the values of a node that must never fall.
 type watched struct{ fuo, minProposal uint64 }
 
-// calmFabric has short and even latencies, tells of deaths soon and tears nothing.
+// calmFabric configures a network with short latencies, which reports deaths quickly and tears no
+// WRITE.
 func calmFabric() sim.Config {
 	return sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000, LateWrites: true}
 }
 
-// smallConfig has a small log and fast heartbeats: 15 silent READs are 0.75 ms.
+// smallConfig returns a configuration with a small log and fast heartbeats. A hanging replica
+// counts as failed after about 0.7 ms.
 func smallConfig() Config {
 	return Config{
 		LogBytes: 1 << 14, MaxPayload: 512, WindowBytes: 4096, HeartbeatInterval: 50_000, CommitPush: 10_000, MaxLogPin: 3_000_000,
@@ -75,7 +76,7 @@ func (s *stage) startAll() {
 	}
 }
 
-// start starts a replica: for the first time with an empty log, later as a learner.
+// start starts a replica. The first start has an empty log, and each later start is a learner.
 func (s *stage) start(id int) {
 	s.t.Helper()
 	s.starts[id]++
@@ -99,8 +100,8 @@ func (s *stage) crash(id int) {
 	s.nodes[id] = nil
 }
 
-// turn polls everyone who runs, lets the applications take what is decided, and lets a little time
-// go by.
+// turn polls every running replica, lets its application apply the committed entries, and advances
+// the time by one step.
 func (s *stage) turn() {
 	s.t.Helper()
 	for id := 1; id <= s.size; id++ {
@@ -116,7 +117,7 @@ func (s *stage) turn() {
 	s.net.RunUntil(s.net.Now() + s.step)
 }
 
-// until takes turns until it is so; false: it was not within the time.
+// until runs turns until the condition is true. It returns false if that takes longer than limit.
 func (s *stage) until(limit time.Duration, so func() bool) bool {
 	s.t.Helper()
 	for end := s.net.Now() + int64(limit); !so(); s.turn() {
@@ -127,7 +128,7 @@ func (s *stage) until(limit time.Duration, so func() bool) bool {
 	return true
 }
 
-// must is until, and fails the test.
+// must is like until, but fails the test if the condition does not become true.
 func (s *stage) must(what string, limit time.Duration, so func() bool) {
 	s.t.Helper()
 	if !s.until(limit, so) {
@@ -145,13 +146,14 @@ func (s *stage) run(d time.Duration) {
 	}
 }
 
-// leads tells whether the replica leads with so many confirmed followers.
+// leads reports whether the replica is the leader and has exactly that many confirmed voters.
 func (s *stage) leads(id, followers int) bool {
 	n := s.nodes[id]
 	return n != nil && n.Leading() && len(n.Status().Confirmed) == followers
 }
 
-// take hands decided entries to the application.
+// take applies the replica's committed entries, and checks that they match those of the other
+// replicas.
 func (s *stage) take(id int) {
 	s.t.Helper()
 	first, count := uint64(0), 0
@@ -193,7 +195,7 @@ func brief(text string) string {
 	return text
 }
 
-// observe writes down what the node tells.
+// observe writes the node's events to the transcript.
 func (s *stage) observe(id int) {
 	for _, e := range s.nodes[id].AppendEvents(nil) {
 		s.say(id, "%s", s.line(id, e))
@@ -220,16 +222,17 @@ func (s *stage) line(id int, e Event) string {
 	return text
 }
 
-// number shows a proposal number as round.proposer.
+// number formats a proposal number as round.proposer.
 func number(p uint64) string { return fmt.Sprintf("%d.%d", p>>8, p&0xff) }
 
-// check fails the test if something does not hold that always must.
+// check fails the test if the replica violates one of these invariants:
 //
-//  1. At most one replica may write a log, and it is the one that the owner says; a log that its
-//     owner leads with, nobody else.
-//  2. What anyone ever took for decided stays so and is the same everywhere: chains are equal at
-//     equal index.
-//  3. applied <= handed <= FUO, the FUO never falls, and no proposal number in a log does.
+//  1. Only the replica that the owner names as the holder may write a log. A leader or candidate
+//     holds its own log.
+//  2. A committed entry never changes, and is the same on all replicas: equal indexes have equal
+//     chains.
+//  3. applied <= handed <= FUO. Neither the FUO nor the proposal number in the log's header ever
+//     falls.
 func (s *stage) check(id int) {
 	s.t.Helper()
 	n := s.nodes[id]
@@ -255,7 +258,7 @@ func (s *stage) check(id int) {
 	s.seen[id] = w
 }
 
-// say writes a line down: id is who did it, 0 the story itself.
+// say adds a line to the transcript. id is the replica that acted, or 0 for an action of the test.
 func (s *stage) say(id int, format string, args ...any) {
 	var b strings.Builder
 	now := s.net.Now()
@@ -275,7 +278,8 @@ func (s *stage) say(id int, format string, args ...any) {
 	s.lines = append(s.lines, b.String())
 }
 
-// letter shows what a replica is: dead, asleep, or its role.
+// letter returns the transcript's letter for a replica: x if it is dead, z if it is paused, and
+// otherwise its role.
 func (s *stage) letter(id int) byte {
 	switch {
 	case s.nodes[id] == nil:
@@ -286,7 +290,7 @@ func (s *stage) letter(id int) byte {
 	return "flCL"[s.nodes[id].role]
 }
 
-// told gives what was written down since the last call.
+// told returns the transcript since the last call.
 func (s *stage) told() string {
 	out := strings.Join(s.lines, "\n")
 	s.lines = s.lines[:0]
@@ -296,7 +300,7 @@ func (s *stage) told() string {
 	return out
 }
 
-// statuses is a line for each replica.
+// statuses returns one line with the status of each replica.
 func (s *stage) statuses() string {
 	var b strings.Builder
 	for id := 1; id <= s.size; id++ {
@@ -323,8 +327,8 @@ func (s *stage) statuses() string {
 	return b.String()
 }
 
-// entries is a line for each complete entry in a replica's log, from its first or, once it has
-// wrapped, from the first not yet applied.
+// entries returns one line for each complete entry in a replica's log. If the log may have wrapped
+// around, or began at a snapshot, the list begins at the first entry that is not applied.
 func (s *stage) entries(id int) string {
 	var b strings.Builder
 	n := s.last[id]
@@ -358,5 +362,5 @@ func (s *stage) entries(id int) string {
 	return b.String()
 }
 
-// cut parts two replicas from each other.
+// cut partitions two replicas from each other.
 func (s *stage) cut(a, b int) { s.net.Partition(rdmaio.NodeID(a), rdmaio.NodeID(b)) }

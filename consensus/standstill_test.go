@@ -14,7 +14,7 @@ type rig struct {
 	net    *sim.Network
 	nodes  map[int]*Node
 	asleep map[int]bool
-	hold   map[int]bool // does not take entries
+	hold   map[int]bool // the replica's application applies no entries
 	step   int64
 	ev     bool
 	last   map[int]Position
@@ -78,21 +78,22 @@ func (r *rig) crash(id int) {
 
 var calm = sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000, LateWrites: true}
 
-// A follower that stood still while many windows were decided into its memory grants before it has
-// looked at it. Whoever it lets in must find all of that.
+// A follower is paused while many windows of entries are committed into its memory. When it wakes
+// up, a request for permission is already waiting. The new leader must still find all those
+// entries.
 func TestDecidedEntriesSurviveAStandstill(t *testing.T) {
 	if decided, found := standstill(t); found < decided {
 		t.Errorf("%d entries were decided and applied by the dead leader; who leads now would put the next one at %d", decided, found+1)
 	}
 }
 
-// standstill is how many entries had been decided, and where the next leader found the end of the
-// log.
+// standstill runs that scenario. It returns the number of committed entries, and the index at which
+// the next leader found the end of the log.
 func standstill(t *testing.T) (decided, found uint64) {
-	// entries alone tell what is decided
+	// CommitPush is so long that only entries carry the commit offset.
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes, c.CommitPush = 4<<20, 1<<40 })
 	r.until("lead", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 2 })
-	r.asleep[2] = true // so that it does not ask for the log while it is cut off
+	r.asleep[2] = true // pause replica 2, so that it does not try to lead while it is cut off
 	r.net.Partition(1, 2)
 	for k := 0; k < 8000 && len(r.nodes[1].Status().Confirmed) == 2; k++ {
 		if k%50 == 0 {
@@ -105,8 +106,8 @@ func standstill(t *testing.T) (decided, found uint64) {
 	}
 	r.asleep[3] = true
 	r.ev = testing.Verbose()
-	// In two turns or three between its grant and the READ of its record a follower looks at as
-	// many times entriesPerPoll.
+	// A follower gets two or three Polls between its grant and the READ of its record, and scans
+	// entriesPerPoll entries in each. The test needs many more entries than that.
 	const entries = 10 * entriesPerPoll
 	for k, turns := 0, 0; k < entries; turns++ {
 		if turns > 200000 {
@@ -120,7 +121,7 @@ func standstill(t *testing.T) (decided, found uint64) {
 	}
 	r.until("decided", 5000, func() bool { return r.last[1].Offset == r.nodes[1].lead.end.Offset })
 	decided = r.last[1].Index
-	r.net.Heal(1, 2) // so that it is told of the death at once, while 3 still counts as alive
+	r.net.Heal(1, 2) // so that 2 learns of the crash at once, while it still counts 3 as alive
 	r.crash(1)
 	r.asleep[2] = false
 	if !r.until("2 asks", 200, func() bool { return r.nodes[2].role == Candidate && r.nodes[2].byID[3].asked != 0 }) {
@@ -141,8 +142,9 @@ func standstill(t *testing.T) (decided, found uint64) {
 	return decided, 0
 }
 
-// Of five, 1 decides an entry at 1, 2 and 3 and dies. 2 leads, writes it again under its own
-// number, and dies while that is half placed at 3.
+// In a cluster of five, replica 1 commits an entry at replicas 1, 2 and 3, and dies. Replica 2
+// leads, writes the entry again under its own proposal number, and dies while that WRITE is half
+// done at replica 3. The entry must survive.
 func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
 	lost, tried, seeds := 0, 0, testnet.Share(400)
 	for seed := uint64(1); seed <= uint64(seeds); seed++ {

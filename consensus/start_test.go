@@ -8,11 +8,12 @@ import (
 	"exchange/testnet"
 )
 
-// begun is where the logs of these tests begin: not at the start of a circle.
+// begun is the position at which the logs of these tests begin. It is deliberately not at the start
+// of the ring buffer.
 var begun = Position{Index: 1000, Offset: 777 * align, Chain: 4711}
 
-// A cluster whose members all have a state continues behind it. A learner whose own state is older
-// than the others' log needs another one; one whose state is in that log gets the rest from there.
+// A cluster whose members all begin with a state continues the log after that state. A learner gets
+// the later entries from the leader's log if that still has them. Otherwise it needs a newer state.
 func TestALogBeginsAtAState(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.Start, c.CommitPush = begun, 10_000 })
 	if at := s.propose(1, "first"); at.Index != begun.Index+1 {
@@ -22,7 +23,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 	s.crash(3)
 	s.propose(1, "second")
 	s.run(100 * time.Microsecond)
-	s.start(3) // as a learner that has the state at begun
+	s.start(3) // replica 3 restarts as a learner with the state at begun
 	s.must("3 is a voter", 5*time.Millisecond, func() bool { return s.nodes[3].voter })
 	if s.states[3].Index != begun.Index+2 {
 		t.Errorf("replica 3 is at %+v", s.states[3])
@@ -30,7 +31,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 	s.crash(1)
 	s.must("2 leads", 20*time.Millisecond, func() bool { return s.leads(2, 1) && !s.nodes[2].lead.draining })
 	s.silent = true
-	for range 2 * s.nodes[2].cfg.LogBytes / 512 { // some laps
+	for range 2 * s.nodes[2].cfg.LogBytes / 512 { // about two laps of the log
 		for {
 			if _, err := s.nodes[2].Propose([]byte(strings.Repeat("x", 500))); err == nil {
 				break
@@ -46,7 +47,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 	s.must("1 is told to take a state", 5*time.Millisecond, func() bool { return s.nodes[1].empty })
 }
 
-// Whatever happens to the leaders, a log that begins at a state is like any other.
+// A log that begins at a state survives random faults like any other log.
 func TestRandomFromAState(t *testing.T) {
 	for seed := uint64(1); seed <= testnet.Share(uint64(8)); seed++ {
 		w := emptyWorld(t, 2000+seed, 3+2*int(seed%2), 0)

@@ -19,27 +19,28 @@ const (
 	PeerDied
 	PeerSilent
 	SnapshotNeeded
-	// Peer was granted permission to write our log; Reason is why the leader changed, as this node
-	// sees it
+	// WriterChanged means that Peer was granted write permission for this node's log. Reason says
+	// why the leader changed, as this node sees it.
 	WriterChanged
 	MajorityLost
 	MajorityFound
-	Stopped         // see Err
-	HandOverGivenUp // to Peer: this node is still the leader
-	LayoutRefused   // Peer was started with another LogBytes or WindowBytes, or other seats
+	Stopped         // an invariant is violated: see Err
+	HandOverGivenUp // the handover to Peer has failed, and this node is still the leader
+	LayoutRefused   // Peer was started with another LogBytes or WindowBytes, or other voters
 	LeaderStalled   // a majority of the voters suspects Peer: see Config.SuspectAfter
-	FalseAlarm      // Peer was suspected, and continued before it counted as silent
+	FalseAlarm      // Peer was suspected, but continued before it counted as failed
 )
 
 func (k EventKind) String() string {
 	return [...]string{
-		"role", "follower confirmed", "follower dropped", "follower needs a state", "learner admitted", "replica died", "replica is silent",
+		"role", "follower confirmed", "follower dropped", "follower needs a state", "learner admitted",
+		"replica died", "replica is silent",
 		"state needed", "granted write permission to", "quorum lost", "quorum reached", "stopped",
 		"cancelled the hand-over to", "refused replica", "stalled leader", "false alarm about replica",
 	}[k]
 }
 
-// Event is one change that is worth a log line.
+// Event is a change in the node's state that the application should log.
 type Event struct {
 	Kind   EventKind
 	Peer   rdmaio.NodeID
@@ -47,7 +48,7 @@ type Event struct {
 	Reason string
 }
 
-// maxEvents bounds the events that wait for AppendEvents; older ones are dropped.
+// maxEvents limits the events that wait for AppendEvents. Beyond that, the oldest are dropped.
 const maxEvents = 256
 
 func (n *Node) tell(e Event) {
@@ -67,31 +68,49 @@ func (n *Node) AppendEvents(dst []Event) []Event {
 	return dst
 }
 
-// Counters count what happened to a node.
-type Counters struct{ Elections, StepDowns, Prepares, Adopted, Granted, NotFenced, Denied, Dropped, Admitted, HandedOver uint64 }
+// Counters counts a node's actions and failures since its start.
+type Counters struct {
+	Elections  uint64 // attempts to lead that this node has begun
+	StepDowns  uint64 // times that it has stopped being the leader
+	Prepares   uint64 // prepare phases, as a candidate or for a follower that joined
+	Adopted    uint64 // uncommitted entries that it has proposed again as a new leader
+	Granted    uint64 // requests for write permission that it has granted
+	NotFenced  uint64 // failures to revoke a write permission
+	Denied     uint64 // operations on a peer's log that failed for lack of permission
+	Dropped    uint64 // followers that it has dropped
+	Admitted   uint64 // members that it has admitted to vote
+	HandedOver uint64 // times that it has handed over to a successor
+}
 
-// PeerStatus is what a node knows about another member.
+// PeerStatus describes another member, as this node sees it.
 type PeerStatus struct {
 	ID    rdmaio.NodeID
 	Alive bool
-	Score int // 0 to 15, see Config
+	Score int // the heartbeat score, from 0 to 15
 	Voter bool
-	// State is the progress of this follower towards "confirmed", as its leader sees it: "unknown",
-	// "asked", "granted", "reading", "known", "confirmed", "learning" (confirmed, but it does not
-	// count yet) or "needs a state".
+	// State is the follower's progress towards being confirmed, as its leader sees it. It is
+	// "unknown", "asked", "granted", "reading", "known", "confirmed", "needs a state", or
+	// "learning" for a voter that is confirmed but does not count yet.
 	State string
-	// Lag is how many bytes of the log it lacks: of a confirmed follower the proposed bytes without
-	// a completion, of others the bytes that only this node knows to be decided. Unread are the
-	// decided bytes that its application has not taken.
+	// Lag is the number of log bytes that the peer lacks. For a confirmed follower, these are the
+	// proposed bytes whose WRITE has not completed. For another peer, they are the bytes that this
+	// node knows to be committed and the peer does not. Unread is the number of committed bytes
+	// that the peer's application has not applied.
 	Lag, Unread uint64
-	Version     uint64 // its Voters.Version
-	// Heard: a heartbeat of it was read. Until then Alive is only assumed.
+	Version     uint64 // the peer's Voters.Version
+	// Heard is true once this node has read the peer's heartbeat counter. Until then, Alive is only
+	// an assumption.
 	Heard bool
 }
 
 func (n *Node) peerStatus(p *peer) PeerStatus {
-	s := PeerStatus{ID: p.id, Alive: p.alive, Score: p.score, Voter: p.fresh.flags&flagVoter != 0 && n.seated(p.id), Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo)}
-	s.Version, s.Heard = p.fresh.version(), p.fresh.counter != 0
+	s := PeerStatus{
+		ID: p.id, Alive: p.alive, Score: p.score,
+		Voter:  p.fresh.flags&flagVoter != 0 && n.seated(p.id),
+		Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo),
+	}
+	s.Version = p.fresh.version()
+	s.Heard = p.fresh.counter != 0
 	s.State = [...]string{"unknown", "granted", "reading", "known", "confirmed", "needs a state"}[p.state]
 	s.Lag = n.fuo.Offset - min(p.fresh.fuo, n.fuo.Offset)
 	switch {
@@ -109,35 +128,40 @@ func (n *Node) peerStatus(p *peer) PeerStatus {
 // Status describes a node.
 type Status struct {
 	Role   Role
-	Leader rdmaio.NodeID // as far as known; 0: none
+	Leader rdmaio.NodeID // the leader as far as this node knows, or 0
 	Voter  bool
-	// Epoch is the highest proposal number seen in our log.
+	// Epoch is the proposal number in this log's header. The manual calls it the term.
 	Epoch uint64
-	// Reason explains the role: why a leader or candidate stood for leader, why a follower granted
-	// write permission to the leader, or why it stopped leading. Without a quorum it begins with
-	// that: nothing is decided until enough voters are reachable again.
+	// Reason explains the role: why a leader or candidate began its attempt, why a follower granted
+	// write permission, or why the node stopped leading. It begins with "no quorum" while too few
+	// voters are reachable to commit anything.
 	Reason    string
 	Majority  bool // as far as this node can see, a majority of the voters is alive
 	Confirmed []rdmaio.NodeID
-	Successor rdmaio.NodeID // the member that a leader is handing over to; 0: none
+	Successor rdmaio.NodeID // the member that this leader is handing over to, or 0
 	Peers     []PeerStatus
-	// FUO and Applied are positions in the log, End the end of what a leader has proposed.
+	// FUO is the end of the committed entries, and Applied the end of the applied entries. End is
+	// the offset after the last entry that a leader has proposed, and the FUO's offset on other
+	// nodes.
 	FUO, Applied Position
 	End          uint64
 	Counters     Counters
 	Changes      Changes
-	// Patience is how long a replica may stand still before this node regards it as failed.
+	// Patience is the failure timeout: how long a replica may make no progress before this node
+	// regards it as failed.
 	Patience time.Duration
-	// SuspectAfter is the same for the leader: Config.SuspectAfter as adapted, at most Patience.
+	// SuspectAfter is how long the leader may make no progress before this node wants to replace
+	// it. It is Config.SuspectAfter, adapted to delays and false alarms, and at most Patience.
 	SuspectAfter time.Duration
-	// FalseAlarms counts the suspected leaders that continued within Patience.
+	// FalseAlarms counts how often a suspected leader continued within Patience.
 	FalseAlarms uint64
 }
 
-// Status returns a copy; it allocates.
+// Status returns a copy of the node's status. It allocates.
 func (n *Node) Status() Status {
 	s := Status{
-		Role: n.role, Voter: n.votes(), Epoch: load(n.log.region, wordMinProposal), Reason: n.reason, FUO: n.fuo, Applied: n.applied,
+		Role: n.role, Voter: n.votes(), Epoch: load(n.log.region, wordMinProposal), Reason: n.reason,
+		FUO: n.fuo, Applied: n.applied,
 		End: n.fuo.Offset, Counters: n.stats, Changes: n.countedChanges(),
 		Patience: time.Duration(n.silentAfter()), SuspectAfter: n.leaderTimeout(), FalseAlarms: n.watch.falseAlarms,
 	}
@@ -164,26 +188,27 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// CaughtUp tells whether this node is the leader and its application has taken an entry that was
-// proposed in this leadership. Then it has also taken everything that earlier leaders decided, and
-// may answer clients. An entry counts as taken at the next call of Next. A new leader has to
-// propose an entry: without one, CaughtUp stays false.
+// CaughtUp reports whether this node is the leader, and its application has applied an entry that
+// was proposed in this leadership. The application has then also applied everything that earlier
+// leaders committed, and may answer clients. An entry counts as applied at the next call of Next. A
+// new leader must propose an entry, or CaughtUp stays false.
 func (n *Node) CaughtUp() bool { return n.role == Leader && n.applied.Index > n.lead.before }
 
-// Standing tells whether this node is a candidate.
+// Standing reports whether this node is a candidate.
 func (n *Node) Standing() bool { return n.role == Candidate }
 
-// Leading tells whether this node is the leader.
+// Leading reports whether this node is the leader.
 func (n *Node) Leading() bool { return n.role == Leader }
 
-// Begun tells whether this node's log has, or ever had, an entry, decided or not. A node without
-// one knows nothing that a majority may have decided.
+// Begun reports whether this node's log has ever had an entry, committed or not. It is always true
+// for a node that was started as a learner. If it is false, the node knows nothing that a majority
+// may have committed.
 func (n *Node) Begun() bool {
 	return n.cfg.Learner || n.scan.Offset > 0 || n.fuo.Offset > 0 || n.lead.end.Offset > 0
 }
 
-// Seen is the latest incarnation of the member that this node has met, also if that is dead; 0:
-// none.
+// Seen returns the latest incarnation of the member that this node has seen, even if that
+// incarnation has died. It returns 0 if the node has seen none.
 func (n *Node) Seen(id rdmaio.NodeID) uint64 {
 	if p := n.byID[id]; p != nil {
 		return max(p.seen, p.log.PeerIncarnation())

@@ -11,33 +11,38 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// The stories in testdata are told in these words. What a word does not know, it refuses.
+// story runs a golden test from testdata. A story has these commands, and each command refuses
+// arguments that it does not know:
 //
-//	cluster n=3 [led] [torn] [log=16384] [window=4096] [payload=512] [pin=3ms] [push=10us] [layout-of=2] [disks=2]
-//	                         N replicas on a calm fabric; led: replica 1 leads them already; torn: every write becomes visible in two halves;
-//	                         layout-of: that one has another log size; disks: so many must have an entry for it to be durable
-//	run 10ms                 let time go by
+//	cluster n=3 [led] [torn] [log=16384] [window=4096] [payload=512] [pin=3ms] [push=10us]
+//	        [layout-of=2] [disks=2]
+//	                         starts n replicas. With led, replica 1 already leads. With torn,
+//	                         every WRITE becomes visible in two halves. layout-of gives one
+//	                         replica another log size. disks sets Config.DiskCopies
+//	run 10ms                 advances the time
 //	until leader=1 | followers=1:2 | applied=2:5 | voter=3 | waiting=2 | behind=3 [within=20ms]
-//	                         let time go by until it is so; the story fails if it does not become so
-//	propose 1                the lines that follow are payloads, one each
+//	                         advances the time until the condition is true, or fails
+//	propose 1                proposes each of the following lines as a payload
 //	load 1 count=100 [size=100]
-//	                         propose so many as fast as the log takes them, and say only who applied how many
-//	crash 1 [unnoticed]      the process ends; unnoticed: nobody is told
-//	restart 1                it starts again, without its memory, as a learner
-//	state 1 from=2           it takes the state of another replica's application
-//	pause 1 | wake 1         SIGSTOP and SIGCONT: a paused process does nothing, its memory still takes writes
-//	hold 1 | take 1          its application stops taking entries, and goes on
-//	cut 1 2 | cut 1->2 | heal  links, both ways, one way, all
-//	delay 1->2 1ms           what goes from one to the other takes so much longer
-//	unfence 1 2 | fence 1 2  1 cannot be sure that writes of 2 have stopped
-//	handover 1 [to=2]        a leader is asked to hand over
-//	tear 1->2                let time go by, polling nobody, until half of a write of 1 lies in the log of 2
-//	sync 1                   its disk has all that its application has taken
-//	disks                    what each knows of all disks, and what is durable
-//	status | log 2 | reasons what they say of themselves; what lies in a log, dead or alive; the last reason of each
-//	everywhere TEXT          fails unless all that live have applied it
-//	nowhere TEXT             fails if anyone ever applied it
-//	leaders ID …             fails unless exactly these lead, of those that are awake
+//	                         proposes entries as fast as possible, and prints only totals
+//	crash 1 [unnoticed]      ends the process. With unnoticed, the peers are not notified
+//	restart 1                starts the replica again without its memory, as a learner
+//	state 1 from=2           installs the state of another replica's application
+//	pause 1 | wake 1         act like SIGSTOP and SIGCONT. A paused replica still gets WRITEs
+//	hold 1 | take 1          make the application stop and continue applying entries
+//	cut 1 2 | cut 1->2       cuts a link in both directions, or in one
+//	heal | heal 1 2          repairs all links, or one
+//	delay 1->2 1ms           adds latency in one direction
+//	unfence 1 2 | fence 1 2  make replica 1 unable, or able again, to stop the WRITEs of 2
+//	handover 1 [to=2]        asks the leader to hand over
+//	tear 1->2                advances the time without polls, until half a WRITE has arrived
+//	sync 1                   marks all applied entries as stored on the replica's disk
+//	disks                    prints the stored and durable indexes that each replica knows
+//	status | reasons         print each replica's status, or only the reason for its role
+//	log 2                    prints the entries in a log, even of a dead replica
+//	everywhere TEXT          fails unless all live replicas have applied the payload
+//	nowhere TEXT             fails if any replica has ever applied the payload
+//	leaders ID …             fails unless exactly these of the unpaused replicas lead
 type story struct {
 	*stage
 	d *datadriven.TestData
@@ -89,7 +94,8 @@ func sortedKeys(m map[string]func()) []string {
 	return k
 }
 
-// args checks that there are so many words behind the command and only these settings.
+// args returns the command's plain arguments. It fails unless their number is words, which may be
+// -1 for any number. It also fails if the command has other key=value arguments than settings.
 func (s *story) args(words int, settings ...string) []string {
 	s.t.Helper()
 	var plain []string
@@ -131,7 +137,7 @@ func (s *story) time(text string) time.Duration {
 	return v
 }
 
-// replica reads the id of one that runs.
+// replica parses the id of a replica, and fails unless that replica is running.
 func (s *story) replica(text string) int {
 	s.t.Helper()
 	id := s.number(text)

@@ -121,7 +121,7 @@ func (s *story) hold() {
 	s.say(0, "-- the application of %d %s", id, map[bool]string{true: "takes nothing", false: "goes on"}[s.holds[id]])
 }
 
-// link reads "1->2".
+// link parses a link such as "1->2".
 func (s *story) link(text string) (from, to rdmaio.NodeID) {
 	a, b, ok := strings.Cut(text, "->")
 	if !ok {
@@ -169,7 +169,8 @@ func (s *story) unfence() {
 	s.say(0, "-- %d %s stop the writes of %d", owner, map[bool]string{true: "cannot", false: "can again"}[s.d.Cmd == "unfence"], writer)
 }
 
-// tear goes on, event by event, to where a write of one lies half in the log of the other.
+// tear advances the network one event at a time, until half of a WRITE has reached the target's
+// log.
 func (s *story) tear() {
 	from, to := s.link(s.args(1)[0])
 	writer, owner := s.nodes[from], s.nodes[to]

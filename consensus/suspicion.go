@@ -9,57 +9,62 @@ import (
 	"exchange/rdmaio"
 )
 
-// With Config.SuspectAfter, a leader that stalls is replaced long before it counts as silent
-// (timeout.go). Nothing here is needed for safety: permissions fence the old leader.
+// With Config.SuspectAfter, a leader that stalls is replaced long before the failure timeout
+// (timeout.go). Safety does not depend on this file, because write permissions fence the old
+// leader.
 //
-//  1. Each voter watches the holder of its log, if that has the setting too: otherwise a change may
-//     cost its clients much. A new entry, or a counter that moved, is a sign of life. The voter's
-//     own pauses do not count as the leader's silence.
-//  2. After the timeout without a sign of life the voter suspects the leader, and shows that in its
-//     record. It does nothing else: a single candidate would depose a healthy leader.
-//  3. A member that sees a majority of the voters suspect the leader regards it as stalled. The
-//     election (election.go) then passes over it. An older program shows no suspicion and reads
-//     none, so it only delays this step.
-//  4. If the leader continues before it counts as silent, the alarm was false, and the timeout
-//     doubles. It halves again after each backoffDecay.
+//  1. Each voter watches the leader, if the leader has the setting too. Without the setting, a
+//     change of leader may be costly for the leader's clients. A new entry or a changed heartbeat
+//     counter is a sign of life. The voter's own pauses do not count as the leader's silence.
+//  2. After the suspicion timeout without a sign of life, the voter suspects the leader, and
+//     publishes that in its record. It does nothing else, because a single candidate could depose a
+//     healthy leader.
+//  3. A member that sees a majority of the voters suspect the leader regards the leader as stalled.
+//     The election (election.go) then skips it. An older program neither publishes nor reads
+//     suspicions, so it only delays this step.
+//  4. If the leader continues before the failure timeout, the alarm was false, and the suspicion
+//     timeout doubles. It halves again after each backoffDecay.
 //
-// The timeout also stays well above the recent delays of this node and of the leader. If it reaches
-// the time after which a replica counts as silent, only that rule applies.
+// The suspicion timeout also stays well above the recent delays of this node and of the leader. If
+// it reaches the normal failure timeout, only the failure timeout applies.
 
 const (
-	// looksPerTimeout is how often a voter READs an idle leader's counter within SuspectAfter, and
-	// how often every node has to be polled.
+	// looksPerTimeout is how often a voter READs an idle leader's counter within SuspectAfter.
+	// Every node must be polled at least that often.
 	looksPerTimeout = 5
-	// suspiciousNap is the longest sleep of a voter that waits for the suspicion of others, ns.
+	// suspiciousNap is the longest sleep of a voter that suspects the leader and waits for the
+	// other voters to agree, in ns.
 	suspiciousNap = int64(50 * time.Microsecond)
-	// The timeout is at least stallFactor times the second longest delay of the last one or two
-	// stallWindows (ns).
+	// The suspicion timeout is at least stallFactor times the second longest recent delay. A delay
+	// is remembered for one to two stallWindows, which is in ns.
 	stallFactor = 4
 	stallWindow = int64(time.Second)
-	// changeTakes is how long after an event of the node its work may still delay the members, ns.
+	// changeTakes is how long delays are ignored after an Event, in ns. The work for the event,
+	// such as moving a permission, may delay the members for that long.
 	changeTakes = int64(3 * time.Millisecond)
-	// backoffDecay also bounds the false alarms: in the long run there is at most one in that time.
+	// backoffDecay is the time after which one doubling of the timeout is undone, in ns. In the
+	// long run there is at most one false alarm in that time.
 	backoffDecay = int64(10 * time.Second)
-	// stalledIntervals is for how many heartbeats a stalled leader is passed over even if it
-	// continues: an election that has begun ends sooner than one that is given up.
+	// stalledIntervals is the number of heartbeats for which the election skips a stalled leader,
+	// even if that leader continues. Finishing an election is faster than abandoning it.
 	stalledIntervals = 3
 )
 
-// suspicion is what a node keeps to detect a stalled leader. Times are in ns.
+// suspicion is a node's state for detecting a stalled leader. Times are in ns.
 type suspicion struct {
-	leader   *peer  // the one that is watched; nil: none
-	scanned  uint64 // where the entries in our log ended at the last Poll
+	leader   *peer  // the leader that is watched, or nil
+	scanned  uint64 // the offset of Node.scan at the last Poll, to detect new entries
 	signAt   int64  // when the leader's last sign of life was seen
-	silence  int64  // the time since then, without our own pauses
-	timeout  int64  // in force at the last Poll
+	silence  int64  // the time since signAt, without this node's own pauses
+	timeout  int64  // the suspicion timeout at the last Poll
 	polledAt int64
 	lookAt   int64 // when the next READ is due
-	suspect  *peer // shown in our record; nil: none
+	suspect  *peer // the leader that this node publishes as suspected, or nil
 
 	delays      delays
-	changedAt   int64 // when the node last had an event
-	doublings   int   // of SuspectAfter, by false alarms
-	halveAt     int64 // when one of them is taken back
+	changedAt   int64 // when the node last emitted an Event other than FalseAlarm
+	doublings   int   // how often false alarms have doubled SuspectAfter
+	halveAt     int64 // when the next doubling is undone
 	falseAlarms uint64
 }
 
@@ -71,8 +76,9 @@ func (n *Node) SetSuspectAfter(ns int64) {
 	}
 }
 
-// LongestNap is how long the caller may wait until the next Poll. If it waits longer, a leader is
-// suspected without cause, and a follower takes the host for overloaded.
+// LongestNap returns how long the caller may sleep before the next Poll. If a leader sleeps longer,
+// it is suspected without cause. If a follower sleeps longer, it concludes that the host is
+// overloaded.
 func (n *Node) LongestNap() time.Duration {
 	nap := n.cfg.SuspectAfter / looksPerTimeout
 	switch w := &n.watch; {
@@ -81,12 +87,13 @@ func (n *Node) LongestNap() time.Duration {
 	case w.leader != nil && w.leader == w.suspect:
 		nap = min(nap, suspiciousNap)
 	case w.leader != nil && w.silence < w.timeout:
-		nap = min(nap, w.timeout-w.silence) // no sleep lasts beyond the timeout
+		nap = min(nap, w.timeout-w.silence) // wake up when the timeout expires
 	}
 	return time.Duration(nap)
 }
 
-// watchLeader is steps 1 to 3.
+// watchLeader measures the leader's silence, and suspects the leader after the timeout. It marks
+// the leader as stalled when a majority suspects it. These are steps 1 to 3 above.
 func (n *Node) watchLeader() {
 	if n.cfg.SuspectAfter <= 0 {
 		return
@@ -98,8 +105,9 @@ func (n *Node) watchLeader() {
 		w.leader = nil
 		return
 	}
-	// The leader may have paused for the same reason as this node: the host stood still, or both
-	// applied a long command. So a pause counts like a sleep that ends a little late.
+	// The leader may have paused for the same reason as this node: the whole host was paused, or
+	// both applied a long command. So a pause of this node counts only as a little more than a
+	// normal sleep.
 	timeout := n.suspectTimeout()
 	w.timeout = timeout
 	if !planted.Bug("own pause counts as the leader's") {
@@ -123,7 +131,7 @@ func (n *Node) watchLeader() {
 				n.look(p)
 			}
 		}
-		n.complete() // over shared memory the answers are there already
+		n.complete() // with shared memory, the READs have already completed
 	}
 	if timeout > 0 && w.silence >= timeout {
 		w.suspect, h.suspected = h, true
@@ -135,7 +143,7 @@ func (n *Node) watchLeader() {
 	}
 }
 
-// sinceLastPoll returns the time since the last Poll, and records it if it is a delay.
+// sinceLastPoll returns the time since the last Poll, and passes it to noteStall.
 func (n *Node) sinceLastPoll() (gap int64) {
 	if w := &n.watch; w.polledAt != 0 {
 		gap = n.now - w.polledAt
@@ -145,8 +153,9 @@ func (n *Node) sinceLastPoll() (gap int64) {
 	return gap
 }
 
-// noteStall records a delay of this node or of the leader. A short sleep or a long stop is none.
-// Nor is the work of a change of leader, such as moving a permission: it says nothing of the host.
+// noteStall records a delay of this node or of the leader. It ignores short sleeps, and stops that
+// reach the failure timeout. It also ignores delays around an Event such as a change of leader,
+// because they say nothing about the host's load.
 func (n *Node) noteStall(delay int64) {
 	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && n.now-delay > n.watch.changedAt+changeTakes &&
 		!planted.Bug("suspicion not adapted to delays") {
@@ -154,11 +163,13 @@ func (n *Node) noteStall(delay int64) {
 	}
 }
 
-// suspectTimeout is the silence after which this node suspects a leader, ns; 0: it never does.
+// suspectTimeout returns the silence after which this node suspects a leader, in ns. It returns 0
+// if only the failure timeout applies.
 func (n *Node) suspectTimeout() int64 {
 	w := &n.watch
 	for w.doublings > 0 && n.now >= w.halveAt {
-		w.doublings, w.halveAt = w.doublings-1, w.halveAt+backoffDecay
+		w.doublings--
+		w.halveAt += backoffDecay
 	}
 	w.delays.turn(n.now, stallWindow)
 	timeout := max(n.cfg.SuspectAfter<<w.doublings, stallFactor*w.delays.second())
@@ -168,8 +179,8 @@ func (n *Node) suspectTimeout() int64 {
 	return timeout
 }
 
-// requestWaits tells whether a member asks for our log. It may have seen a majority that this node
-// has not looked for.
+// requestWaits reports whether a request for write permission is waiting. The requester may have
+// seen a majority suspect the leader before this node has checked for that.
 func (n *Node) requestWaits() bool {
 	for _, p := range n.peers {
 		if load(n.background, requestAt(p.id)) > n.served[p.id] {
@@ -179,8 +190,8 @@ func (n *Node) requestWaits() bool {
 	return false
 }
 
-// suspectedByMajority counts the voters that suspect the leader, by records that are no older than
-// its last sign of life.
+// suspectedByMajority reports whether a majority of the voters suspects the leader. It ignores
+// records that were read before the leader's last sign of life.
 func (n *Node) suspectedByMajority(leader *peer) bool {
 	votes := 0
 	if n.votes() && n.watch.suspect == leader {
@@ -195,7 +206,8 @@ func (n *Node) suspectedByMajority(leader *peer) bool {
 	return votes >= n.majority || votes > 0 && planted.Bug("suspected by one voter")
 }
 
-// signOfLife notes that a look at the given time showed progress of the peer. It is step 4.
+// signOfLife handles progress of the peer that was seen at the time lookedAt. If this node
+// suspected the peer, the alarm was false (step 4 above).
 func (n *Node) signOfLife(p *peer, lookedAt int64) {
 	w := &n.watch
 	if p == w.leader {
@@ -224,10 +236,11 @@ func (n *Node) backOff(p *peer) {
 		n.cfg.SuspectAfter<<w.doublings < min(2*timeout, silentIntervals*n.cfg.HeartbeatInterval) {
 		w.doublings++
 	}
-	n.tell(Event{Kind: FalseAlarm, Peer: p.id, Reason: fmt.Sprintf("it continued; a leader is now suspected after %v", n.leaderTimeout())})
+	n.tell(Event{Kind: FalseAlarm, Peer: p.id,
+		Reason: fmt.Sprintf("it continued; a leader is now suspected after %v", n.leaderTimeout())})
 }
 
-// acquit ends every suspicion of the peer.
+// acquit ends this node's suspicion of the peer, and no longer regards the peer as stalled.
 func (n *Node) acquit(p *peer) {
 	p.suspected, p.stalled = false, false
 	if n.watch.suspect == p {
@@ -235,7 +248,8 @@ func (n *Node) acquit(p *peer) {
 	}
 }
 
-// leaderTimeout is how long a leader may stand still before this node wants another one.
+// leaderTimeout returns how long the leader may make no progress before this node wants to replace
+// it.
 func (n *Node) leaderTimeout() time.Duration {
 	h := n.byID[n.holder]
 	if timeout := n.suspectTimeout(); timeout > 0 && (h == nil || h.fresh.flags&flagSuspectable != 0) {
@@ -244,7 +258,7 @@ func (n *Node) leaderTimeout() time.Duration {
 	return time.Duration(n.silentAfter())
 }
 
-// suspectFlags is this file's part of our record's flags.
+// suspectFlags returns the bits of wordFlags that publish this node's suspicion.
 func (n *Node) suspectFlags() (flags uint64) {
 	if n.cfg.SuspectAfter > 0 {
 		flags = flagSuspectable
@@ -255,5 +269,5 @@ func (n *Node) suspectFlags() (flags uint64) {
 	return flags
 }
 
-// eligible tells whether the peer may lead, or go on leading, as far as this node can see.
+// eligible reports whether the peer may become or stay the leader, as far as this node can see.
 func (p *peer) eligible() bool { return p.alive && !p.stalled }

@@ -12,12 +12,13 @@ import (
 const (
 	testSuspectAfter = time.Millisecond
 	testSilentAfter  = silentIntervals * DefaultHeartbeatInterval * time.Nanosecond
-	// testElection is more than the looks and an election take on the calm fabric.
+	// testElection is an upper bound for the READs and the election after a suspicion, with
+	// calmFabric.
 	testElection = testSuspectAfter / 2
 )
 
-// watchful is a cluster with the default heartbeat that 1 leads. The members in older suspect
-// nobody, like an older program.
+// watchful returns a cluster with SuspectAfter and the default heartbeat, which replica 1 leads.
+// The members in older have no SuspectAfter, like an older program.
 func watchful(t *testing.T, size int, older ...int) *stage {
 	s := newStage(t, size, calmFabric(), func(id int) Config {
 		c := smallConfig()
@@ -34,7 +35,7 @@ func watchful(t *testing.T, size int, older ...int) *stage {
 	return s
 }
 
-// pause stops the replicas for a time.
+// pause pauses the replicas for the duration d, and then wakes all replicas.
 func (s *stage) pause(d time.Duration, ids ...int) {
 	for _, id := range ids {
 		s.asleep[id] = true
@@ -43,7 +44,7 @@ func (s *stage) pause(d time.Duration, ids ...int) {
 	clear(s.asleep)
 }
 
-// runningLeader returns the replica that runs and leads; 0: none.
+// runningLeader returns the leader among the replicas that are not paused, or 0.
 func (s *stage) runningLeader() int {
 	for id, n := range s.nodes {
 		if n != nil && !s.asleep[id] && n.Leading() {
@@ -53,7 +54,7 @@ func (s *stage) runningLeader() int {
 	return 0
 }
 
-// stall stops the leader, and returns it and the time until another replica leads.
+// stall pauses the leader. It returns that leader's id, and the time until another replica leads.
 func (s *stage) stall() (old int, took time.Duration) {
 	s.t.Helper()
 	old, start := s.runningLeader(), s.net.Now()
@@ -62,7 +63,7 @@ func (s *stage) stall() (old int, took time.Duration) {
 	return old, time.Duration(s.net.Now() - start)
 }
 
-// elections counts the attempts to lead after the first one.
+// elections returns the number of attempts to lead, without the first one.
 func (s *stage) elections() (all uint64) {
 	for _, n := range s.last[1:] {
 		all += n.stats.Elections
@@ -77,8 +78,8 @@ func (s *stage) wantNoElection() {
 	}
 }
 
-// A stop that outlasts the long timeout is no false alarm, so each one is found as fast as the
-// first.
+// A stall that lasts longer than the failure timeout is no false alarm. So each later stall is
+// detected as fast as the first.
 func TestAStalledLeaderIsReplaced(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		s := watchful(t, size)
@@ -104,7 +105,8 @@ func TestAStalledLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-// A leader that is cut off answers no READ. The followers do not wait for the fabric's error.
+// A leader that is cut off answers no READ. The followers replace it without waiting for the
+// transport's error.
 func TestAnUnreachableLeaderIsReplaced(t *testing.T) {
 	s := watchful(t, 3)
 	s.cut(1, 2)
@@ -112,7 +114,8 @@ func TestAnUnreachableLeaderIsReplaced(t *testing.T) {
 	s.must("2 leads", testSuspectAfter+testElection, func() bool { return s.nodes[2].Leading() })
 }
 
-// A member that does not suspect the leader yet follows the majority at once.
+// A member that does not suspect the leader yet still follows the majority to the new leader at
+// once.
 func TestAPatientMemberFollowsTheMajority(t *testing.T) {
 	s := watchful(t, 5)
 	s.nodes[5].watch.doublings, s.nodes[5].watch.halveAt = 6, s.net.Now()+backoffDecay
@@ -130,7 +133,8 @@ func TestOneVoterDeposesNoLeader(t *testing.T) {
 	s.wantNoElection()
 }
 
-// The host stands still, or all replicas apply a long command, and the followers continue first.
+// All replicas pause together, as when the host is paused or all apply a long command. The
+// followers continue first, but must not replace the leader.
 func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s := watchful(t, 3)
 	s.pause(testSuspectAfter/4, 1)
@@ -140,8 +144,8 @@ func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s.wantNoElection()
 }
 
-// Older programs neither show a suspicion nor read one. The long timeout applies to an older
-// leader, and without a majority of newer programs.
+// Older programs neither publish nor read suspicions. The normal failure timeout applies if the
+// leader or its successor runs an older program, or if the newer followers are no majority.
 func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	for _, c := range []struct {
 		size  int
@@ -156,8 +160,8 @@ func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	}
 }
 
-// A client repeats a request that keeps each leader busy for ten timeouts. The timeout grows until
-// the request fits, and returns when such requests end.
+// A client repeats a request that keeps each leader busy for ten suspicion timeouts. The timeout
+// grows until the request fits, and falls back when such requests end.
 func TestALongCommandDeposesFewLeaders(t *testing.T) {
 	s := watchful(t, 3)
 	for range 12 {
@@ -182,7 +186,8 @@ func TestALongCommandDeposesFewLeaders(t *testing.T) {
 	}
 }
 
-// Short delays of the leader, or of the followers, announce longer ones.
+// Short delays of the leader or of the followers raise the suspicion timeout, so that a longer
+// delay then causes no election.
 func TestSuspicionAdaptsToDelays(t *testing.T) {
 	for _, delayed := range [][]int{{1}, {2, 3}} {
 		s := watchful(t, 3)
@@ -201,8 +206,8 @@ func TestSuspicionAdaptsToDelays(t *testing.T) {
 	}
 }
 
-// Moving a permission takes some hundred microseconds. Those are no delays of the host, so the next
-// stall is found as fast as this one.
+// Moving a permission takes some hundred microseconds. That says nothing about the host's load, so
+// it must not raise the suspicion timeout.
 func TestTheWorkOfAnElectionDoesNotRaiseTheTimeout(t *testing.T) {
 	s := watchful(t, 3)
 	old, _ := s.stall()
@@ -218,7 +223,8 @@ func TestTheWorkOfAnElectionDoesNotRaiseTheTimeout(t *testing.T) {
 	}
 }
 
-// However long a follower may sleep, it is awake when the leader's silence reaches the timeout.
+// LongestNap never lets a follower sleep beyond the moment at which the leader's silence reaches
+// the timeout.
 func TestNoSleepOutlastsTheTimeout(t *testing.T) {
 	s := watchful(t, 3)
 	s.asleep[1] = true
@@ -229,8 +235,8 @@ func TestNoSleepOutlastsTheTimeout(t *testing.T) {
 	}
 }
 
-// Pauses and cuts of about the timeout make alarms cross each other. The stage checks the
-// invariants, and afterwards the cluster must be whole.
+// Pauses and partitions of about the length of the timeout cause overlapping false alarms. The
+// stage checks the invariants, and at the end one leader must have all followers.
 func TestRandomFalseAlarms(t *testing.T) {
 	var alarms, elections uint64
 	for seed := range uint64(20) {

@@ -2,43 +2,43 @@ package consensus
 
 import "exchange/internal/planted"
 
-// How long a silent peer counts as alive. The fabric says at once that a process died; one that
-// merely stands still is given up when its counter has not moved for silentIntervals heartbeats. On
-// a busy machine a healthy replica waits as long as that for a processor, now and then, and so do
-// the others. So everyone measures:
+// This file computes the failure timeout. The transport reports at once that a process has died. A
+// process that only hangs counts as failed ("silent") when its counter has not changed for
+// silentIntervals heartbeats. But on a busy machine, a healthy replica sometimes waits that long
+// for a processor. So each node measures two kinds of delay:
 //
 //   - how late its own heartbeats are,
-//   - for how many heartbeats a counter stood still that then went on.
+//   - for how many heartbeats a voter's counter stopped before it continued.
 //
-// From the second longest such delay of late follows what may be added. A single one says little.
-// None is nearly as long as the silence itself: who stood still for that long was stopped, or cut
-// off, until another one led, and says nothing about the processors. So there is a bound, and on a
-// quiet machine nothing is added.
+// The timeout grows with the second longest recent delay, because a single delay says little.
+// Delays that are nearly as long as the normal timeout are ignored. Such a replica was stopped or
+// cut off until another replica took over, which says nothing about the processors. So the timeout
+// has an upper bound, and on a quiet machine it does not grow.
 
 const (
-	// silentIntervals is how many heartbeats without a move take the score of one that lived from
-	// the top to below scoreDead.
+	// silentIntervals is the number of heartbeats without progress that take a peer's score from
+	// scoreMax to below scoreDead.
 	silentIntervals = scoreMax - scoreDead + 1
-	// stoppedIntervals is the shortest delay that counts as a stop. A leader that is stopped until
-	// another one leads wakes up after silentIntervals, or sooner by what measuring in whole
-	// heartbeats leaves out.
+	// stoppedIntervals is the shortest delay, in heartbeats, that is ignored as a stop. A leader
+	// that is stopped until another replica leads wakes up after about silentIntervals. The margin
+	// allows for measuring in whole heartbeats.
 	stoppedIntervals = silentIntervals * 3 / 4
-	// delayFactor is how many times as long as the second longest delay a peer may stand still on
-	// top of that: the longest of an hour is several times that of a few seconds.
+	// delayFactor times the second longest delay is added to the timeout. The factor is large,
+	// because the longest delay of an hour is several times that of a few seconds.
 	delayFactor = 15
-	// delayWindow is for how many heartbeats a delay is remembered at least, and twice that at
-	// most.
+	// delayWindow is the length of a measuring window, in heartbeats. A delay is remembered for one
+	// to two windows.
 	delayWindow = 2000
 )
 
-// delays are the longest of a window and of the one before, ns.
+// delays has the two longest delays of the current window and of the previous window, in ns.
 type delays struct {
 	until         int64
 	present, last [2]int64
 }
 
-// note takes in a delay. Three intervals are what a wake-up may take on a quiet machine too, while
-// another process starts.
+// note records a delay, unless it is very short or counts as a stop. A wake-up may take three
+// intervals even on a quiet machine, for example while another process starts.
 func (d *delays) note(delay, now, interval int64) {
 	if delay <= 3*interval || delay >= stoppedIntervals*interval {
 		return
@@ -56,7 +56,7 @@ func (d *delays) add(delay, now, window int64) {
 	}
 }
 
-// turn begins a new window when the present one is over.
+// turn begins a new window if the current window has ended.
 func (d *delays) turn(now, window int64) {
 	if now < d.until {
 		return
@@ -65,16 +65,17 @@ func (d *delays) turn(now, window int64) {
 	if now >= d.until+window {
 		d.last = [2]int64{}
 	}
-	d.present, d.until = [2]int64{}, now+window
+	d.present = [2]int64{}
+	d.until = now + window
 }
 
-// second is the second longest.
+// second returns the second longest delay of both windows.
 func (d *delays) second() int64 {
 	return max(min(d.present[0], d.last[0]), d.present[1], d.last[1])
 }
 
-// patience is how long a peer's counter may stand still, in addition to what the score takes; 0 on
-// a quiet machine.
+// patience returns the extended failure timeout on a busy machine, in ns. It returns 0 on a quiet
+// machine, where the score alone determines when a peer has failed.
 func (n *Node) patience() int64 {
 	n.delays.turn(n.now, delayWindow*n.cfg.HeartbeatInterval)
 	if d := n.delays.second(); d > 0 && !planted.Bug("silence not adapted to delays") {
@@ -83,7 +84,8 @@ func (n *Node) patience() int64 {
 	return 0
 }
 
-// silentAfter is how long a peer may stand still before it counts as silent, ns.
+// silentAfter returns the failure timeout: how long a peer may make no progress before it counts as
+// failed, in ns.
 func (n *Node) silentAfter() int64 {
 	return max(n.patience(), silentIntervals*n.cfg.HeartbeatInterval)
 }

@@ -8,8 +8,9 @@ import (
 	"exchange/testnet"
 )
 
-// busy is a machine with too few processors: everyone waits for one, again and again, mostly for
-// some heartbeat intervals and now and then for three times as long as a quiet machine's silence.
+// busy simulates a machine with too few processors. Each replica repeatedly waits for a processor,
+// usually for a few heartbeat intervals, and occasionally for three times the normal failure
+// timeout.
 type busy struct {
 	*stage
 	rng  *rand.Rand
@@ -22,7 +23,7 @@ func (b *busy) run(d time.Duration) {
 		for id := 1; id <= b.size; id++ {
 			switch now := b.net.Now(); {
 			case now < b.wake[id]:
-			case b.asleep[id]: // it goes on, for a slice
+			case b.asleep[id]: // the replica runs again for one time slice
 				b.asleep[id], b.wake[id] = false, now+b.rng.Int64N(4*interval)
 			default:
 				wait := b.rng.Int64N(5 * interval)
@@ -35,9 +36,9 @@ func (b *busy) run(d time.Duration) {
 	}
 }
 
-// On a busy machine a living leader stays, however long it waits for a processor at times; one that
-// is stopped is found all the same, only later; and once the machine is quiet again, as soon as
-// ever.
+// On a busy machine, the failure timeout grows, so a live leader stays even if it sometimes waits
+// long for a processor. When the machine is quiet again, a stopped leader is detected as fast as
+// before.
 func TestABusyMachineDeposesNoLeader(t *testing.T) {
 	for seed := uint64(1); seed <= testnet.Share(uint64(3)); seed++ {
 		s, _ := metered(t, 3, calmFabric(), nil)
@@ -68,8 +69,8 @@ func TestABusyMachineDeposesNoLeader(t *testing.T) {
 	}
 }
 
-// While a process is dead its counter stands still. That says nothing about the processors, so the
-// others do not wait longer for the next silent leader.
+// A dead process's counter does not change, but that says nothing about the processors' load. So a
+// restart must not raise the failure timeout.
 func TestARestartIsNoDelay(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	quiet := s.nodes[2].Status().Patience
@@ -86,8 +87,8 @@ func TestARestartIsNoDelay(t *testing.T) {
 	}
 }
 
-// Nor does a leader that was stopped until another one led: it woke up after about as long as the
-// others had waited, or a little less.
+// A leader that was stopped until another replica took over must not raise the failure timeout
+// either. Its delay is about as long as the timeout, or slightly shorter.
 func TestAStopIsNoDelay(t *testing.T) {
 	const interval = int64(7 * time.Millisecond)
 	for _, c := range []struct {
@@ -104,8 +105,8 @@ func TestAStopIsNoDelay(t *testing.T) {
 	}
 }
 
-// The successor may be summoned before any of its reads has shown that the old leader was
-// established.
+// A handover is counted correctly even if it comes so soon after an election that no READ has shown
+// the successor that the old leader had won.
 func TestAHandOverSoonAfterAnElectionIsCountedAsOne(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.HeartbeatInterval = int64(5 * time.Millisecond) })
 	if err := s.nodes[1].HandOver(2); err != nil {
@@ -117,8 +118,8 @@ func TestAHandOverSoonAfterAnElectionIsCountedAsOne(t *testing.T) {
 	}
 }
 
-// Each change of leader is counted once by everyone who sees it, under what ended the leadership
-// before.
+// Every replica that sees a change of leader counts it once, under the reason why the previous
+// leadership ended.
 func TestChangesAreCounted(t *testing.T) {
 	s, _ := metered(t, 5, calmFabric(), nil)
 	want := Changes{First: 1}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// BenchmarkAppend measures what the loop pays for a record of 100 bytes, as ns/append.
+// BenchmarkAppend measures the time that Append takes for a record of 100 bytes, as ns/append.
 func BenchmarkAppend(b *testing.B) {
 	for _, every := range []time.Duration{0, 10 * time.Millisecond} {
 		b.Run(every.String(), func(b *testing.B) {
@@ -33,8 +33,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkStored measures the throughput of stored records, and with one record at a time how long
-// one takes.
+// BenchmarkStored measures how fast records are stored. With one record in flight, the result is
+// the latency of a record.
 func BenchmarkStored(b *testing.B) {
 	for _, c := range []struct {
 		name   string
@@ -66,7 +66,7 @@ func BenchmarkStored(b *testing.B) {
 	}
 }
 
-// BenchmarkRead reads a million records in order, and single ones anywhere.
+// BenchmarkRead reads a million records in order, and single records at scattered indexes.
 func BenchmarkRead(b *testing.B) {
 	const records = 1_000_000
 	j, err := Open(benchmarkDir(b), Options{})

@@ -8,7 +8,7 @@ import (
 	"exchange/consensus"
 )
 
-// appender writes to the end of a file until an error occurs.
+// appender writes a file sequentially. It keeps the first error, and ignores all writes after it.
 type appender struct {
 	file File
 	at   int64
@@ -22,7 +22,7 @@ func (w *appender) write(b []byte) {
 	}
 }
 
-// copy writes what another file has between two places.
+// copy appends the bytes of f between two offsets. It stops early at the end of f.
 func (w *appender) copy(f File, from, to int64) {
 	b := make([]byte, 1<<20)
 	for from < to && w.err == nil {
@@ -38,8 +38,8 @@ func (w *appender) copy(f File, from, to int64) {
 	}
 }
 
-// closeTwice writes the last mark again if it says that the journal was closed, and the one before
-// it was damaged. mark says why there are two.
+// closeTwice makes sure that a repaired segment that was closed ends with two closing marks. If
+// only one is left, it writes that mark again. Journal.mark explains why there are two.
 func (w *appender) closeTwice() {
 	b := make([]byte, 2*recordBytes)
 	if w.err != nil || w.at < segmentPage+int64(len(b)) {
@@ -55,7 +55,7 @@ func (w *appender) closeTwice() {
 	}
 }
 
-// fill writes the records that are missing in a gap, and returns the position behind them.
+// fill writes the records that are missing in a gap, and returns the position after them.
 func (w *appender) fill(g gap, from Source) (at consensus.Position, err error) {
 	at = g.after
 	for at.Index < g.last && w.err == nil {
@@ -71,7 +71,8 @@ func (w *appender) fill(g gap, from Source) (at consensus.Position, err error) {
 		}
 		s := stored{Record: r, before: at.Chain}
 		if !s.follows(at) || !s.chained() {
-			return at, fmt.Errorf("the other replica's record %d does not follow record %d here; ask another replica", r.After.Index, at.Index)
+			return at, fmt.Errorf("the other replica's record %d does not follow record %d here; ask another replica",
+				r.After.Index, at.Index)
 		}
 		w.write(s.appendTo(nil))
 		at = r.After

@@ -14,12 +14,12 @@ import (
 	"exchange/consensus"
 )
 
-// Before a replica drops entries or snapshots, it sets the journal aside: a folder below AsideDir
-// gets all segments and snapshots, as hard links where the disk has them. Such a folder is a
-// journal that Inspect reads. Its note is written last, so a folder without a note is not complete.
-// Nothing in this package removes a folder, except Remove.
+// Before a replica drops entries or snapshots, it sets the journal aside. A new folder in AsideDir
+// gets all segments and snapshots, as hard links if the disk supports them. Inspect can read such a
+// folder as a journal. The folder's note, a JSON file that describes it, is written last, so a
+// folder without a note is incomplete. In this package, only Remove deletes these folders.
 
-// AsideDir is the directory of the folders that were set aside, inside that of the journal.
+// AsideDir is the subdirectory of a journal that holds the set-aside folders.
 const AsideDir = "set-aside"
 
 const (
@@ -33,22 +33,25 @@ type Aside struct {
 	Folder string    `json:"folder"`
 	Time   time.Time `json:"time"`
 	Why    string    `json:"why"`
-	// First and Last are the entries that the replica gave up. If Last is below First, it gave up
-	// snapshots only. The folder also has the entries before First that the journal had.
+	// First and Last are the indexes of the entries that the replica dropped. If Last is below
+	// First, it dropped only snapshots. The folder also has the journal's entries before First.
 	First uint64 `json:"first_entry"`
 	Last  uint64 `json:"last_entry"`
-	// Orders is how many orders these entries hold, as the application counts them.
+	// Orders is the number of orders in the dropped entries, as the application counts them.
 	Orders    uint64 `json:"orders"`
-	Snapshots int    `json:"snapshots"` // in the folder
-	Bytes     int64  `json:"bytes"`     // of the folder
-	// TookOver is when other members took over without these entries; zero: that is not why.
+	Snapshots int    `json:"snapshots"` // number of snapshots in the folder
+	Bytes     int64  `json:"bytes"`     // total size of the folder's segments and snapshots
+	// TookOver is the time at which other members took over without these entries. It is zero if
+	// they were dropped for another reason.
 	TookOver time.Time `json:"took_over,omitzero"`
 }
 
-// SetAside keeps the journal as it is now, because the entries behind a position are about to be
-// dropped by Truncate or Begin. orders, if not nil, counts the orders of a payload. Nothing may be
-// appended meanwhile. made is false if an earlier call has set the same entries aside.
-func (j *Journal) SetAside(after consensus.Position, why string, orders func(payload []byte) int) (a Aside, made bool, err error) {
+// SetAside keeps a copy of the journal before Truncate or Begin drops the entries after a position.
+// If orders is not nil, SetAside uses it to count the orders in each payload. Nothing may be
+// appended meanwhile. made is false if an earlier call has already set the same entries aside.
+func (j *Journal) SetAside(
+	after consensus.Position, why string, orders func(payload []byte) int,
+) (a Aside, made bool, err error) {
 	for j.Work() {
 	}
 	if err := j.Err(); err != nil {
@@ -64,7 +67,8 @@ func (j *Journal) SetAside(after consensus.Position, why string, orders func(pay
 	defer j.removing.Unlock()
 	names, err := j.seal()
 	for _, s := range j.Snapshots() {
-		names, a.Snapshots = append(names, s.name), a.Snapshots+1
+		names = append(names, s.name)
+		a.Snapshots++
 	}
 	if err == nil && orders != nil {
 		err = j.salvage(after.Index, func(r Record) bool {
@@ -81,8 +85,8 @@ func (j *Journal) SetAside(after consensus.Position, why string, orders func(pay
 	return a, true, nil
 }
 
-// seal closes the newest segment and begins another one. It returns the files of the segments
-// before that one, which are never written again.
+// seal closes the newest segment and begins another one. It returns the file names of all closed
+// segments, which are never written again.
 func (j *Journal) seal() (names []string, err error) {
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -110,9 +114,9 @@ func (j *Journal) setSnapshotAside(name string, why error) (Aside, error) {
 	return a, j.remove(func(n string) bool { return n == name })
 }
 
-// keep puts the files into the folder, and then the note.
+// keep links or copies the files into the set-aside folder, and then writes its note.
 func (f *files) keep(a *Aside, names []string) error {
-	unlock, err := f.disk.Lock(a.Folder) // which creates it
+	unlock, err := f.disk.Lock(a.Folder) // Lock also creates the folder
 	if err != nil {
 		return err
 	}
@@ -127,7 +131,7 @@ func (f *files) keep(a *Aside, names []string) error {
 	return WriteAside(f.disk, a)
 }
 
-// WriteAside completes a folder that was set aside by its note. It sets Format and Time.
+// WriteAside completes a set-aside folder by writing its note. It sets a.Format and a.Time.
 func WriteAside(disk Disk, a *Aside) error {
 	a.Format, a.Time = noteFormat, time.Now().UTC()
 	note, err := json.MarshalIndent(a, "", "  ")
@@ -140,7 +144,7 @@ func WriteAside(disk Disk, a *Aside) error {
 	return WriteFile(disk, filepath.Join(a.Folder, noteName), append(note, '\n'))
 }
 
-// duplicate gives a file a second name, or copies it.
+// duplicate makes a hard link to a file, or a copy if that fails. It returns the file's size.
 func duplicate(disk Disk, from, to string) (size int64, err error) {
 	source, err := disk.Open(from)
 	if err != nil {
@@ -150,7 +154,8 @@ func duplicate(disk Disk, from, to string) (size int64, err error) {
 	if size, err = source.Size(); err != nil {
 		return 0, err
 	}
-	// An interrupted call may have left a link, and Create would empty the journal's own file.
+	// Remove the target first. An interrupted call may have left a hard link there, and Create
+	// would then empty the journal's own file.
 	if err := disk.Remove(to); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, err
 	}
@@ -177,12 +182,12 @@ func ReadAside(disk Disk, folder string) (a Aside, err error) {
 	if err := json.Unmarshal(note, &a); err != nil {
 		return a, fmt.Errorf("%s: %w", filepath.Join(folder, noteName), err)
 	}
-	a.Folder = folder // it may have been moved
+	a.Folder = folder // the folder may have been moved since the note was written
 	return a, nil
 }
 
-// ListAside returns the folders that the journal in a directory of the operating system has set
-// aside, the oldest first. A folder whose note cannot be read has the reason as its Why.
+// ListAside returns the set-aside folders of the journal in dir, the oldest first. It always reads
+// the operating system's disk. If a folder's note cannot be read, Why has the error.
 func ListAside(dir string) (all []Aside, err error) {
 	folders, err := os.ReadDir(filepath.Join(dir, AsideDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

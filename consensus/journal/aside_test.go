@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// withoutLinks is a disk that copies what is set aside.
+// withoutLinks is a disk without hard links, so SetAside must copy the files.
 type withoutLinks struct{ Disk }
 
-// What Truncate and Begin drop can be read in the folder, whatever the journal does later.
+// The set-aside folder keeps the dropped records readable, even after the journal has continued.
 func TestSetAside(t *testing.T) {
 	for name, disk := range map[string]Disk{"links": SystemDisk(), "copies": withoutLinks{SystemDisk()}} {
 		t.Run(name, func(t *testing.T) {
@@ -100,8 +100,8 @@ func TestSalvagePassesOverDamage(t *testing.T) {
 	}
 }
 
-// With the default sizes a segment has MiB of zeros behind its records, unless it was closed and
-// the truncation reached the disk.
+// With the default sizes, a segment has several MiB of zeros after its records, unless Close has
+// truncated it. Verify must accept the zeros, and report any other byte there.
 func TestZerosBehindTheRecordsAtDefaultSizes(t *testing.T) {
 	dir := t.TempDir()
 	j, err := Open(dir, Options{})
@@ -122,7 +122,8 @@ func TestZerosBehindTheRecordsAtDefaultSizes(t *testing.T) {
 	}
 }
 
-// Records behind a cut are no damage, also after a start that appended nothing.
+// Dropped records that remain in a segment after Truncate are no damage, even after a restart that
+// has replaced the empty newest segment.
 func TestACutOutlastsAnEmptySegment(t *testing.T) {
 	dir := t.TempDir()
 	j, e := open(t, dir), &entries{}
@@ -138,13 +139,14 @@ func TestACutOutlastsAnEmptySegment(t *testing.T) {
 	}
 }
 
-// An operator copies the files of another journal into the directory. Neither journal is removed.
+// An operator copies the files of another journal into the directory. Open must fail, and must
+// remove no segment of either journal.
 func TestMixedJournalsAreRefused(t *testing.T) {
 	own, other := t.TempDir(), t.TempDir()
 	j := open(t, own)
 	appendAll(t, j, &entries{}, 10)
 	close_(t, j)
-	for range 3 { // its only segment gets a higher number
+	for range 3 { // each Open raises the number of the other journal's only segment
 		close_(t, open(t, other))
 	}
 	if err := os.CopyFS(own, os.DirFS(other)); err != nil {

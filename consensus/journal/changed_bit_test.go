@@ -8,14 +8,15 @@ import (
 	"testing"
 )
 
-// piece is a record or a mark in a segment, or what stands before and behind them.
+// piece is a range of bytes in a segment: the header pages, an entry, a mark, or the rest of the
+// file.
 type piece struct {
 	file     string
 	from, to int64
-	entry    uint64 // 0: it is no entry
+	entry    uint64 // index of the entry, or 0 if the piece is not an entry
 }
 
-// pieces lists everything that a journal's files have.
+// pieces divides all segments of a journal into pieces.
 func pieces(t *testing.T, dir string) (all []piece) {
 	t.Helper()
 	v, err := Inspect(dir, Options{})
@@ -69,7 +70,8 @@ func flipBit(t *testing.T, name string, at int64, bit int) {
 	}
 }
 
-// One changed bit anywhere in a journal is found, located and repaired from another replica.
+// One changed bit anywhere in a segment is found, located, and repaired from another replica. To
+// run the test with more records:
 //
 //	JOURNAL_RECORDS=1000000 go test -run ChangedBit -v ./consensus/journal
 func TestOneChangedBit(t *testing.T) {
@@ -79,7 +81,7 @@ func TestOneChangedBit(t *testing.T) {
 	}
 	dirs := [2]string{t.TempDir(), t.TempDir()}
 	for i, dir := range dirs {
-		// the replicas' files differ
+		// The two replicas get different segment sizes, so that their files differ.
 		j, err := Open(dir, Options{SegmentBytes: int64(records) * 20 << i})
 		if err != nil {
 			t.Fatal(err)
@@ -103,7 +105,8 @@ func TestOneChangedBit(t *testing.T) {
 	entries := 0
 	for n := range changes {
 		hit := all[rng.IntN(len(all))]
-		// the last ones twice: one repair may lead to the next
+		// First damage each piece that is not an entry twice, from the end backwards. The second
+		// change checks the result of the first repair.
 		if others := withoutEntries(all); n < 2*len(others) {
 			hit = others[len(others)-1-n/2]
 		}
@@ -124,7 +127,7 @@ func TestOneChangedBit(t *testing.T) {
 		if hit.entry != 0 {
 			entries++
 		} else {
-			all = pieces(t, dirs[0]) // a damaged mark is left out
+			all = pieces(t, dirs[0]) // the repair omits a damaged mark, which moves the later pieces
 		}
 	}
 	if v, err := Inspect(dirs[0], Options{}); err != nil || v.Last() != other.Last() || v.Ended() != EndClosed {
@@ -135,7 +138,7 @@ func TestOneChangedBit(t *testing.T) {
 	t.Logf("%d records in %d files: %d bits changed, %d of them in records", records, len(fileNames(all)), changes, entries)
 }
 
-// withoutEntries returns the headers, marks and what stands behind the records.
+// withoutEntries returns the pieces that are not entries.
 func withoutEntries(all []piece) (others []piece) {
 	for _, p := range all {
 		if p.entry == 0 {

@@ -9,14 +9,14 @@ import (
 	"exchange/consensus"
 )
 
-// cursor reads the records of a segment one after the other.
+// cursor reads the records of a segment sequentially, through a buffer.
 type cursor struct {
 	file File
-	at   int64 // where the next record starts
-	from int64 // where the buffer starts
+	at   int64 // file offset of the next record
+	from int64 // file offset of the first byte in buf
 	buf  []byte
-	size int   // of a new buffer
-	end  int64 // of the file, which does not grow
+	size int   // size of a new buffer
+	end  int64 // size of the file, which does not grow
 }
 
 const cursorBytes = 256 << 10
@@ -30,7 +30,7 @@ func newCursor(f File) *cursor {
 	return c
 }
 
-// window returns n bytes of the file, or what it has of them.
+// window returns n bytes of the file from the offset at, or fewer at the end of the file.
 func (c *cursor) window(at int64, n int) ([]byte, error) {
 	if skip := at - c.from; skip >= 0 && skip+int64(n) <= int64(len(c.buf)) {
 		return c.buf[skip : skip+int64(n)], nil
@@ -46,11 +46,11 @@ func (c *cursor) window(at int64, n int) ([]byte, error) {
 	return c.buf[:min(n, got)], nil
 }
 
-// forget makes the cursor read the file again: it may have been written to since.
+// forget empties the buffer, so that the cursor sees what has been written to the file since.
 func (c *cursor) forget() { c.buf = c.buf[:0] }
 
-// record reads the record at a place, whatever it follows. The payload is valid until the next
-// call.
+// record reads the record at a file offset and verifies its checksums, but not its place in the
+// sequence. The payload is valid until the next call.
 func (c *cursor) record(at int64) (s stored, err error) {
 	b, err := c.window(at, recordBytes)
 	if err != nil {
@@ -76,7 +76,7 @@ func (c *cursor) record(at int64) (s stored, err error) {
 	return s, nil
 }
 
-// next reads the record that follows the position and moves behind it.
+// next reads the record at the cursor, which must follow the position, and moves past it.
 func (c *cursor) next(after consensus.Position) (s stored, err error) {
 	if s, err = c.record(c.at); err != nil {
 		return s, err
@@ -90,10 +90,11 @@ func (c *cursor) next(after consensus.Position) (s stored, err error) {
 
 const (
 	zeroBlock = 4096
-	farAhead  = 1 << 32 // no segment has so many records
+	farAhead  = 1 << 32 // more records than any segment has
 )
 
-// find moves to the next whole record, from a place on, that can stand behind a position.
+// find searches from a file offset for the next valid record that can come after the position,
+// directly or after missing records. It moves the cursor to the start of that record.
 func (c *cursor) find(from int64, after consensus.Position, until uint64) (s stored, ok bool, err error) {
 	for at := from; ; {
 		b, err := c.window(at, c.size)
@@ -119,11 +120,12 @@ func (c *cursor) find(from int64, after consensus.Position, until uint64) (s sto
 	}
 }
 
-// nextHeader returns where in b the next whole header of a record stands that can follow an index.
+// nextHeader returns the offset in b of the first valid record header whose index is between after
+// and until. It returns -1 if there is none.
 func nextHeader(b []byte, after, until uint64) int {
 	for i := 0; i+recordBytes <= len(b); i++ {
 		if i%zeroBlock == 0 && i+zeroBlock <= len(b) && bytes.Equal(b[i:i+zeroBlock], zeros[:zeroBlock]) {
-			i += zeroBlock - recordBytes // a header may begin with zeros
+			i += zeroBlock - recordBytes // stop short of the block's end, because a header may begin with zeros
 			continue
 		}
 		index := binary.LittleEndian.Uint64(b[i+8:])

@@ -7,8 +7,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// Truncate drops the records behind a position, because the cluster continued without them, and the
-// snapshots behind it. It waits for the disk. SetAside keeps what it drops.
+// Truncate drops the records and snapshots after a position, because the cluster has continued
+// without them. It waits for the disk. To keep a copy of them, call SetAside first.
 func (j *Journal) Truncate(after consensus.Position) error {
 	for j.Work() {
 	}
@@ -24,7 +24,7 @@ func (j *Journal) Truncate(after consensus.Position) error {
 	return j.restart(after, false)
 }
 
-// Has returns nil if the position is one of the journal, and otherwise why not.
+// Has returns nil if the journal has the position, and otherwise an error that says why not.
 func (f *files) Has(at consensus.Position) error {
 	if at == f.Last() {
 		return nil
@@ -40,8 +40,9 @@ func (f *files) Has(at consensus.Position) error {
 	return nil
 }
 
-// Begin drops all records: the journal continues behind at, whose state the replica received. Save
-// a snapshot of that state first. The other snapshots are dropped. It waits for the disk.
+// Begin drops all records, and continues the journal after the position at. A replica calls it when
+// it has received the state at that position. Save a snapshot of that state first. Begin drops the
+// other snapshots, and waits for the disk.
 func (j *Journal) Begin(at consensus.Position) error {
 	for j.Work() {
 	}
@@ -51,7 +52,8 @@ func (j *Journal) Begin(at consensus.Position) error {
 	return j.restart(at, true)
 }
 
-// restart begins a new segment at a position that is not the end.
+// restart cuts the journal by beginning a new segment at the position. If empty is true, it drops
+// all earlier records too.
 func (j *Journal) restart(at consensus.Position, empty bool) error {
 	j.removing.Lock()
 	defer j.removing.Unlock()
@@ -60,7 +62,7 @@ func (j *Journal) restart(at consensus.Position, empty bool) error {
 	if err := j.dropSnapshots(at, empty); err != nil {
 		return err
 	}
-	var after *segment // the one that has the position, or ends there
+	var after *segment // the segment that contains the position, or ends at it
 	for s := j.oldest; !empty && s != nil && s.start.Index < at.Index; s = s.next.Load() {
 		after = s
 	}
@@ -76,20 +78,22 @@ func (j *Journal) restart(at consensus.Position, empty bool) error {
 	j.next = at.Index + 1
 	j.ring.reset(h.id, h.session, at.Index)
 	if err := j.removeDropped(); err != nil {
-		j.fail(err) // the caller takes an error to mean that the journal ends where it did
+		j.fail(err) // the cut is done, but the caller would read the error as "nothing changed"
 		return err
 	}
 	return nil
 }
 
-// Prune removes segments and snapshots that nobody needs: the newest snapshots are kept, and all
-// records behind the oldest of them and behind neededFrom. With fewer snapshots everything is kept.
+// Prune removes old segments and snapshots. It keeps the newest keepSnapshots snapshots, all
+// records after the oldest of them, and all records after the index neededFrom. If there are fewer
+// snapshots than keepSnapshots, it removes nothing.
 func (j *Journal) Prune(keepSnapshots int, neededFrom uint64) error {
 	j.removing.Lock()
 	defer j.removing.Unlock()
 	snapshots := j.Snapshots()
 	if keepSnapshots < 1 || len(snapshots) < keepSnapshots {
-		// with the only snapshot damaged, the journal has to lead to the state from its beginning
+		// If the only snapshot turns out to be damaged, the state must be rebuilt from the
+		// beginning of the journal.
 		return nil
 	}
 	kept := snapshots[:keepSnapshots]
@@ -97,7 +101,7 @@ func (j *Journal) Prune(keepSnapshots int, neededFrom uint64) error {
 	if planted.Bug("one segment too many pruned") {
 		needed += 100
 	}
-	err := j.remove(func(name string) bool { // also those that are damaged
+	err := j.remove(func(name string) bool { // by name, so that damaged snapshots are removed too
 		index, ok := snapshotIndex(name)
 		return ok && index < kept[len(kept)-1].At.Index
 	})

@@ -5,18 +5,18 @@ import (
 	"fmt"
 )
 
-// Damage says which records a journal should have and cannot read. Repair replaces them by those of
-// another replica.
+// Damage is the error for records that a journal should have but cannot read. Repair replaces them
+// with the records of another replica.
 type Damage struct {
-	// First and Last are the indexes of the damaged records. If Last is First-1, no record is
-	// missing, and Repair needs no other replica. If First is 0, they are not known, and Repair
-	// cannot help.
+	// First and Last are the indexes of the first and the last damaged record. If Last is First-1,
+	// no record is missing, and Repair needs no other replica. If First is 0, the damaged records
+	// are unknown, and Repair cannot help.
 	First, Last uint64
 	File        string
 	Offset      int64 // where the damage begins in the file
-	Err         error // what was found there
+	Err         error // what is wrong there
 
-	segment *segment // as it was, or as it is made anew
+	segment *segment // the damaged segment; reconstructed from the next header if its file is missing
 	gap     gap
 }
 
@@ -28,22 +28,25 @@ func (d *Damage) Error() string {
 	case d.Last == d.First:
 		which = fmt.Sprintf("record %d", d.First)
 	case d.Last < d.First:
-		which, repair = fmt.Sprintf("the data before record %d", d.First), "; no record is missing: repair it without another replica"
+		which = fmt.Sprintf("the data before record %d", d.First)
+		repair = "; no record is missing: repair it without another replica"
 	}
 	return fmt.Sprintf("the journal is damaged: %s in %s at byte %d: %v%s", which, d.File, d.Offset, d.Err, repair)
 }
 
 func (d *Damage) Unwrap() error { return d.Err }
 
-// damages describes the gaps of a segment.
+// damages returns one Damage for each gap of a segment.
 func damages(s *segment, gaps []gap) (all []*Damage) {
 	for _, g := range gaps {
-		all = append(all, &Damage{First: g.after.Index + 1, Last: g.last, File: s.name, Offset: g.from, Err: g.err, segment: s, gap: g})
+		all = append(all, &Damage{
+			First: g.after.Index + 1, Last: g.last, File: s.name, Offset: g.from, Err: g.err, segment: s, gap: g,
+		})
 	}
 	return all
 }
 
-// What can stand in place of a record, or of a header.
+// These errors say what is wrong with a record or a header.
 var (
 	errNoRecord = errors.New("there is no record")
 	errPayload  = errors.New("the payload does not match its checksum")
@@ -54,8 +57,9 @@ var (
 	errHeader   = errors.New("both copies of its header are damaged")
 )
 
-// isHeader tells whether a segment has no header to read.
+// isHeader reports whether the error means that a segment's header is damaged or its file is
+// missing.
 func isHeader(err error) bool { return err == errHeader || err == errMissing }
 
-// isContent tells whether the error is about what a file has. Others are about reading it.
+// isContent reports whether the error means an invalid record, and not a failure to read the file.
 func isContent(err error) bool { return err == errNoRecord || err == errPayload || err == errOrder }

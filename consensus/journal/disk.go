@@ -5,40 +5,42 @@ import (
 	"io"
 )
 
-// Disk is where a journal keeps its files. The operating system's is used by default. Package
-// simdisk has a simulated one, which fails in all the ways that its user asks for. All names are
-// paths. A Disk may also have the method of Linker.
+// Disk is the file system in which a journal keeps its files. The default is SystemDisk. Package
+// simdisk has a simulated Disk with configurable faults. All names are paths, except those that
+// List returns. A Disk may also implement Linker.
 type Disk interface {
-	// Lock creates the directory if it is missing, so that it outlasts a power cut, and makes it
-	// this journal's own, until the returned function is called or the process ends. The error says
-	// who may have it.
+	// Lock creates the directory durably if it is missing, and locks it for this journal. The lock
+	// lasts until unlock is called or the process ends. Lock returns an error if the directory is
+	// already locked.
 	Lock(dir string) (unlock func() error, err error)
-	// List returns the names of the files in the directory, in order.
+	// List returns the base names of the files in the directory, sorted.
 	List(dir string) ([]string, error)
-	// Create makes a file of so many zero bytes and opens it. An existing one is replaced. Space
-	// for all of it is reserved, so that writing into it cannot fail for lack of space.
+	// Create creates a file of the given size, filled with zeros, and opens it. It replaces an
+	// existing file. It reserves the space, so that a write within that size cannot fail because
+	// the disk is full.
 	Create(name string, size int64) (File, error)
 	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename gives a file another name. It is lasting after SyncDir.
+	// Rename renames a file. The change survives a power cut only after SyncDir.
 	Rename(from, to string) error
-	// Remove removes a file. It is lasting after SyncDir.
+	// Remove removes a file. The change survives a power cut only after SyncDir.
 	Remove(name string) error
-	// SyncDir makes lasting which files the directory has, and their names.
+	// SyncDir makes the directory's list of files survive a power cut.
 	SyncDir(dir string) error
-	// Memory returns memory that belongs to the directory. If the system has such memory, it keeps
-	// its content and its size when the process ends. It loses them in a power cut. Size 0: only
-	// what there is already; Bytes is empty if there is none.
+	// Memory returns shared memory that belongs to the directory. If the system supports that, the
+	// memory keeps its content and size when the process ends, but not in a power cut. If size is
+	// 0, Memory returns only existing memory, and Bytes is empty if there is none.
 	Memory(dir string, size int) (Memory, error)
 }
 
-// Linker is a Disk with hard links. Without them, files that are set aside are copied.
+// Linker is implemented by a Disk that supports hard links. On other disks, SetAside copies files.
 type Linker interface {
-	// Link gives a file a second name. It is lasting after SyncDir.
+	// Link creates a hard link. The link survives a power cut only after SyncDir.
 	Link(from, to string) error
 }
 
-// Link calls the disk's Link, if it has one. A Disk that wraps another one implements Linker by it.
+// Link calls the disk's Link method, or returns errors.ErrUnsupported if it has none. A Disk that
+// wraps another Disk can use it to implement Linker.
 func Link(disk Disk, from, to string) error {
 	if l, ok := disk.(Linker); ok {
 		return l.Link(from, to)
@@ -46,26 +48,27 @@ func Link(disk Disk, from, to string) error {
 	return errors.ErrUnsupported
 }
 
-// File is a file of a Disk. Reading and writing may run at the same time.
+// File is an open file of a Disk. Reads and writes may run concurrently.
 type File interface {
 	io.ReaderAt
 	io.WriterAt
 	io.Closer
 	Size() (int64, error)
-	// Truncate sets the size.
+	// Truncate changes the size of the file.
 	Truncate(size int64) error
-	// Sync returns when what was written is lasting. After an error nothing is known about what was
-	// written since the last success, also if a later Sync succeeds.
+	// Sync returns when all written data would survive a power cut. After an error, the state of
+	// the data since the last successful Sync is unknown, even if a later Sync succeeds.
 	Sync() error
-	// DropCache makes later reads come from the disk itself, as far as the system allows it.
+	// DropCache drops the file from the page cache as far as the system allows, so that later reads
+	// come from the disk itself.
 	DropCache()
 }
 
-// Memory is what Disk.Memory returns.
+// Memory is the shared memory of a journal's directory. Disk.Memory returns it.
 type Memory struct {
 	Bytes []byte
-	// Volatile says why the memory does not outlast the process; empty: it does.
+	// Volatile is the reason why the memory does not survive the process, or "" if it does.
 	Volatile string
-	// Close gives the memory back. remove: its content is no longer needed.
+	// Close unmaps the memory. If remove is true, it also deletes the content.
 	Close func(remove bool) error
 }

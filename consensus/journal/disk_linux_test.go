@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Containers have little shared memory by default. A journal does without it then: a file that is
-// larger can be made and mapped, but the process dies when it writes to the missing pages.
+// Containers have little shared memory by default. A file that is too large for it can be created
+// and mapped, but the process dies when it writes to the missing pages. So mapFile must return an
+// error, and the journal then runs without shared memory.
 func TestTooLittleSharedMemory(t *testing.T) {
 	var has unix.Statfs_t
 	if err := unix.Statfs(sharedMemory, &has); err != nil || has.Blocks == 0 || has.Blocks*uint64(has.Bsize) >= 1<<40 {

@@ -12,26 +12,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SystemDisk is the disk of the operating system, which a journal uses unless Options say
-// otherwise.
+// SystemDisk returns the operating system's file system, which is the default of Options.Disk.
 func SystemDisk() Disk { return osDisk{} }
 
-// ReservingDisk is SystemDisk without the zeros that make syncs short. It writes half as much, and
-// is for a journal whose syncs nobody waits for.
+// ReservingDisk is like SystemDisk, but only reserves the space of new files, and does not fill it
+// with zeros. It writes half as much, but its syncs are slower. Use it if no client waits for the
+// journal's syncs.
 func ReservingDisk() Disk { return osDisk{reserves: true} }
 
-// ReadOnlyDisk is SystemDisk for Inspect and ReadSegment. It opens files without the right to
-// write: a backup may be protected from changes.
+// ReadOnlyDisk is like SystemDisk, but opens files read-only, because a backup may be
+// write-protected. Use it with Inspect and ReadSegment.
 func ReadOnlyDisk() Disk { return osDisk{readOnly: true} }
 
 type osDisk struct{ reserves, readOnly bool }
 
-// makeDir creates a directory and its missing parents. Each is synced in its parent: otherwise a
-// power cut could take it away with all that was synced in it.
+// makeDir creates a directory and its missing parents. It syncs the parent of each new directory.
+// Otherwise a power cut could remove the directory with all its synced files.
 func (o osDisk) makeDir(dir string) error {
 	dir = filepath.Clean(dir)
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || filepath.Dir(dir) == dir {
-		return os.MkdirAll(dir, 0o700) // it says what is in the way
+		return os.MkdirAll(dir, 0o700) // nothing to create; MkdirAll reports any obstacle, such as a file
 	}
 	if err := o.makeDir(filepath.Dir(dir)); err != nil {
 		return err
@@ -57,7 +57,8 @@ func (o osDisk) Lock(dir string) (func() error, error) {
 		}
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
-	// Close alone leaves the lock with a child process that has not reached its exec yet.
+	// Unlock explicitly. After Close alone, a child process between fork and exec would still hold
+	// the lock.
 	return func() error { return errors.Join(unix.Flock(int(d.Fd()), unix.LOCK_UN), d.Close()) }, nil
 }
 
@@ -71,13 +72,15 @@ func (osDisk) List(dir string) (names []string, err error) {
 	return names, err
 }
 
-// zeros is written to new files. Space that was only reserved would have to be marked as written at
-// each sync, which takes the file system's own log. It is short: the kernel caches a file in pieces
-// as large as the writes that made it, and each sync goes through a whole piece.
+// zeros is written to new files. If their space were only reserved, each sync would have to mark it
+// as written, which needs a write to the file system's own journal. The slice is short, because the
+// kernel caches a file in pieces as large as the writes that created it, and each sync processes a
+// whole piece.
 var zeros = make([]byte, 32<<10)
 
-// zerosPerSync bounds the zeros that wait for the disk. The journal's writer would wait for all of
-// them when it begins to use the file, and shares the disk with each of these syncs.
+// zerosPerSync limits the unsynced zeros of a new file. The journal's writer would wait for all of
+// them when it begins to use the file. The limit also keeps each of these syncs short, because they
+// compete with the writer for the disk.
 const zerosPerSync = 1 << 20
 
 func (d osDisk) Create(name string, size int64) (File, error) {
@@ -131,7 +134,7 @@ func (osDisk) SyncDir(dir string) error {
 	return d.Sync()
 }
 
-// sharedMemory is where files live that outlast a process, but not the host's power.
+// sharedMemory is the directory for files that survive a process, but not a power cut.
 const sharedMemory = "/dev/shm"
 
 func (osDisk) Memory(dir string, size int) (Memory, error) {
@@ -155,14 +158,14 @@ func (osDisk) Memory(dir string, size int) (Memory, error) {
 	}
 	return Memory{Bytes: m, Close: func(remove bool) error {
 		if remove {
-			_ = os.Remove(name) // a ring without records does no harm
+			_ = os.Remove(name) // a failure only leaves a ring without records, which does no harm
 		}
 		return errors.Join(unix.Munmap(m), f.Close())
 	}}, nil
 }
 
-// mapFile maps a file that may exist. It then keeps its size, and with it what it has. Size 0 makes
-// no file. As long as the file that it gives is open, Sweep does not remove it.
+// mapFile maps a file into memory, and creates it unless size is 0. An existing file keeps its size
+// and content. Sweep does not remove the file while the returned f is open.
 func mapFile(name string, size int) (m []byte, f *os.File, err error) {
 	flags := os.O_RDWR | unix.O_NOFOLLOW
 	if size > 0 {
@@ -187,7 +190,8 @@ func mapFile(name string, size int) (m []byte, f *os.File, err error) {
 	} else if err := f.Truncate(int64(size)); err != nil {
 		return nil, nil, err
 	} else if err := reserve(f, int64(size)); errors.Is(err, unix.ENOSPC) {
-		// A write to a page that the system cannot give would end the process.
+		// Without the reservation, a write to a page that the system cannot provide would kill the
+		// process.
 		_ = os.Remove(name)
 		return nil, nil, fmt.Errorf("%s has no %d MiB: %w", sharedMemory, size>>20, err)
 	}
@@ -195,7 +199,8 @@ func mapFile(name string, size int) (m []byte, f *os.File, err error) {
 	return m, f, err
 }
 
-// openInUse opens a file and marks it as used, as long as it is open.
+// openInUse opens a file and takes a shared lock on it, which protects it from Sweep until it is
+// closed.
 func openInUse(name string, flags int) (*os.File, error) {
 	for {
 		f, err := os.OpenFile(name, flags, 0o600)
@@ -210,7 +215,7 @@ func openInUse(name string, flags int) (*os.File, error) {
 		if err == nil && unix.Stat(name, &present) == nil && present.Ino == ours.Ino {
 			return f, nil
 		}
-		f.Close() // it was removed before it was marked
+		f.Close() // locking failed, or the file was removed before it was locked
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			return nil, err
 		}

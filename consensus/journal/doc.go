@@ -1,34 +1,42 @@
-// Package journal keeps decided entries and snapshots of an application's state on disk. It knows
-// nothing of the application: payloads and states are bytes.
+// Package journal keeps committed log entries and snapshots of an application's state on disk. It
+// knows nothing of the application: payloads and states are bytes.
 //
 //	j, err := journal.Open(dir, journal.Options{})
-//	ok := j.Append(record)                              // never waits; false: the disk is behind
-//	stored := j.Stored()                                // everything up to this index is synced
-//	err = j.SaveSnapshot(at, epoch, version, state)     // beside the writer
-//	err = j.Prune(2, needed)                            // removes what nobody needs
-//	r, err := j.Read(after)                             // records in order, by any goroutine
+//	ok := j.Append(record)                           // never waits; false if the disk lags
+//	stored := j.Stored()                             // everything up to this index is synced
+//	err = j.SaveSnapshot(at, epoch, version, state)  // on another goroutine than Append
+//	err = j.Prune(2, needed)                         // removes old segments and snapshots
+//	r, err := j.Read(after)                          // reads records in order, on any goroutine
+//
+// A record is one committed entry. Append copies it into the ring, a buffer in shared memory. The
+// writer, a goroutine of the journal, takes a group of records from the ring, writes them to the
+// newest segment file, and syncs that file. The records are then stored. When the journal is idle,
+// the writer adds a mark, which is a record without an entry that says that all before it is
+// synced.
 //
 // # What it promises
 //
-//   - What was appended outlasts the end of the process, also by kill -9. What is stored outlasts a
-//     power cut.
-//   - After an error of the disk the journal stops for good (Err): nobody knows what the disk has.
-//   - A record that was being written when the power failed is cut off. Everything else that is
-//     missing or changed is reported as Damage, with its records, file and place. Repair replaces
-//     it by the records of another replica.
-//   - SetAside keeps what Truncate and Begin are about to drop.
+//   - An appended record survives the end of the process, even by kill -9. A stored record survives
+//     a power cut.
+//   - After a disk error the journal stops permanently (Err), because the disk's content is
+//     unknown.
+//   - A record that was being written when the power failed is cut off. All other missing or
+//     changed data is reported as Damage, with its records, file and offset. Repair replaces it
+//     with the records of another replica.
+//   - SetAside keeps a copy of the data that Truncate and Begin are about to drop.
 //
 // # Files on disk
 //
-// Formats have a number. A build reads those of all earlier builds; consensus/replica/testdata has
-// stored directories. The layouts stand in the files that write them.
+// Each format has a version number. A build reads the formats of all earlier builds, and
+// consensus/replica/testdata has stored directories to check that. Each layout is described in the
+// source file that writes it.
 //
-//	0000000001.segment             records, after two copies of a header   segment.go, record.go
-//	00000000000000001000.snapshot  the state after entry 1000              snapshot.go
-//	set-aside/*/                   journals as they were before a cut      aside.go
-//	unfinished                     only a part of a journal was copied     fill.go
-//	*.new                          is not complete yet; Open removes it
-//	/dev/shm/exchange-journal-*    records that are not synced yet         ring.go
+//	0000000001.segment             two copies of a header, then records   segment.go, record.go
+//	00000000000000001000.snapshot  the state after entry 1000             snapshot.go
+//	set-aside/*/                   copies of the journal before a cut     aside.go
+//	unfinished                     marks an incomplete copy of a journal  fill.go
+//	*.new                          incomplete files, which Open removes
+//	/dev/shm/exchange-journal-*    records that are not synced yet        ring.go
 //
 // Other packages keep files in the same directory:
 //
@@ -36,13 +44,13 @@
 //	poison, replaying  entries at which a replica has died  consensus/replica/poison_deaths.go
 //	records/           entries that outlive the journal     consensus/replica/journal_keeper.go
 //
-// A record has the checksum of its header, and a chain over all payloads so far. So a record that
-// is lost, changed or in the wrong place does not follow the one before it.
+// A record has a checksum of its header, and a chain: a running checksum over all payloads so far.
+// So a reader notices a record that is lost, changed or in the wrong place.
 //
 // # Other source files
 //
-//	opening    journal.go (Journal, Options), open.go, files.go (which segments count), label.go
-//	writing    writer.go, roll.go (the next segment), sleep_*.go (the writer's thread waits),
+//	opening    journal.go (Journal, Options), open.go, files.go (the list of segments), label.go
+//	writing    writer.go, roll.go (the next segment), sleep_*.go (how the writer waits),
 //	           appender.go, execution.go (how far the process has executed its entries)
 //	reading    reader.go, cursor.go, offsets.go, view.go (without opening the journal),
 //	           single_segment.go (a segment outside its journal)

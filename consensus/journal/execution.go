@@ -1,22 +1,25 @@
 package journal
 
-// Execution says how far a process got with executing the entries that it appended. The ring holds
-// it, so it outlasts the process and costs no system call. The zero value: it is not known.
+// Execution says how far a process got in executing the entries that it appended. It is kept in the
+// ring's shared memory, so it survives the process and costs no system call. The zero value means
+// that the progress is unknown.
 type Execution struct {
-	Index uint64 // the entry whose execution began last
+	Index uint64 // index of the last entry whose execution began
 	Ended bool
 }
 
-// SetExecution notes e. The goroutine that appends calls it.
+// SetExecution records how far the process has got in executing its entries. Only the goroutine
+// that calls Append may call it.
 func (j *Journal) SetExecution(e Execution) {
 	value := e.Index << 1
 	if e.Ended {
 		value |= 1
 	}
-	*word(j.ring.page, ringExecution) = value // only the next process reads it
+	*word(j.ring.page, ringExecution) = value // not atomic, because only another process reads it
 }
 
-// Execution returns what SetExecution noted last, if the process was killed or still runs.
+// Execution returns the last value of SetExecution if the journal's process was killed or is still
+// running. Otherwise it returns the zero value.
 func (v *View) Execution() Execution { return v.execution }
 
 func (r *ring) execution() Execution {

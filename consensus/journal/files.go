@@ -10,28 +10,28 @@ import (
 	"exchange/consensus"
 )
 
-// files are the segments and snapshots of a directory, of an open journal or of a View.
+// files is the list of segments and snapshots in a journal's directory. Journal and View share it.
 type files struct {
 	dir   string
 	disk  Disk
-	fills bool // see Fill
+	fills bool // Fill is writing this directory, so it may be marked as unfinished
 
 	beforeCheck func() // Options.Pause
 
 	removing sync.Mutex // held while segments are dropped or replaced; the writer does not need it
 
-	mu       sync.Mutex // what follows
+	mu       sync.Mutex // guards the next four fields
 	oldest   *segment
 	newest   *segment
-	position consensus.Position // behind the last stored record
-	cuts     uint64             // how often records were dropped
+	position consensus.Position // position after the last stored record
+	cuts     uint64             // counts how often records were dropped, so that a Reader notices it
 
-	// If the journal is not open here:
-	newestExtent *extent  // how much of the newest segment counts
-	tail         []Record // records that only the ring has
+	// The following fields are used only to read a journal without opening it, as a View does.
+	newestExtent *extent  // how much of the newest segment is valid
+	tail         []Record // records that are only in the ring
 }
 
-// First is the position before the first record.
+// First returns the position before the first record.
 func (f *files) First() consensus.Position {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -41,7 +41,8 @@ func (f *files) First() consensus.Position {
 	return f.oldest.start
 }
 
-// Last is the position behind the last stored record.
+// Last returns the position after the last stored record. For a View, it includes the records that
+// are still in the ring.
 func (f *files) Last() consensus.Position {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -51,8 +52,9 @@ func (f *files) Last() consensus.Position {
 	return f.position
 }
 
-// load reads which segments count, and links them. The newest continues another one, and so on. A
-// segment that none of them continues was dropped, and is removed by the next Open.
+// load builds the list of segments. It begins with the newest file, and follows each header's link
+// to the previous segment. A file that is not reached in this way was dropped by a cut, and the
+// next Open removes it.
 func (f *files) load() error {
 	names, err := f.disk.List(f.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -74,7 +76,7 @@ func (f *files) load() error {
 	for n := newest; n >= oldest && n != 0; n = f.oldest.previous {
 		s := &segment{name: segmentName(f.dir, n)}
 		err := s.read(f.disk, there[n])
-		// the segment that continues it has the same
+		// If this header is lost, use the copy of its place in the next segment's header.
 		if isHeader(err) && f.oldest != nil && f.oldest.continues.sequence == n {
 			s.id, s.place = f.oldest.id, f.oldest.continues
 			if err == errMissing {
@@ -91,7 +93,7 @@ func (f *files) load() error {
 			if s.id != f.oldest.id {
 				return mixed(s, f.oldest)
 			}
-			f.oldest.continues = s.place // if its own header is lost
+			f.oldest.continues = s.place // needed if the next segment's own header was lost
 			s.next.Store(f.oldest)
 		}
 		f.oldest = s
@@ -100,8 +102,8 @@ func (f *files) load() error {
 	return f.allOwn(there)
 }
 
-// allOwn checks that the segments which do not count are of this journal. Open removes them, and
-// must not remove a journal that the files of another one were copied into.
+// allOwn checks that the dropped segments belong to this journal. Open removes them, and must not
+// destroy a journal because another journal's files were copied into its directory.
 func (f *files) allOwn(dropped map[uint64]bool) error {
 	for n := range dropped {
 		s := &segment{name: segmentName(f.dir, n)}
@@ -116,7 +118,8 @@ func mixed(a, b *segment) error {
 	return fmt.Errorf("%s belongs to another journal than %s; a journal's files cannot be mixed", a.name, b.name)
 }
 
-// read reads the header.
+// read reads the segment's header. It returns errMissing if there is false, which means that the
+// file does not exist.
 func (s *segment) read(disk Disk, there bool) error {
 	if !there {
 		return errMissing
@@ -131,14 +134,15 @@ func (s *segment) read(disk Disk, there bool) error {
 	return err
 }
 
-// missing is the damage of a segment without a file, which has the records up to an index.
+// missing returns the Damage for a segment whose file is missing. last is the index of the
+// segment's last record.
 func (s *segment) missing(last uint64) *Damage {
 	g := gap{after: s.start, last: last, from: segmentPage, to: toEnd, err: errMissing}
 	return &Damage{First: g.after.Index + 1, Last: last, File: s.name, Err: errMissing, segment: s, gap: g}
 }
 
-// kept says how much of the newest segment counts, if nobody has the journal open. The memory is
-// that of the ring, if there is one.
+// kept returns how much of the newest segment is valid, for a journal that this process has not
+// opened. It also returns the ring's memory, which the caller must close.
 func (f *files) kept() (extent, Memory, error) {
 	m, err := f.disk.Memory(f.dir, 0)
 	if err != nil || f.newest == nil || len(m.Bytes) <= ringPage {
@@ -147,7 +151,7 @@ func (f *files) kept() (extent, Memory, error) {
 	return newRing(m).extent(&f.newest.header), m, nil
 }
 
-// has tells whether the segment still counts.
+// has reports whether the segment is still part of the journal.
 func (f *files) has(s *segment) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -158,7 +162,7 @@ func (f *files) has(s *segment) bool {
 	return at != nil
 }
 
-// extent says how much of a segment counts.
+// extent returns how much of a segment is valid.
 func (f *files) extent(s *segment) extent {
 	if next := s.next.Load(); next != nil {
 		return extent{until: next.start.Index, open: next.cut}
@@ -169,7 +173,7 @@ func (f *files) extent(s *segment) extent {
 	return extent{until: f.Last().Index, open: true}
 }
 
-// check reads a segment and returns what is damaged.
+// check reads a whole segment, and returns its damage.
 func (f *files) check(s *segment, disk Disk) ([]*Damage, error) {
 	found, err := s.scan(disk, f.extent(s))
 	if err != nil {
@@ -182,7 +186,7 @@ func (f *files) check(s *segment, disk Disk) ([]*Damage, error) {
 	return all, nil
 }
 
-// Verify reads all records and returns what is damaged.
+// Verify reads all segments, and returns their damage.
 func (f *files) Verify() (all []*Damage, err error) {
 	f.mu.Lock()
 	s := f.oldest
@@ -197,8 +201,8 @@ func (f *files) Verify() (all []*Damage, err error) {
 	return all, nil
 }
 
-// VerifySegment reads the records of one segment, named as Segments does, and returns what is
-// damaged.
+// VerifySegment reads one segment, and returns its damage. file is a name that Segments has
+// returned.
 func (f *files) VerifySegment(file string) ([]*Damage, error) {
 	f.mu.Lock()
 	s := f.oldest
@@ -216,10 +220,10 @@ func (f *files) VerifySegment(file string) ([]*Damage, error) {
 		}
 		return found, nil
 	}
-	return nil, nil // pruned
+	return nil, nil // the segment has been pruned meanwhile
 }
 
-// pausing is the disk for checks in the background.
+// pausing returns the disk for checks in the background. It calls Options.Pause before each read.
 func (f *files) pausing() Disk {
 	if f.beforeCheck == nil {
 		return f.disk
@@ -255,11 +259,11 @@ func (f pausingFile) ReadAt(b []byte, at int64) (int, error) {
 type SegmentInfo struct {
 	File  string
 	First uint64 // index of its first record
-	Last  uint64 // of its last one; below First: it has none
+	Last  uint64 // index of its last record; below First if it has none
 	Bytes int64
 }
 
-// Segments lists the segments, the oldest first.
+// Segments returns the segments, the oldest first.
 func (f *files) Segments() (all []SegmentInfo, err error) {
 	f.mu.Lock()
 	s, last := f.oldest, f.position.Index

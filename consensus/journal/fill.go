@@ -8,16 +8,17 @@ import (
 	"slices"
 )
 
-// unfinishedName is a file in a directory whose journal is being written from another one. A part
-// of a journal looks like an older one: whoever used it would lose entries without a word.
+// unfinishedName is a file that marks a directory into which a journal is being copied. Without it,
+// an incomplete copy would look like an older journal, and using it would silently lose entries.
 const unfinishedName = "unfinished"
 
-// ErrUnfinished says that only a part of a journal was copied to a directory.
+// ErrUnfinished means that a directory has an incomplete copy of a journal.
 var ErrUnfinished = errors.New("a copy of a journal was interrupted here, and it is incomplete: repeat the backup " +
 	"or the restore")
 
-// Fill makes a journal in an empty directory, or in one where an earlier call was interrupted.
-// Until it is whole, nobody can open or read it. After an error, nothing is left of it.
+// Fill creates a journal, and calls write to fill it. The directory must be empty, or left by an
+// interrupted call of Fill. The journal cannot be opened or read until it is complete. After an
+// error, Fill removes it.
 func Fill(dir string, o Options, write func(*Journal) error) error {
 	if used, err := Used(dir); err != nil {
 		return err
@@ -27,7 +28,7 @@ func Fill(dir string, o Options, write func(*Journal) error) error {
 	o.fills = true
 	j, err := Open(dir, o)
 	if err != nil {
-		_ = Remove(dir) // not if another process fills it
+		_ = Remove(dir) // this fails if another process is filling the directory
 		return err
 	}
 	if err = errors.Join(write(j), j.Close()); err == nil {
@@ -39,7 +40,7 @@ func Fill(dir string, o Options, write func(*Journal) error) error {
 	return errors.Join(err, Remove(dir))
 }
 
-// Used tells whether a directory has anything that Fill must not replace.
+// Used reports whether a directory has any content that Fill must not replace.
 func Used(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -48,10 +49,11 @@ func Used(dir string) (bool, error) {
 	is := func(name string) bool {
 		return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name })
 	}
-	return len(entries) > 0 && !is(unfinishedName) && !(len(entries) == 1 && is("lost+found")), err // a disk of its own has that
+	freshDisk := len(entries) == 1 && is("lost+found") // the root of a new file system has this folder
+	return len(entries) > 0 && !is(unfinishedName) && !freshDisk, err
 }
 
-// beginFilling marks the directory, and removes what an earlier call left.
+// beginFilling marks the directory as unfinished, and removes the files of an interrupted Fill.
 func (j *Journal) beginFilling() error {
 	f, err := j.disk.Create(filepath.Join(j.dir, unfinishedName), 0)
 	if err == nil {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A process that is killed while it copies a journal leaves a part of it. Nobody takes that for a
-// journal, and the next copy can have the same directory.
+// A process that is killed while it copies a journal leaves an incomplete copy. Open and Inspect
+// must refuse that copy, and the next Fill may use the same directory.
 func TestAnInterruptedCopyIsNoJournal(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "copy")
 	write := func(last int) func(*Journal) error {
@@ -22,7 +22,7 @@ func TestAnInterruptedCopyIsNoJournal(t *testing.T) {
 		if err := write(20)(j); err != nil {
 			return err
 		}
-		return os.CopyFS(killed, os.DirFS(dir)) // as a killed process leaves it
+		return os.CopyFS(killed, os.DirFS(dir)) // the files that a killed process would leave
 	})
 	if err != nil {
 		t.Fatal(err)

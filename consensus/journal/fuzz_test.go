@@ -14,7 +14,7 @@ import (
 	"exchange/consensus/journal/simdisk"
 )
 
-// stored returns the records that were stored, as another replica would.
+// stored is a journal.Source that returns the appended records, as another replica would.
 type stored struct {
 	w     *world
 	index uint64
@@ -28,7 +28,8 @@ func (s *stored) Next() (journal.Record, error) {
 	return s.w.record(s.index), nil
 }
 
-// storedJournal is a small journal with several segments, a snapshot and a second use, as files.
+// storedJournal builds a small journal, and returns the names and contents of its files. The
+// journal has several segments and a snapshot, and has been reopened once.
 func storedJournal(tb testing.TB) (w *world, names []string, files map[string][]byte) {
 	w = newWorld(1, simdisk.Faults{})
 	w.o.SegmentBytes = 12 << 10
@@ -79,11 +80,13 @@ func storedJournal(tb testing.TB) (w *world, names []string, files map[string][]
 	return w, names, files
 }
 
-// FuzzReader changes bytes of a stored journal and opens it. Each change is four bytes: the file,
-// the place, and what is combined with the byte there; 0 cuts the file off. No record is ever
-// returned that was not stored, and what one changed byte destroys is found and repaired. If the
-// checksums are made to match the changes, the journal may say anything, but it ends and does not
-// panic.
+// FuzzReader changes bytes of a stored journal, and opens it. Each change has four bytes: one
+// selects the file, two the offset, and one is XORed with the byte there. If that last byte is 0,
+// the file is truncated instead.
+//
+// The journal must never return a record that was not stored, and must find and repair the damage
+// of a single changed byte. If match is true, the checksums are recomputed after the changes. The
+// journal may then return anything, but must neither hang nor panic.
 func FuzzReader(f *testing.F) {
 	whole, names, files := storedJournal(f)
 	f.Add([]byte{}, false)
@@ -151,7 +154,8 @@ func write(d *simdisk.Disk, name string, b []byte) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// placeIn leaves out what has no meaning: zeros behind the headers of a segment.
+// placeIn maps a fuzzed number to an offset in the file. It skips the padding after a segment's
+// headers.
 func placeIn(name string, b []byte, at int) int {
 	const header, second, records = 128, 4096, 8192
 	switch {
@@ -163,7 +167,7 @@ func placeIn(name string, b []byte, at int) int {
 	return records + (at-2*header)%max(len(b)-records, 1)
 }
 
-// matchChecksums makes the checksums of a segment those of its content.
+// matchChecksums recomputes the checksums of a segment from its content.
 func matchChecksums(b []byte) {
 	const header, second, records, record = 128, 4096, 8192, 48
 	for _, at := range []int{0, second} {
@@ -185,7 +189,8 @@ func matchChecksums(b []byte) {
 	}
 }
 
-// readAnything does what a replica does with a journal, as far as it can.
+// readAnything inspects, opens, repairs and reads the journal as a replica would, and ignores
+// errors.
 func readAnything(w *world) {
 	if v, err := journal.Inspect(w.dir(), w.o); err == nil {
 		_, _ = v.Verify()
@@ -217,7 +222,8 @@ func readAnything(w *world) {
 	}
 }
 
-// readChanged reads a journal of which bytes were changed; one: at most one.
+// readChanged opens, repairs and checks a journal with changed bytes. one is true if at most one
+// byte was changed.
 func (w *world) readChanged(one bool) error {
 	for range 20 {
 		j, err := journal.Open(w.dir(), w.o)
@@ -230,7 +236,7 @@ func (w *world) readChanged(one bool) error {
 			continue
 		}
 		if d != nil && !one {
-			return nil // both headers
+			return nil // several changes may destroy both copies of a header, which cannot be repaired
 		}
 		if err != nil {
 			return err

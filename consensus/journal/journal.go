@@ -8,36 +8,37 @@ import (
 	"time"
 )
 
-// Options of a journal. The zero value is a usable one.
+// Options configures a journal. The zero value selects the defaults.
 type Options struct {
-	SegmentBytes int64 // size of a segment; 0: 64 MiB
-	RingBytes    int64 // records that may wait for the disk, a power of two; 0: 64 MiB
-	Disk         Disk  // nil: that of the operating system
-	// Every is the least time between two syncs; 0: each begins as soon as there is something to
-	// write. Fewer syncs take less of the processors.
+	SegmentBytes int64 // size of a segment file; 0 means 64 MiB
+	RingBytes    int64 // buffer for records that wait for the disk, a power of two; 0 means 64 MiB
+	Disk         Disk  // nil means SystemDisk
+	// Every is the shortest time between two syncs. If it is 0, a sync begins as soon as there is
+	// something to write. Fewer syncs use less processor time.
 	Every time.Duration
-	// Notify is called by the journal's thread after each sync, and when the journal has stopped.
+	// Notify, if not nil, is called by the writer after each sync of records, and when an error has
+	// stopped the writer.
 	Notify func()
 	// Pause, if not nil, is called before each read of VerifySegment and DropDamagedSnapshots.
 	Pause func()
-	// Manual: the journal has no thread. Its owner calls Work and Mark, for example in a
-	// simulation.
+	// Manual disables the writer's goroutine. The owner of the journal then calls Work and Mark
+	// itself, for example in a simulation.
 	Manual bool
-	Now    func() int64 // a clock that never falls, ns; nil: that of the system
+	Now    func() int64 // a monotonic clock in ns; nil means the system's clock
 
-	// Label, of at most 8 bytes, begins the id of a new journal. Each segment has it, and
-	// View.HasLabel finds it.
+	// Label has at most 8 bytes, and becomes the beginning of a new journal's id. Each segment
+	// stores it, and View.HasLabel checks it.
 	Label string
 
-	fills bool // see Fill
+	fills bool // Fill is opening the journal
 }
 
-// Limits of a journal.
+// These are the default sizes and the limits of a journal.
 const (
 	defaultSegment = 64 << 20
-	firstSegment   = 4 << 20 // after Open
+	firstSegment   = 4 << 20 // size of the first segment after Open
 	defaultRing    = 64 << 20
-	commitBytes    = 4 << 20 // written with one sync
+	commitBytes    = 4 << 20 // a group of records that shares one sync ends at this size
 )
 
 func (o Options) withDefaults() Options {
@@ -56,44 +57,45 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Journal is an open journal. Append, Truncate, Begin and Close are called by one goroutine, the
-// replica's loop; everything else by any.
+// Journal is an open journal. Only one goroutine, the replica's loop, may call Append, Truncate,
+// Begin and Close. Any goroutine may call the other methods, unless their comments say otherwise.
 type Journal struct {
 	files
 	o      Options
 	unlock func() error
 	ring   *ring
-	next   uint64 // the loop's: index that Append expects
+	next   uint64 // index that Append expects next; only the loop uses it
 	closed bool
 	ended  End
 
 	stored  atomic.Uint64
 	last    atomic.Uint64 // index of the last record in the ring
-	since   atomic.Int64  // when the oldest record that is not stored was appended, at the earliest
+	since   atomic.Int64  // a time at or before the Append of the oldest record that is not stored
 	failure atomic.Pointer[error]
 
 	sleeper sleeper
 	stop    chan struct{}
 	done    chan struct{}
 
-	repairing sync.Mutex // one Repair at a time
+	repairing sync.Mutex // allows only one Repair at a time
 
-	writing sync.Mutex // what follows: the writer has it while it writes
+	writing sync.Mutex // guards the fields of writer
 	writer
 }
 
-// End says how the use of a journal ended before it was opened.
+// End says how the previous use of a journal ended.
 type End int
 
 const (
-	// EndNew says that there was no journal.
+	// EndNew means that there was no journal.
 	EndNew End = iota
-	// EndClosed says that it was closed: it has everything that was appended.
+	// EndClosed means that the journal was closed. It has every record that was appended.
 	EndClosed
-	// EndKilled says that the process was killed and the host continued: it has everything, too.
+	// EndKilled means that the process was killed while the host kept running. The journal has
+	// every record that was appended.
 	EndKilled
-	// EndLost says that the host lost its power, or has no memory that outlasts a process. Records
-	// that were appended and not stored may be missing.
+	// EndLost means that the host lost power, or that the process was killed on a host without
+	// shared memory. Records that were appended but not stored may be missing.
 	EndLost
 )
 
@@ -112,21 +114,22 @@ func (e End) String() string {
 // ErrClosed is the error of a journal after Close.
 var ErrClosed = errors.New("the journal is closed")
 
-// Ended says how the use before this one ended.
+// Ended returns how the previous use of the journal ended.
 func (j *Journal) Ended() End { return j.ended }
 
-// Unbroken tells whether the journal had everything that was appended when it was opened. Otherwise
-// the last records may be missing: the host lost its power.
+// Unbroken reports whether Open found every record that had been appended before. If it returns
+// false, the last records may be missing: see EndLost.
 func (j *Journal) Unbroken() bool { return j.ended != EndLost }
 
-// Volatile says why records that are not stored do not outlast the process; empty: they do.
+// Volatile returns the reason why records that are not stored yet would be lost when the process is
+// killed. It returns "" if they would survive.
 func (j *Journal) Volatile() string { return j.ring.memory.Volatile }
 
-// Stored is the index up to which everything is synced.
+// Stored returns the index up to which all records are synced.
 func (j *Journal) Stored() uint64 { return j.stored.Load() }
 
-// Err says why the journal has stopped; nil: it has not. It never continues: after a failed sync
-// nobody knows what the disk has.
+// Err returns the reason why the journal has stopped, or nil. A stopped journal never continues,
+// because the disk's content is unknown after a failed sync.
 func (j *Journal) Err() error {
 	if err := j.failure.Load(); err != nil {
 		return *err
@@ -134,8 +137,8 @@ func (j *Journal) Err() error {
 	return nil
 }
 
-// Behind says how many appended records are not stored yet, and for how long at most the oldest of
-// them has waited.
+// Behind returns the number of appended records that are not stored yet, and an upper bound for how
+// long the oldest of them has waited.
 func (j *Journal) Behind() (entries uint64, since time.Duration) {
 	at := j.since.Load()
 	last, stored := j.last.Load(), j.stored.Load()
@@ -147,12 +150,12 @@ func (j *Journal) Behind() (entries uint64, since time.Duration) {
 
 var begun = time.Now()
 
-// now is a clock that never falls, in ns.
+// now returns a monotonic time in ns.
 func now() int64 { return int64(time.Since(begun)) }
 
-// Append copies a record to where the journal's thread takes it from, and never waits. false: there
-// is no room, because the disk is behind, or the journal has stopped. The record must follow the
-// last one.
+// Append copies a record into the ring buffer, from which the writer stores it. It never waits. It
+// returns false if the buffer is full because the disk lags, or if the journal has stopped. The
+// record must directly follow the previous one.
 func (j *Journal) Append(r Record) bool {
 	if r.After.Index != j.next {
 		panic(fmt.Sprintf("journal: record %d appended in place of %d", r.After.Index, j.next))
@@ -172,8 +175,8 @@ func (j *Journal) Append(r Record) bool {
 	return true
 }
 
-// Close stores what was appended and ends the use of the journal. The error is that of Err, if the
-// journal has stopped.
+// Close stores all appended records and closes the journal. If the journal has stopped, it returns
+// the error of Err.
 func (j *Journal) Close() error {
 	if j.closed {
 		return nil
@@ -197,7 +200,8 @@ func (j *Journal) Close() error {
 	return errors.Join(err, j.release(err == nil))
 }
 
-// release gives back what the journal holds. whole: everything is stored.
+// release frees the journal's files, memory and lock. If whole is true, all records are stored, and
+// the shared memory is removed too.
 func (j *Journal) release(whole bool) error {
 	j.dropPrepared()
 	err := j.ring.memory.Close(whole)

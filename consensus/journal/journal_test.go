@@ -12,7 +12,7 @@ import (
 	"exchange/consensus"
 )
 
-// entries makes records that follow one another.
+// entries generates consecutive records.
 type entries struct {
 	at      consensus.Position
 	epoch   uint64
@@ -55,7 +55,7 @@ func close_(t *testing.T, j *Journal) {
 	}
 }
 
-// expect reads all records behind an index.
+// expect checks that the journal has exactly the records of appendAll from index after+1 to last.
 func expect(t *testing.T, j *Journal, after, last uint64) {
 	t.Helper()
 	r, err := j.Read(after)
@@ -178,8 +178,8 @@ func TestPrune(t *testing.T) {
 	expect(t, j, 5500, 8000)
 }
 
-// With fewer snapshots than are to be kept, all records stay: if the only one is damaged, they lead
-// to the state.
+// With fewer snapshots than it should keep, Prune removes no record. If the only snapshot is
+// damaged, the records are needed to rebuild the state.
 func TestPruneKeepsAllWithOneSnapshot(t *testing.T) {
 	j := open(t, t.TempDir())
 	e := &entries{}
@@ -199,8 +199,8 @@ func TestPruneKeepsAllWithOneSnapshot(t *testing.T) {
 	expect(t, j, 0, 8000)
 }
 
-// A reader that begins far into a segment finds its record also if a payload before it has bytes
-// that look like a later record.
+// A reader that begins in the middle of a segment finds its record, even if an earlier payload
+// contains bytes that look like that record.
 func TestReadFarIntoASegment(t *testing.T) {
 	j, err := Open(t.TempDir(), Options{SegmentBytes: 4 << 20})
 	if err != nil {
@@ -220,7 +220,7 @@ func TestReadFarIntoASegment(t *testing.T) {
 	}
 	for j.Stored() < e.at.Index {
 	}
-	// the first one notes offsets
+	// The first read fills the index of offsets, which the later reads use.
 	for _, after := range []uint64{0, 19_990, 14_999, 11_999, 19_999, 1} {
 		r, err := j.Read(after)
 		if err != nil {
@@ -236,7 +236,8 @@ func TestReadFarIntoASegment(t *testing.T) {
 	}
 }
 
-// Checks in the background pause before they read. Verify, for which somebody waits, does not.
+// Background checks call Options.Pause before each read. Verify does not, because its caller is
+// waiting.
 func TestVerificationPauses(t *testing.T) {
 	pauses := 0
 	j, err := Open(t.TempDir(), Options{Pause: func() { pauses++ }})

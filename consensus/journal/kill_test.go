@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// appendsIn is the directory of the journal that a process of TestKilled appends to.
+// appendsIn is the environment variable that gives a child process of TestKilled its journal's
+// directory.
 const appendsIn = "JOURNAL_TEST_APPENDS_IN"
 
 func TestMain(m *testing.M) {
@@ -20,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// appendForever prints the index of each record that was appended.
+// appendForever appends records until the process is killed, and prints the index of each.
 func appendForever(dir string) {
 	j, err := Open(dir, Options{SegmentBytes: 1 << 20, RingBytes: 4 << 20})
 	if err != nil {
@@ -40,7 +41,7 @@ func appendForever(dir string) {
 	}
 }
 
-// A process with a journal is killed again and again. Everything that it had appended is there.
+// A process is killed repeatedly while it appends. Its journal must have every appended record.
 func TestKilled(t *testing.T) {
 	dir := t.TempDir()
 	last := uint64(0)
@@ -63,7 +64,7 @@ func TestKilled(t *testing.T) {
 			if err != nil && n < 20_000 {
 				t.Fatal(lines.Text())
 			}
-			if err == nil && index > last { // the last line may be cut
+			if err == nil && index > last { // the last line may be incomplete
 				last = index
 			}
 		}

@@ -2,10 +2,11 @@ package journal
 
 import "bytes"
 
-// labelBytes is how much of a journal's id Options.Label may take. The rest stays random.
+// labelBytes is the number of bytes of a journal's id that Options.Label may use. The other bytes
+// stay random.
 const labelBytes = 8
 
-// HasLabel tells whether the journal was begun with that Options.Label.
+// HasLabel reports whether the journal was created with the label as its Options.Label.
 func (v *View) HasLabel(label string) bool {
 	return bytes.HasPrefix(v.newest.id[:labelBytes], []byte(label))
 }

@@ -7,22 +7,22 @@ import (
 	"exchange/consensus"
 )
 
-// offsets say where some records of a segment start, so that a reader need not begin with the first
-// one. They are noted while records are read in order: the file cannot be searched for a record,
-// since a payload may have bytes that look like one.
+// offsets is a sparse index of a segment's records, so that a Reader need not begin at the first
+// record. Readers add to it while they read in order. Searching the file for a record would be
+// unsafe, because a payload may contain bytes that look like a record.
 type offsets struct {
 	mu  sync.Mutex
-	all []offset // in order
+	all []offset // sorted by file offset
 }
 
 type offset struct {
-	after consensus.Position // before the record
-	at    int64              // where it starts in the file
+	after consensus.Position // position before the record
+	at    int64              // file offset at which the record starts
 }
 
-const offsetEvery = 256 << 10 // bytes between two offsets
+const offsetEvery = 256 << 10 // least distance between two offsets, in bytes
 
-// note adds an offset if it is far enough behind the last one.
+// note adds an offset if it is at least offsetEvery bytes after the last one.
 func (o *offsets) note(next offset) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -31,7 +31,8 @@ func (o *offsets) note(next offset) {
 	}
 }
 
-// before returns the last offset at or before the record behind an index.
+// before returns the last known offset from which a reader can reach the record after the index. It
+// returns false if there is none.
 func (o *offsets) before(index uint64) (found offset, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

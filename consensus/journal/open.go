@@ -12,14 +12,14 @@ import (
 	"exchange/internal/planted"
 )
 
-// Open opens the journal in the directory, or begins one there.
+// Open opens the journal in the directory, or creates one there. It recovers in these steps:
 //
-//  1. It reads which segments there are, from the newest to the oldest that it continues.
-//  2. It reads the newest one to its end. What is missing there although it was synced is reported
-//     as *Damage. Anything else behind the last whole record was being written when the power
-//     failed, and is cut off.
-//  3. It begins a new segment there. So nothing behind a torn end ever counts again.
-//  4. It stores what the ring has beyond it, if a process was killed.
+//  1. It reads the segments' headers, from the newest segment back to the oldest.
+//  2. It reads the newest segment to its end. If records are missing that are known to have been
+//     synced, it returns a *Damage. Other data after the last complete record was being written
+//     when the power failed, and is cut off.
+//  3. It begins a new segment at that point, so that the data after it never becomes valid again.
+//  4. If the previous process was killed, it stores the records that are still in the ring.
 func Open(dir string, o Options) (*Journal, error) {
 	o = o.withDefaults()
 	unlock, err := o.Disk.Lock(dir)
@@ -68,7 +68,7 @@ func (j *Journal) recover() error {
 	after := j.newest
 	h := header{id: after.id, place: place{sequence: after.sequence + 1, start: end, cut: ended == EndLost}}
 	h.session = h.sequence
-	if end.Index == after.start.Index { // it has no record, so the new segment takes its place
+	if end.Index == after.start.Index { // the newest segment has no record, so the new one replaces it
 		h.cut = h.cut || after.cut && !planted.Bug("cut forgotten with an empty segment")
 		after = j.before(after)
 	}
@@ -95,7 +95,7 @@ func (j *Journal) recover() error {
 	return errors.Join(j.removeUnfinished(), j.removeDropped())
 }
 
-// before returns the segment that another one continues, or nil.
+// before returns the segment before s, or nil if s is the oldest.
 func (f *files) before(s *segment) *segment {
 	for b := f.oldest; b != s; b = b.next.Load() {
 		if b.next.Load() == s {
@@ -105,15 +105,15 @@ func (f *files) before(s *segment) *segment {
 	return nil
 }
 
-// found begins a journal in an empty directory.
+// found creates a new journal in a directory that has no segments.
 func (j *Journal) found() error {
 	h := header{place: place{sequence: 1, session: 1}}
 	if _, err := rand.Read(h.id[:]); err != nil {
 		return err
 	}
 	copy(h.id[:labelBytes], j.o.Label)
-	// Memory that is there already was another journal's, whose directory is gone and had the same
-	// number. It may be too small.
+	// Existing shared memory belongs to another journal, whose removed directory had the same inode
+	// number. It may be too small, so replace it.
 	m, err := Memory{}, j.ring.memory.Close(true)
 	if err == nil {
 		m, err = j.disk.Memory(j.dir, ringPage+int(j.o.RingBytes))
@@ -131,7 +131,8 @@ func (j *Journal) found() error {
 	return nil
 }
 
-// readEnd reads the newest segment and says where the journal ends.
+// readEnd reads the newest segment. It returns the position at which the journal ends, and how its
+// previous use ended.
 func (j *Journal) readEnd() (end consensus.Position, ended End, err error) {
 	e := j.ring.extent(&j.newest.header)
 	found, err := j.newest.scan(j.disk, e)
@@ -139,19 +140,19 @@ func (j *Journal) readEnd() (end consensus.Position, ended End, err error) {
 		return end, ended, err
 	}
 	for _, d := range damages(j.newest, found.gaps) {
-		if d.Last >= d.First { // a damaged mark does no harm
+		if d.Last >= d.First { // only missing entries are an error; a damaged mark is not
 			return end, ended, d
 		}
 	}
 	ended = found.ended(e)
-	if ended == EndKilled { // the ring has what follows
+	if ended == EndKilled { // the ring has the records after this point
 		err = j.newest.trim(j.disk, found.at)
 	}
 	return found.end, ended, err
 }
 
-// settle makes the newest segment, which another process may have written, the same on disk and in
-// memory.
+// settle syncs the newest segment and drops it from the page cache. The previous process may have
+// left unsynced data, and recovery must read what is really on the disk.
 func (j *Journal) settle() error {
 	names, err := j.disk.List(j.dir)
 	if err != nil {
@@ -177,7 +178,7 @@ func (j *Journal) settle() error {
 	return nil
 }
 
-// trim cuts off what stands behind the last record.
+// trim truncates the segment's file to the size, and syncs it.
 func (s *segment) trim(disk Disk, size int64) error {
 	f, err := disk.Open(s.name)
 	if err != nil {
@@ -190,14 +191,16 @@ func (s *segment) trim(disk Disk, size int64) error {
 	return f.Sync()
 }
 
-// removeUnfinished removes files that a process did not finish.
+// removeUnfinished removes the incomplete segments and snapshots of an earlier process.
 func (j *Journal) removeUnfinished() error {
 	return j.remove(func(name string) bool {
-		return name != preparedName && strings.HasSuffix(name, segmentSuffix+newSuffix) || strings.HasSuffix(name, snapshotSuffix+newSuffix)
+		return name != preparedName && strings.HasSuffix(name, segmentSuffix+newSuffix) ||
+			strings.HasSuffix(name, snapshotSuffix+newSuffix)
 	})
 }
 
-// removeDropped removes segments that do not count. The writer does not run meanwhile.
+// removeDropped removes the segment files that are no longer part of the journal. The writer must
+// not run meanwhile.
 func (j *Journal) removeDropped() error {
 	counts := map[uint64]bool{}
 	for s := j.oldest; s != nil; s = s.next.Load() {

@@ -18,7 +18,7 @@ func benchmarkDir(b *testing.B) string {
 	return dir
 }
 
-// BenchmarkOpen opens and closes a journal with segments of the usual size.
+// BenchmarkOpen opens and closes a journal with the default options.
 func BenchmarkOpen(b *testing.B) {
 	dir := benchmarkDir(b)
 	for b.Loop() {

@@ -12,7 +12,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// Each planted bug is found within 1,000 seeds by the runs of TestPowerCuts and TestSilentFaults.
+// The random runs of TestPowerCuts and TestSilentFaults must find each planted bug within 1,000
+// seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
 	silent := simdisk.Faults{Lost: 0.01, Misdirected: 0.01, Changed: 0.01}
 	for _, c := range []struct {
@@ -45,7 +46,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// plantedFor is the bug that a process of TestPlantedBugsFailTheirTests has.
+// plantedFor is the environment variable that names the bug for a child process of
+// TestPlantedBugsFailTheirTests.
 const plantedFor = "JOURNAL_PLANTED_BUG"
 
 func init() { planted.Plant(os.Getenv(plantedFor)) }

@@ -9,27 +9,27 @@ import (
 	"exchange/consensus"
 )
 
-// Errors of readers.
+// Read and Reader.Next return these errors.
 var (
-	// ErrPruned says that the journal begins behind the records asked for.
+	// ErrPruned means that the requested records are older than the journal's first record.
 	ErrPruned = errors.New("the journal does not have these records any more")
-	// ErrCut says that Truncate or Begin dropped records since the reader began.
+	// ErrCut means that Truncate or Begin has dropped records since the reader was created.
 	ErrCut = errors.New("the journal was cut while it was read; begin again")
 )
 
-// Reader reads stored records in order. One goroutine uses it.
+// Reader reads stored records in order. Only one goroutine may use it.
 type Reader struct {
 	f       *files
 	cuts    uint64
 	segment *segment
 	cursor  *cursor
-	after   consensus.Position // of the last record read
+	after   consensus.Position // position after the last record that was read
 	offsets *offsets
-	noted   int64 // where the last offset was noted
-	ring    int   // records of files.tail that were read
+	noted   int64 // file offset that was last passed to offsets.note
+	ring    int   // number of records of files.tail that have been read
 }
 
-// Read returns a reader of the records behind the index.
+// Read returns a reader of the records after the index.
 func (j *Journal) Read(after uint64) (*Reader, error) { return j.read(after) }
 
 func (f *files) read(after uint64) (*Reader, error) {
@@ -71,16 +71,18 @@ func (r *Reader) open(s *segment) error {
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	r.Close()
-	r.segment, r.cursor, r.after = s, newCursor(f), s.start
+	r.segment = s
+	r.cursor = newCursor(f)
+	r.after = s.start
 	r.offsets, r.noted = offsets, r.cursor.at
 	return nil
 }
 
-// Position is the position behind the last record that was read, or passed over.
+// Position returns the position after the last record that the reader has returned or skipped.
 func (r *Reader) Position() consensus.Position { return r.after }
 
-// Next returns the next record. Its payload is valid until the next call. io.EOF: nothing more is
-// stored; later calls return what was stored since.
+// Next returns the next record. Its payload is valid until the next call. Next returns io.EOF after
+// the last stored record, and later calls return the records that were stored since.
 func (r *Reader) Next() (Record, error) {
 	for again := false; ; {
 		r.f.mu.Lock()
@@ -100,7 +102,7 @@ func (r *Reader) Next() (Record, error) {
 		}
 		s, err := r.cursor.next(r.after)
 		if err != nil {
-			if !again { // it may have been read before it was written
+			if !again { // the buffer may have been filled before the record was written
 				again = true
 				r.cursor.forget()
 				continue
@@ -119,7 +121,8 @@ func (r *Reader) Next() (Record, error) {
 	}
 }
 
-// damage says which records cannot be read.
+// damage turns a failed read into the error for the caller. For an invalid record, it scans the
+// segment and returns a *Damage that says which records are affected.
 func (r *Reader) damage(why error) error {
 	if !isContent(why) {
 		return fmt.Errorf("read %s at byte %d: %w", r.segment.name, r.cursor.at, why)
@@ -133,10 +136,12 @@ func (r *Reader) damage(why error) error {
 			return d
 		}
 	}
-	return fmt.Errorf("read %s at byte %d: %w; the journal was changed meanwhile, read it again", r.segment.name, r.cursor.at, why)
+	return fmt.Errorf("read %s at byte %d: %w; the journal was changed meanwhile, read it again",
+		r.segment.name, r.cursor.at, why)
 }
 
-// fromRing returns the next of the records that a View found in the ring.
+// fromRing returns the next of the unsynced records that a View has copied from the ring, or
+// io.EOF.
 func (r *Reader) fromRing() (Record, error) {
 	for _, next := range r.f.tail[min(r.ring, len(r.f.tail)):] {
 		r.ring++
@@ -148,7 +153,7 @@ func (r *Reader) fromRing() (Record, error) {
 	return Record{}, io.EOF
 }
 
-// Close ends the use of the reader.
+// Close closes the reader's file.
 func (r *Reader) Close() error {
 	if r.cursor == nil {
 		return nil

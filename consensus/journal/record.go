@@ -8,33 +8,35 @@ import (
 	"exchange/internal/planted"
 )
 
-// Record is a decided entry with what is needed to execute it again.
+// Record is a committed log entry, with the data that is needed to execute it again.
 type Record struct {
-	After   consensus.Position // behind the entry: index, offset, chain over all payloads
-	Epoch   uint64             // number of the cluster's start in which the entry was decided
-	Version uint32             // behaviour version of the application that was in force
+	After   consensus.Position // the position after the entry
+	Epoch   uint64             // the cluster's epoch in which the entry was committed
+	Version uint32             // the cluster version that was in effect
 	Payload []byte
 }
 
-// The header of a record, little endian. The payload follows it, and the next record follows that.
+// recordBytes is the size of a record's header. The payload follows the header, and the next record
+// follows the payload. The header is little endian:
 //
-//	 0 u32 check    CRC32C of the 44 bytes behind it
+//	 0 u32 check    CRC32C of the other 44 bytes
 //	 4 u32 length   of the payload in bytes; the two top bits are the kind
 //	 8 u64 index    of the entry
-//	16 u64 offset   behind the entry in the log of consensus
-//	24 u32 before   chain before the entry
+//	16 u64 offset   end of the entry in the log of package consensus
+//	24 u32 before   the chain (checksum of all payloads) before the entry
 //	28 u32 chain    CRC32C of the payload, continued from before
 //	32 u64 epoch
-//	40 u32 version  behaviour version
-//	44 u32 unsynced how many records directly before this one were not known to be synced when it was
-//	                written
+//	40 u32 version  the cluster version
+//	44 u32 unsynced number of records directly before this one that were not known to be synced
+//	                when it was written
 const recordBytes = 48
 
-// Kinds of records. A mark has no payload, and the index, offset and chain of the entry before it.
+// These are the kinds of records. A mark is a record without an entry. It has no payload, and
+// repeats the index, offset and chain of the entry before it.
 const (
 	kindEntry  = 0
-	kindMark   = 1 // everything before it is synced
-	kindClosed = 2 // the same, and the journal was closed here
+	kindMark   = 1 // a mark which says that all records before it are synced
+	kindClosed = 2 // a mark which also says that the journal was closed here
 
 	lengthBits = 30
 	maxPayload = 1<<lengthBits - 1
@@ -42,7 +44,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// stored is a record as a segment has it.
+// stored is a record with the additional fields that a segment file has for it.
 type stored struct {
 	Record
 	kind     uint32
@@ -50,10 +52,10 @@ type stored struct {
 	unsynced uint32
 }
 
-// size is what the record takes in a segment.
+// size returns the bytes that the record occupies in a segment.
 func (s *stored) size() int { return recordBytes + len(s.Payload) }
 
-// synced is the index up to which the record proves that everything was synced.
+// synced returns the index up to which all records were synced when this record was written.
 func (s *stored) synced() uint64 {
 	last := s.After.Index
 	if s.kind == kindEntry {
@@ -62,7 +64,7 @@ func (s *stored) synced() uint64 {
 	return last - min(uint64(s.unsynced), last)
 }
 
-// appendTo appends the record as a segment has it.
+// appendTo appends the record to dst in the format of a segment.
 func (s *stored) appendTo(dst []byte) []byte {
 	at := len(dst)
 	dst = append(dst, make([]byte, recordBytes)...)
@@ -79,8 +81,8 @@ func (s *stored) appendTo(dst []byte) []byte {
 	return append(dst, s.Payload...)
 }
 
-// parseHeader reads the header of a record; length is that of its payload. false: b does not begin
-// with a whole header.
+// parseHeader decodes the header of a record, and returns the length of its payload. It returns
+// false if b does not begin with a valid header.
 func parseHeader(b []byte) (s stored, length int, ok bool) {
 	if len(b) < recordBytes || crc32.Checksum(b[4:recordBytes], castagnoli) != binary.LittleEndian.Uint32(b) {
 		return s, 0, false
@@ -97,12 +99,12 @@ func parseHeader(b []byte) (s stored, length int, ok bool) {
 	return s, length, true
 }
 
-// chained tells whether the payload is the one that the chain was computed from.
+// chained reports whether the payload matches the record's chain checksum.
 func (s *stored) chained() bool {
 	return crc32.Update(s.before, castagnoli, s.Payload) == s.After.Chain || planted.Bug("chain not checked")
 }
 
-// follows tells whether the record is the next one behind at.
+// follows reports whether the record directly follows the position.
 func (s *stored) follows(at consensus.Position) bool {
 	if s.kind != kindEntry {
 		return s.After == at && s.before == at.Chain

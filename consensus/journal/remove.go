@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// Remove removes a journal that is not in use: its segments, snapshots and shared memory, what it
-// has set aside, the other files that are named, and the directory if nothing else is in it.
+// Remove deletes a journal that is not in use. It deletes the segments, snapshots, shared memory
+// and set-aside folders, and the files named in others. It also deletes the directory if that is
+// then empty.
 func Remove(dir string, others ...string) error {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -31,11 +32,11 @@ func Remove(dir string, others ...string) error {
 	if err == nil {
 		err = os.RemoveAll(filepath.Join(dir, AsideDir))
 	}
-	if err == nil { // the last one: what is left is no journal as long as it is there
+	if err == nil { // last, so that an interrupted removal still looks like an unfinished copy
 		err = f.remove(func(name string) bool { return name == unfinishedName })
 	}
 	if err == nil {
-		_ = os.Remove(dir) // it fails if there is something else
+		_ = os.Remove(dir) // this fails if the directory has other files
 	}
 	if err = errors.Join(err, unlock()); err != nil {
 		return fmt.Errorf("remove the journal: %w", err)
@@ -43,7 +44,7 @@ func Remove(dir string, others ...string) error {
 	return nil
 }
 
-// isJournals tells whether a file is a segment or a snapshot, or was to be one.
+// isJournals reports whether the name is that of a segment or a snapshot, complete or not.
 func isJournals(name string) bool {
 	whole := strings.TrimSuffix(name, newSuffix)
 	return filepath.Ext(whole) == segmentSuffix || filepath.Ext(whole) == snapshotSuffix

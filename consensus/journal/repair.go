@@ -5,13 +5,17 @@ import (
 	"fmt"
 )
 
-// Source returns records in order, and io.EOF behind the last one. A Reader of another replica's
-// journal is one.
+// A repair never changes a segment in place. It writes a new file with the intact records of the
+// old one, and with another replica's records in the gap. It syncs that file, and then renames it
+// over the old one.
+
+// Source returns records in order, and io.EOF after the last one. A Reader of another replica's
+// journal is a Source.
 type Source interface{ Next() (Record, error) }
 
-// Repair replaces the damaged records of a journal that is not open by those that another replica
-// has. What from returns before the first damaged record is skipped. All checksums must match those
-// of the records around them. If there is more damage, the next Open or Verify reports it.
+// Repair replaces damaged records with those of another replica, in a journal that is not open. It
+// skips the source's records before the first damaged one. The new records' checksums must fit the
+// records around them. If there is more damage, the next Open or Verify reports it.
 func Repair(dir string, o Options, d *Damage, from Source) error {
 	o = o.withDefaults()
 	unlock, err := o.Disk.Lock(dir)
@@ -37,13 +41,13 @@ func repair(dir string, disk Disk, d *Damage, from Source) error {
 	return errors.Join(f.repair(d, from), m.Close(false))
 }
 
-// Repair replaces damaged records by those of another replica, while the journal is in use. It is
-// what the function Repair is for a journal that cannot be opened.
+// Repair replaces damaged records with those of another replica, while the journal is in use. For a
+// journal that cannot be opened, use the function Repair.
 func (j *Journal) Repair(d *Damage, from Source) error {
 	j.repairing.Lock()
 	defer j.repairing.Unlock()
 	j.writing.Lock()
-	if d.File == j.newest.name { // the writer needs a file that is not replaced
+	if d.File == j.newest.name { // move the writer to a new segment, because this file will be replaced
 		if err := j.roll(0); err != nil {
 			j.fail(err)
 		}
@@ -55,7 +59,8 @@ func (j *Journal) Repair(d *Damage, from Source) error {
 	return j.repair(d, from)
 }
 
-// repair looks at the segment once more: it may have changed since the damage was found.
+// repair scans the segment again, because it may have changed since the damage was found. It
+// repairs the damage if that is still there.
 func (f *files) repair(d *Damage, from Source) error {
 	f.mu.Lock()
 	s := f.oldest
@@ -74,10 +79,10 @@ func (f *files) repair(d *Damage, from Source) error {
 			}
 		}
 	}
-	return nil // pruned, or repaired
+	return nil // the segment has been pruned or repaired meanwhile
 }
 
-// splice writes a segment anew, with the records of from in place of the gap.
+// splice replaces a segment's file with a copy in which records from the source fill the gap.
 func (f *files) splice(s *segment, g gap, from Source) error {
 	fresh, err := f.disk.Create(s.name+newSuffix, 0)
 	if err != nil {
@@ -90,7 +95,7 @@ func (f *files) splice(s *segment, g gap, from Source) error {
 	err = errors.Join(err, fresh.Close())
 	f.removing.Lock()
 	defer f.removing.Unlock()
-	if err == nil && g.err != errMissing && !f.has(s) { // dropped meanwhile
+	if err == nil && g.err != errMissing && !f.has(s) { // the segment has been dropped meanwhile
 		return f.disk.Remove(s.name + newSuffix)
 	}
 	if err == nil {
@@ -128,7 +133,8 @@ func (f *files) rewrite(fresh File, s *segment, g gap, from Source) error {
 		c := newCursor(old)
 		c.at = g.to
 		if _, err := c.next(at); err == errOrder {
-			return fmt.Errorf("the other replica's record %d does not fit before the next one here; ask another replica", at.Index)
+			return fmt.Errorf("the other replica's record %d does not fit before the next one here; ask another replica",
+				at.Index)
 		}
 		w.copy(old, g.to, toEnd)
 	}

@@ -9,34 +9,37 @@ import (
 	"exchange/consensus"
 )
 
-// ring is where the loop leaves records for the writer. It lies in memory that outlasts the
-// process, so that kill -9 loses nothing that was appended.
-//
-// Words of the first page. The loop writes the head, the writer the tail and what is stored.
+// The ring is the buffer through which the replica's loop passes records to the writer. It is in
+// shared memory that survives the process, so kill -9 loses no appended record. It has one page of
+// control words, and then a circular buffer, the circle. The loop appends at the head. The writer
+// reads from the tail, and advances the tail only after it has synced the records.
+
+// These are the byte offsets of the control words in the ring's first page.
 const (
-	ringMagic     = 0   // format
+	ringMagic     = 0   // ringFormat1 if the content is valid, otherwise 0
 	ringOwner     = 8   // id of the journal, 16 bytes
-	ringBytes     = 24  // bytes of the circle
-	ringHead      = 64  // end of the last record
-	ringTail      = 128 // end of the last record that is synced
-	ringStored    = 192 // index up to which everything is synced
-	ringSession   = 256 // of the journal that uses the ring,
-	ringNext      = 264 // and the one that is about to
-	ringExecution = 320 // the loop's: see Execution
+	ringBytes     = 24  // size of the circle in bytes
+	ringHead      = 64  // end of the last record; the loop writes it
+	ringTail      = 128 // end of the last synced record; the writer writes it
+	ringStored    = 192 // index up to which all records are synced
+	ringSession   = 256 // the session (segment.go) of the process that uses the ring
+	ringNext      = 264 // the session that Open is about to begin
+	ringExecution = 320 // the value of SetExecution
 	ringPage      = 4096
 	ringFormat1   = 0x31474e49524a5845 // "EXJRING1"
 )
 
-// The header of a record in the ring. The payload follows, and what comes next is aligned to 8.
+// Each record in the ring begins with this header. The payload follows, padded to a multiple of 8
+// bytes.
 //
 //	0 u32 length  4 u32 version  8 u64 index  16 u64 offset  24 u64 epoch  32 u32 chain  36 u32 zero
 //
-// Where a record does not fit before the end of the circle, ringSkip stands in place of a length.
+// The value ringSkip in place of a length means that the next record is at the start of the circle.
 const (
 	ringRecord = 40
 	ringSkip   = 1<<32 - 1
-	ringNear   = 256 << 10 // an empty ring is used from its start again behind this,
-	ringFar    = 8 << 20   // and a busy one that the disk keeps up with behind this
+	ringNear   = 256 << 10 // beyond this offset, an empty ring wraps around early
+	ringFar    = 8 << 20   // beyond this offset, a mostly empty ring wraps around early
 )
 
 type ring struct {
@@ -44,9 +47,9 @@ type ring struct {
 	page      []byte
 	circle    []byte
 	mask      uint64
-	head      uint64 // the loop's; the same as in the page
-	maximum   int    // the longest payload
-	populated int    // bytes of the circle; the writer's
+	head      uint64 // the loop's own copy of the word ringHead
+	maximum   int    // the longest allowed payload, in bytes
+	populated int    // bytes of the circle that populateAhead has faulted in
 }
 
 func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[at])) }
@@ -54,7 +57,8 @@ func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[a
 func (r *ring) load(at int) uint64     { return atomic.LoadUint64(word(r.page, at)) }
 func (r *ring) store(at int, v uint64) { atomic.StoreUint64(word(r.page, at), v) }
 
-// newRing makes a ring of the memory: the first page and a circle, whose size is a power of two.
+// newRing returns a ring in the memory. The circle has the largest power of two that fits after the
+// first page.
 func newRing(m Memory) *ring {
 	size := 1 << (bits.Len(uint(len(m.Bytes)-ringPage)) - 1)
 	return &ring{
@@ -63,16 +67,17 @@ func newRing(m Memory) *ring {
 	}
 }
 
-// belongs tells whether the ring was left by the last process that had this journal open.
+// belongs reports whether the ring was left by the last process that had this journal open. h is
+// the header of the journal's newest segment.
 func (r *ring) belongs(h *header) bool {
 	return r.load(ringMagic) == ringFormat1 && [16]byte(r.page[ringOwner:]) == h.id &&
 		(r.load(ringSession) == h.session || r.load(ringNext) == h.session) &&
 		r.load(ringBytes) == uint64(len(r.circle)) && r.load(ringHead)-r.load(ringTail) <= uint64(len(r.circle))
 }
 
-// extent says how much of the newest segment counts. If the ring outlasted the process, it is what
-// was synced: the ring has everything else, and what the system remembers of a file after a failed
-// sync may not be on the disk.
+// extent returns how much of the newest segment is valid. If the ring has survived the process,
+// only the synced records are valid, and the ring has the rest. The file may show more, but after a
+// failed sync the page cache can have data that is not on the disk.
 func (r *ring) extent(h *header) extent {
 	if !r.belongs(h) {
 		return extent{until: noLimit}
@@ -80,10 +85,10 @@ func (r *ring) extent(h *header) extent {
 	return extent{until: r.load(ringStored), open: true}
 }
 
-// void says that what the ring has does not count.
+// void marks the ring's content as invalid.
 func (r *ring) void() { r.store(ringMagic, 0) }
 
-// reset empties the ring for the journal, which is stored up to there.
+// reset empties the ring and assigns it to a journal whose records are stored up to the index at.
 func (r *ring) reset(id [16]byte, session, at uint64) {
 	r.void()
 	r.store(ringSession, session)
@@ -97,14 +102,14 @@ func (r *ring) reset(id [16]byte, session, at uint64) {
 	r.store(ringMagic, ringFormat1)
 }
 
-// append copies the record into the ring; false: there is no room.
+// append copies the record into the ring. It returns false if there is no room.
 func (r *ring) append(rec *Record) bool {
 	size := uint64(ringRecord+len(rec.Payload)+7) &^ 7
 	used := r.head - r.load(ringTail)
 	room := uint64(len(r.circle)) - used
 	at := r.head & r.mask
-	// The start of the circle has its pages, and may be in the processor's cache. What is passed
-	// over is free again after the next sync.
+	// Wrap around early if little is used. The pages at the start of the circle are already mapped,
+	// and may be in the processor's cache. The skipped space is free again after the next sync.
 	rewind := (used == 0 && at >= ringNear || used <= at/4 && at >= ringFar) && used+size <= at
 	if left := uint64(len(r.circle)) - at; left < size || rewind {
 		if room < left+size {
@@ -129,20 +134,22 @@ func (r *ring) append(rec *Record) bool {
 	return true
 }
 
-// populateAhead gets the pages of a busy ring before the loop would wait for each of them.
+// populateAhead faults in the pages ahead of the head of a busy ring, so that the loop does not
+// wait for page faults.
 func (r *ring) populateAhead() {
-	const piece, ahead = 1 << 20, 4 << 20 // the process can map nothing during a piece
+	const piece, ahead = 1 << 20, 4 << 20 // small pieces, because each call blocks the process's other mappings
 	at := int(r.load(ringHead) & r.mask)
 	for ; at > 2*ringNear && r.populated+piece <= min(at+ahead, len(r.circle)); r.populated += piece {
 		populate(r.circle[r.populated:][:piece])
 	}
 }
 
-// waiting tells whether there are records that are not synced.
+// waiting reports whether the ring has records that are not synced yet.
 func (r *ring) waiting() bool { return r.load(ringHead) != r.load(ringTail) }
 
-// read returns the record at a place before the head, and the place behind it. The payload is valid
-// until release. ok is false at the head, and if no record can stand there.
+// read returns the record at the ring offset at, and the offset of the next record. The payload is
+// valid until release. ok is false if at is the head, or if the data there is not a possible
+// record.
 func (r *ring) read(at, head uint64) (rec Record, next uint64, ok bool) {
 	if at == head {
 		return rec, at, false
@@ -169,14 +176,15 @@ func (r *ring) read(at, head uint64) (rec Record, next uint64, ok bool) {
 	return rec, next, true
 }
 
-// release says that everything before the place is synced, up to the index.
+// release frees the ring up to the offset at, and records that all records up to the index are
+// synced.
 func (r *ring) release(at, index uint64) {
 	r.store(ringStored, index)
 	r.store(ringTail, at)
 }
 
-// records copies the records behind a position. They may be overwritten meanwhile, if the journal
-// is in use.
+// records returns copies of the ring's records after a position. If the journal is in use, they may
+// be overwritten meanwhile, so it stops at the first record that fails its checks.
 func (r *ring) records(after consensus.Position) (all []Record) {
 	for at, head := r.load(ringTail), r.load(ringHead); ; {
 		rec, next, ok := r.read(at, head)
@@ -191,6 +199,7 @@ func (r *ring) records(after consensus.Position) (all []Record) {
 		if s := (stored{Record: rec, before: after.Chain}); !s.follows(after) || !s.chained() {
 			return all
 		}
-		all, after = append(all, rec), rec.After
+		all = append(all, rec)
+		after = rec.After
 	}
 }

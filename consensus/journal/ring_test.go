@@ -6,8 +6,8 @@ import (
 	"exchange/consensus"
 )
 
-// A ring that never gets empty stays in the front of its circle while the disk keeps up. It has all
-// of the circle for a disk that does not, and every record is read as it was appended.
+// While the disk keeps up, a ring that is never empty uses only the front of its buffer. When the
+// disk stalls, the ring uses the whole buffer. Every record is read back as it was appended.
 func TestBusyRingUsesLittleMemory(t *testing.T) {
 	const size, waiting = 4 * ringFar, 100
 	r := newRing(Memory{Bytes: make([]byte, ringPage+size)})
@@ -39,7 +39,7 @@ func TestBusyRingUsesLittleMemory(t *testing.T) {
 	if highest > ringFar+8000 {
 		t.Errorf("%d bytes of the circle were used", highest)
 	}
-	for add() { // the disk stands still
+	for add() { // the disk stalls, so nothing is synced
 	}
 	if held := (appended - synced) * 4100; held < size*9/10 {
 		t.Errorf("the ring is full with %d bytes", held)

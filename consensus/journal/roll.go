@@ -7,8 +7,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// prepared is the file of the next segment while it is made in the background. Writing zeros to all
-// of it takes longer than a group may wait.
+// prepared is the file for the next segment. It is created in the background, because filling it
+// with zeros takes longer than a group of records may wait.
 type prepared struct {
 	size int64
 	done chan struct{}
@@ -16,17 +16,18 @@ type prepared struct {
 	err  error
 }
 
-// Names of files that are no segments yet. Open removes them.
+// These are the temporary names of files that will become segments.
 const (
 	preparedName = "next" + segmentSuffix + newSuffix
-	longName     = "long" + segmentSuffix + newSuffix // for a record that needs more room
+	longName     = "long" + segmentSuffix + newSuffix // for a record that does not fit into the prepared file
 )
 
-// prepare begins to make the file of the next segment. The first one is small, so that Open is
-// fast, and each is a quarter larger than the one before it until they have the size asked for: the
-// zeros share the disk with the records.
+// prepare begins to create the file for the next segment. The first file is small, so that Open is
+// fast. Each later file is a quarter larger, up to Options.SegmentBytes. They grow slowly because
+// writing the zeros competes with the records for the disk.
 func (j *Journal) prepare() {
-	p := &prepared{size: min(max(firstSegment, (j.size+j.size/4)&^(segmentPage-1)), j.o.SegmentBytes), done: make(chan struct{})}
+	grown := (j.size + j.size/4) &^ (segmentPage - 1)
+	p := &prepared{size: min(max(firstSegment, grown), j.o.SegmentBytes), done: make(chan struct{})}
 	j.ready = p
 	work := func() {
 		p.file, p.err = j.disk.Create(filepath.Join(j.dir, preparedName), p.size)
@@ -39,7 +40,8 @@ func (j *Journal) prepare() {
 	}
 }
 
-// takePrepared returns a file of zeros, its name and its size, with room for a record of that size.
+// takePrepared returns a file of zeros for the next segment, with its name and size. The file has
+// room for a record of the given size in bytes.
 func (j *Journal) takePrepared(record int64) (f File, name string, size int64, err error) {
 	if j.ready == nil {
 		j.prepare()
@@ -63,19 +65,20 @@ func (j *Journal) dropPrepared() {
 		if p.err == nil {
 			p.file.Close()
 		}
-		_ = j.disk.Remove(filepath.Join(j.dir, preparedName)) // otherwise the next Open does
+		_ = j.disk.Remove(filepath.Join(j.dir, preparedName)) // if this fails, the next Open replaces the file
 	}
 }
 
-// roll begins the next segment, with room for a record of that size.
+// roll begins the next segment, with room for a record of the given size in bytes.
 func (j *Journal) roll(record int64) error {
 	h := j.newest.header
 	h.sequence, h.start, h.cut = h.sequence+1, j.end, false
 	return j.begin(h, j.newest, record)
 }
 
-// begin makes a new segment the newest. It continues another one, or begins the journal anew if
-// that is nil. It has its name only when it is complete, and counts when the name is lasting.
+// begin creates a segment with the header h, and makes it the newest. The segment continues the
+// segment after, or begins the journal anew if after is nil. The file gets its final name only when
+// its header is synced, and is used only when that name is synced too.
 func (j *Journal) begin(h header, after *segment, record int64) error {
 	h.previous, h.continues = 0, place{}
 	if after != nil {
@@ -102,7 +105,9 @@ func (j *Journal) begin(h header, after *segment, record int64) error {
 	if j.file != nil {
 		j.file.Close()
 	}
-	j.file, j.at, j.size, j.end, j.marked = f, segmentPage, size, h.start, true
+	j.file, j.at, j.size = f, segmentPage, size
+	j.end = h.start
+	j.marked = true
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if after == nil {
@@ -110,7 +115,7 @@ func (j *Journal) begin(h header, after *segment, record int64) error {
 	} else {
 		after.next.Store(s)
 	}
-	if h.cut || after == nil { // records were dropped
+	if h.cut || after == nil { // records were dropped, so open Readers must fail with ErrCut
 		j.cuts++
 	}
 	j.newest, j.position = s, h.start

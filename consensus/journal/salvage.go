@@ -6,13 +6,14 @@ import (
 	"io/fs"
 )
 
-// Salvage calls each with every whole record behind an index, in order, until each returns false.
-// It passes over damage, so records may be missing in between. The journal may be open, or too
-// damaged to be opened: replicas that all have damage repair each other with it. A payload is
-// valid until each returns.
+// Salvage calls each with every intact record after an index, in order, until each returns false.
+// It skips damage, so records may be missing in between. A payload is valid until each returns.
+//
+// The journal may be open, or too damaged to be opened. So replicas can repair each other even if
+// all of their journals are damaged.
 func Salvage(dir string, o Options, after uint64, each func(Record) bool) error {
 	f := &files{dir: dir, disk: o.withDefaults().Disk}
-	// After damage of a header, the segments behind that one are loaded.
+	// If a header is damaged, load has still found the newer segments.
 	if err := f.load(); err != nil && !errors.As(err, new(*Damage)) {
 		return fmt.Errorf("read the journal in %s: %w", dir, err)
 	}

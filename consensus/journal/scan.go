@@ -8,39 +8,48 @@ import (
 	"exchange/internal/planted"
 )
 
-// scan is what reading a segment from its start to its end finds.
+// A scan reads a whole segment, and finds its damage:
+//
+//  1. It reads the records in order. Where a record is invalid, it searches for the next valid
+//     record, and notes the bytes in between as a gap.
+//  2. If it is known up to which index the segment must have records, missing records at the end
+//     are a gap too.
+//  3. Otherwise the segment is the newest one, and the power may have failed. A gap then ends the
+//     journal, unless a later record proves that the missing records had been synced.
+
+// scan is the result of reading a whole segment.
 type scan struct {
-	end    consensus.Position // behind the last record that counts
-	at     int64              // and where it ends in the file
-	closed bool               // the journal was closed there
-	synced uint64             // index up to which the records prove that everything was synced
+	end    consensus.Position // position after the last valid record
+	at     int64              // file offset at which that record ends
+	closed bool               // the last valid record is a closing mark
+	synced uint64             // the records prove that everything up to this index was synced
 	gaps   []gap
 }
 
-// gap is a place in a segment without the records that should be there.
+// gap is a damaged range of bytes in a segment.
 type gap struct {
-	after    consensus.Position // before the first missing record
-	last     uint64             // the last missing one; after.Index: none is missing
-	from, to int64              // bytes that are no records
-	err      error              // what was found there
+	after    consensus.Position // position before the first missing record
+	last     uint64             // index of the last missing record, or after.Index if none is missing
+	from, to int64              // file offsets of the damaged bytes
+	err      error              // what is wrong there
 }
 
-// toEnd is the end of a gap behind which nothing counts.
+// toEnd, as the end of a gap, means that the gap reaches the end of the file.
 const toEnd = 1<<63 - 1
 
-// missing tells whether the gap has no record that should be there. Otherwise only a mark, or what
-// stands behind the last record, is damaged.
+// missing reports whether entries are missing in the gap. If not, the damage is only in a mark or
+// in the bytes after the last record.
 func (g *gap) missing() bool { return g.last > g.after.Index }
 
-// extent says how much of a segment counts.
+// extent says how much of a segment is valid.
 type extent struct {
-	until uint64 // index up to which it has all records, synced; noLimit: unknown, it is the newest
-	open  bool   // more may stand behind them
+	until uint64 // index up to which the segment must have all records; noLimit if that is unknown
+	open  bool   // other data may follow those records, and is no damage
 }
 
 const noLimit = 1<<64 - 1
 
-// scan reads the segment.
+// scan reads the whole segment, and returns its end and its gaps.
 func (s *segment) scan(disk Disk, e extent) (scan, error) {
 	f, err := disk.Open(s.name)
 	if err != nil {
@@ -63,9 +72,9 @@ func (s *segment) scan(disk Disk, e extent) (scan, error) {
 	return found, err
 }
 
-// cutTornEnd decides what a gap in the newest segment is. If records are missing there and nothing
-// proves that they were synced, they were being written when the power failed: the journal ends
-// before them. Everything else is damage.
+// cutTornEnd classifies the gaps in the newest segment. If nothing proves that a gap's missing
+// records were synced, they were being written when the power failed, and the journal ends before
+// them. Every other gap is damage.
 func (s *scan) cutTornEnd() {
 	if planted.Bug("torn end not cut off") {
 		return
@@ -75,16 +84,19 @@ func (s *scan) cutTornEnd() {
 	}
 	for i := range s.gaps {
 		if g := &s.gaps[i]; g.missing() && g.last > s.synced {
-			s.end, s.at, s.closed, s.gaps = g.after, g.from, false, s.gaps[:i]
+			s.end, s.at, s.closed = g.after, g.from, false
+			s.gaps = s.gaps[:i]
 			if g.after.Index < s.synced {
-				g.last, g.to, s.gaps = s.synced, toEnd, s.gaps[:i+1]
+				g.last, g.to = s.synced, toEnd
+				s.gaps = s.gaps[:i+1]
 			}
 			return
 		}
 	}
 }
 
-// nothingBehind checks that the rest of the file was never written.
+// nothingBehind checks that the file has only zeros after the last record, and adds a gap
+// otherwise.
 func (s *scan) nothingBehind(f File) error {
 	c := newCursor(f)
 	for at := s.at; ; {
@@ -103,7 +115,8 @@ func (s *scan) nothingBehind(f File) error {
 	}
 }
 
-// ended says how the use of the journal ended whose newest segment this is.
+// ended returns how the previous use of the journal ended. s must be the scan of the newest
+// segment.
 func (s *scan) ended(e extent) End {
 	switch {
 	case e.until != noLimit:
@@ -114,14 +127,15 @@ func (s *scan) ended(e extent) End {
 	return EndLost
 }
 
-// scanAll reads the records up to an index and the marks behind it, across gaps. What stands behind
-// the last whole record is no gap. each, if not nil, gets every entry; false ends the scan.
+// scanAll reads a segment's entries up to the index until, and the marks that follow them. It
+// continues after gaps. It does not report the bytes after the last valid record as a gap. If each
+// is not nil, scanAll calls it with every entry, and stops when it returns false.
 func scanAll(f File, s *segment, until uint64, each func(Record) bool) (scan, error) {
 	found := scan{end: s.start, at: segmentPage, synced: s.start.Index}
 	c := newCursor(f)
 	for {
 		r, err := c.next(found.end)
-		if err != nil && isContent(err) { // it may have been read while it was written
+		if err != nil && isContent(err) { // read again, because the writer may just have been writing the record
 			c.forget()
 			r, err = c.next(found.end)
 		}

@@ -17,7 +17,7 @@ import (
 	"exchange/consensus/journal/simdisk"
 )
 
-// world is a journal on a simulated disk, and what it must have.
+// world is a journal on a simulated disk, together with a model of what the journal must contain.
 type world struct {
 	seed uint64
 	rng  *rand.Rand
@@ -26,19 +26,19 @@ type world struct {
 	j    *journal.Journal
 	dirs int
 
-	base      consensus.Position // before the first record decided
-	decided   []journal.Record   // by the cluster; the journal may have fewer
-	appended  uint64             // index of the last record that the journal was given
-	stored    uint64             // highest index that it reported as stored
-	snapshots map[uint64]bool    // saved since the last cut
+	base      consensus.Position // position before the first record of decided
+	decided   []journal.Record   // the records that the cluster has committed; the journal may have fewer
+	appended  uint64             // index of the last record that was appended to the journal
+	stored    uint64             // highest index that the journal has reported as stored
+	snapshots map[uint64]bool    // indexes of the snapshots that the journal must have
 
-	intact int // silent faults before the last group was written
+	intact int // number of silent faults before the last group of records was written
 
 	syncFails float64
 	seen      outcomes
 }
 
-// outcomes counts what happened, so that a test can tell that it tests something.
+// outcomes counts the situations that occurred, so that a test can check that it covered them.
 type outcomes struct{ opened, records, damaged, repaired, hidden, stopped, hopeless int }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -58,7 +58,8 @@ func newWorld(seed uint64, faults simdisk.Faults) *world {
 
 func (w *world) dir() string { return fmt.Sprintf("replica%d", w.dirs) }
 
-// record returns a decided record, or decides the next one.
+// record returns the committed record with the index. It generates new records up to there if
+// necessary.
 func (w *world) record(index uint64) journal.Record {
 	for w.base.Index+uint64(len(w.decided)) < index {
 		at := w.base
@@ -86,7 +87,7 @@ func (w *world) position(index uint64) consensus.Position {
 	return w.record(index).After
 }
 
-// from returns decided records, as another replica would.
+// from is a journal.Source that returns the committed records, as another replica would.
 type from struct {
 	w     *world
 	index uint64
@@ -112,7 +113,7 @@ func (w *world) open() error {
 			return nil
 		case !errors.As(err, &d):
 			return fmt.Errorf("open: %w", err)
-		case d.First == 0: // the headers of the newest segment are lost: the replica begins anew
+		case d.First == 0: // both headers of the newest segment are lost, so the replica starts empty
 			if made := w.disk.SilentFaults(); made == 0 {
 				return fmt.Errorf("open: %w", err)
 			}
@@ -147,15 +148,15 @@ func (w *world) repair(d *journal.Damage, repair func(journal.Source) error) err
 	return nil
 }
 
-// check compares the journal with what it must have. least: the index that it must have at least.
-// made: silent faults before it was opened.
+// check compares the reopened journal with the model. The journal must reach at least the index
+// least. made is the number of silent faults before the journal was opened.
 func (w *world) check(least uint64, made int) error {
 	last := w.j.Last()
 	if last.Index < least {
 		if made <= w.intact || w.j.Unbroken() {
 			return fmt.Errorf("record %d was stored, the last one there is %d", least, last.Index)
 		}
-		w.seen.hidden++ // the last group was lost by a disk that said that it has it
+		w.seen.hidden++ // the disk silently lost the last group, which no journal can detect
 	}
 	if last.Index > w.appended || last != w.position(last.Index) {
 		return fmt.Errorf("the last position is %v; %d records were appended", last, w.appended)
@@ -167,7 +168,7 @@ func (w *world) check(least uint64, made int) error {
 	return w.read(w.j.First().Index)
 }
 
-// read compares all records behind an index.
+// read compares all records after an index with the model, and repairs the damage that it finds.
 func (w *world) read(after uint64) error {
 	for damaged := 0; ; damaged++ {
 		err := w.readOnce(after)
@@ -206,7 +207,7 @@ func (w *world) readOnce(after uint64) error {
 	}
 }
 
-// state is the state behind an entry, which WriteTo writes.
+// state returns the content of the snapshot after the entry with the index.
 func (w *world) state(index uint64) string {
 	return strings.Repeat(fmt.Sprintf("state behind entry %d, chain %d\n", index, w.position(index).Chain), 50)
 }
@@ -241,7 +242,7 @@ func (w *world) checkSnapshots() error {
 	return nil
 }
 
-// step does one random thing.
+// step performs one random operation or fault.
 func (w *world) step() error {
 	switch n := w.rng.IntN(100); {
 	case n < 40:
@@ -333,7 +334,8 @@ func (w *world) prune() error {
 	return nil
 }
 
-// cut drops a tail or everything, and the cluster continues differently.
+// cut sometimes drops the last records or all records. The model then continues with different
+// records.
 func (w *world) cut() error {
 	for w.j.Work() {
 	}
@@ -374,7 +376,7 @@ func (w *world) cut() error {
 	return w.read(at.Index)
 }
 
-// errHalf ends a run: a cut failed, so that the journal may have either history.
+// errHalf ends a run after a failed cut, because the journal may then have either history.
 var errHalf = errors.New("a cut failed")
 
 func (w *world) run(steps int) error {
@@ -395,7 +397,7 @@ func (w *world) run(steps int) error {
 	return nil
 }
 
-// seeds is how many seeds a test runs: JOURNAL_SEEDS, or a number that takes little time.
+// seeds returns the number of seeds that a test runs: JOURNAL_SEEDS if it is set, otherwise usual.
 func seeds(usual int) int {
 	if n, err := strconv.Atoi(os.Getenv("JOURNAL_SEEDS")); err == nil {
 		return n
@@ -417,15 +419,15 @@ func runSeeds(t *testing.T, faults simdisk.Faults) (sum outcomes) {
 	return sum
 }
 
-// After any power cut, everything that was stored is there, unchanged and in order.
+// After any power cut, the journal has every stored record, unchanged and in order.
 func TestPowerCuts(t *testing.T) {
 	if sum := runSeeds(t, simdisk.Faults{}); sum.opened == 0 || sum.stopped == 0 {
 		t.Errorf("the runs test too little: %+v", sum)
 	}
 }
 
-// On a disk that loses, misdirects and changes writes, what was stored is there, or the damage is
-// reported and repaired.
+// On a disk that loses, misdirects and corrupts writes, every stored record is either intact, or
+// reported as damaged and then repaired.
 func TestSilentFaults(t *testing.T) {
 	if sum := runSeeds(t, simdisk.Faults{Lost: 0.01, Misdirected: 0.01, Changed: 0.01}); sum.repaired == 0 {
 		t.Errorf("the runs test too little: %+v", sum)

@@ -15,36 +15,36 @@ import (
 	"exchange/consensus"
 )
 
-// A segment is a file with two pages that both begin with the header, so that one damaged page does
-// no harm, and then records without gaps. Little endian:
+// A segment is one file of the journal. Its first two pages both begin with the header, so that one
+// damaged page does no harm. The records follow without gaps. The header is little endian:
 //
 //	 0 u64 magic     "EXJOURNL"
 //	 8 u32 format    1
 //	12 u32 check     CRC32C of the header with this field zero
-//	16 id            of the journal, 16 random bytes
+//	16 id            of the journal, 16 bytes: an optional label, then random bytes
 //	32 place         of this segment
-//	80 place         of the segment that it continues; all zero: the journal begins here
+//	80 place         of the previous segment; all zero if the journal begins here
 //
-// A place is:
+// A place says where a segment belongs in the journal:
 //
-//	 0 u64 sequence  number of the segment, as in its name
-//	 8 u64 previous  number of the segment that it continues, or 0
-//	16 u64 session   number of the first segment that the same process wrote
+//	 0 u64 sequence  number of the segment, as in its file name
+//	 8 u64 previous  number of the previous segment, or 0
+//	16 u64 session   number of the first segment that was written after the same Open
 //	24 start         position before the first record, 20 bytes (consensus.Position.AppendTo)
-//	44 u32 cut       1: the segment that it continues has records behind start, which were dropped
+//	44 u32 cut       1 if the previous segment may have dropped records after start
 //
-// A segment counts up to where the next one starts. So a journal is cut by beginning a new segment:
-// what the old one has beyond that never counts again.
+// A segment's records are valid only up to the start of the next segment. So the journal is cut by
+// beginning a new segment, and the old segment's later records never become valid again.
 const (
 	segmentMagic  = 0x4c4e52554f4a5845
 	segmentFormat = 1
 	placeBytes    = 48
 	headerBytes   = 32 + 2*placeBytes
-	headerCopy    = 4096 // where the second one is
-	segmentPage   = 8192 // where the records begin
+	headerCopy    = 4096 // offset of the second copy of the header
+	segmentPage   = 8192 // offset of the first record
 
 	segmentSuffix = ".segment"
-	newSuffix     = ".new" // a file that is not complete yet
+	newSuffix     = ".new" // suffix of a file that is not complete yet
 )
 
 type place struct {
@@ -92,7 +92,7 @@ func (h *header) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// page is what stands before the records.
+// page returns the bytes before the first record, with both copies of the header.
 func (h *header) page() []byte {
 	page := make([]byte, segmentPage)
 	copy(page, h.appendTo(nil))
@@ -100,7 +100,8 @@ func (h *header) page() []byte {
 	return page
 }
 
-// decodeHeader reads a header, or returns errHeader.
+// decodeHeader decodes a segment's header. It returns errHeader if the header is damaged, and
+// another error if it has an unknown format.
 func decodeHeader(b []byte) (h header, err error) {
 	b = append([]byte(nil), b[:headerBytes]...)
 	check := binary.LittleEndian.Uint32(b[12:])
@@ -109,15 +110,17 @@ func decodeHeader(b []byte) (h header, err error) {
 		return h, errHeader
 	}
 	if f := binary.LittleEndian.Uint32(b[8:]); f != segmentFormat {
-		return h, fmt.Errorf("it has format %d, this build reads format %d; use the build that wrote it, or a newer one", f, segmentFormat)
+		return h, fmt.Errorf("it has format %d, this build reads format %d; use the build that wrote it, or a newer one",
+			f, segmentFormat)
 	}
 	copy(h.id[:], b[16:])
 	h.place, h.continues = decodePlace(b[32:]), decodePlace(b[32+placeBytes:])
 	return h, nil
 }
 
-// readHeader reads the header of the segment with that number, or its copy. A write that went
-// astray may have left that of another segment there. With sequence 0 any number is taken.
+// readHeader reads a segment's header, and falls back to the second copy if the first is damaged.
+// The header must have the given segment number, because a misdirected write may have put another
+// segment's header there. If sequence is 0, any number is accepted.
 func readHeader(f File, sequence uint64) (h header, err error) {
 	for _, at := range []int64{0, headerCopy} {
 		b := make([]byte, headerBytes)
@@ -126,23 +129,28 @@ func readHeader(f File, sequence uint64) (h header, err error) {
 		} else if err != nil {
 			return h, err
 		}
-		if h, err = decodeHeader(b); err != nil && err != errHeader || err == nil && cmp.Or(sequence, h.sequence) == h.sequence && h.ordered() {
+		h, err = decodeHeader(b)
+		unknownFormat := err != nil && err != errHeader
+		if unknownFormat || err == nil && cmp.Or(sequence, h.sequence) == h.sequence && h.ordered() {
 			return h, err
 		}
 	}
 	return h, errHeader
 }
 
-// ordered tells whether the segment continues an older one, or none.
+// ordered reports whether the segment numbers in the header are consistent: each segment must
+// continue an older segment, or none.
 func (h *header) ordered() bool {
-	return h.previous == h.continues.sequence && h.previous < h.sequence && (h.previous == 0 || h.continues.previous < h.previous)
+	return h.previous == h.continues.sequence && h.previous < h.sequence &&
+		(h.previous == 0 || h.continues.previous < h.previous)
 }
 
-// checkHeader reports a damaged copy of the header, or nil.
+// checkHeader returns the damage if a copy of the header, or its padding, differs from what was
+// written. Otherwise it returns nil.
 func (s *segment) checkHeader(disk Disk) *Damage {
 	f, err := disk.Open(s.name)
 	if err != nil {
-		return nil // reading the records has told
+		return nil // reading the records reports this error
 	}
 	defer f.Close()
 	page := make([]byte, segmentPage)
@@ -163,24 +171,25 @@ func segmentName(dir string, sequence uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%010d%s", sequence, segmentSuffix))
 }
 
-// sequenceOf is the number in a segment's name.
+// sequenceOf returns the number in a segment's file name, or false if the name is not a segment's.
 func sequenceOf(name string) (sequence uint64, ok bool) {
 	digits, ok := strings.CutSuffix(filepath.Base(name), segmentSuffix)
 	sequence, err := strconv.ParseUint(digits, 10, 64)
 	return sequence, ok && err == nil && sequence > 0
 }
 
-// segment is a segment of a journal.
+// segment describes one file of the journal. The segments form a list from the oldest to the
+// newest.
 type segment struct {
 	header
 	name string
-	next atomic.Pointer[segment] // nil: the newest
+	next atomic.Pointer[segment] // nil for the newest segment
 
-	file    sync.Mutex // held while the file is opened to read, or replaced
-	offsets *offsets   // in the present file; nil: none yet
+	file    sync.Mutex // held while the file is being opened for reading, or replaced
+	offsets *offsets   // known offsets of records in the current file; nil until it is opened
 }
 
-// open opens the file to read records in order.
+// open opens the segment's file for a Reader, and returns the offsets that belong to that file.
 func (s *segment) open(disk Disk) (File, *offsets, error) {
 	s.file.Lock()
 	defer s.file.Unlock()
@@ -191,7 +200,7 @@ func (s *segment) open(disk Disk) (File, *offsets, error) {
 	return f, s.offsets, err
 }
 
-// replace gives the segment another file.
+// replace replaces the segment's file with the file named by, and forgets the old file's offsets.
 func (s *segment) replace(disk Disk, by string) error {
 	s.file.Lock()
 	defer s.file.Unlock()

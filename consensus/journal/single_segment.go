@@ -7,11 +7,11 @@ import (
 	"exchange/consensus"
 )
 
-// A segment can outlive its journal: as a hard link, or as a copy of some of its records. Such a
-// file stands alone, and may have any name.
+// A segment file can exist outside its journal, as a hard link or as a copy of some of its records.
+// Such a file needs no other segment, and may have any name.
 
-// ReadSegment returns a reader of the records of a single segment, from behind the index after to
-// the index last. A record that is missing there is *Damage.
+// ReadSegment returns a reader for one segment file. It reads the records from index after+1 to
+// index last. If one of them is missing, the error is a *Damage.
 func ReadSegment(name string, o Options, after, last uint64) (*Reader, error) {
 	f := &files{disk: o.withDefaults().Disk, oldest: &segment{name: name}, newestExtent: &extent{until: last, open: true}}
 	file, err := f.disk.Open(name)
@@ -27,27 +27,29 @@ func ReadSegment(name string, o Options, after, last uint64) (*Reader, error) {
 	return f.read(after)
 }
 
-// SegmentWriter writes a single segment that is no longer than its records.
+// SegmentWriter writes one segment file, without zeros after its records.
 type SegmentWriter struct {
 	w   io.Writer
 	end consensus.Position
 	buf []byte
 }
 
-// NewSegmentWriter begins a segment whose first record follows a position.
+// NewSegmentWriter writes the header of a segment whose first record follows the position start.
 func NewSegmentWriter(w io.Writer, start consensus.Position) (*SegmentWriter, error) {
 	h := header{place: place{sequence: 1, session: 1, start: start}}
 	_, err := w.Write(h.page())
 	return &SegmentWriter{w: w, end: start}, err
 }
 
-// Append writes a record. It refuses one that does not follow the record before it.
+// Append writes a record. It returns an error if the record does not follow the previous one.
 func (w *SegmentWriter) Append(r Record) error {
 	s := stored{Record: r, before: w.end.Chain}
 	if !s.follows(w.end) || !s.chained() {
-		return fmt.Errorf("record %d does not follow record %d, or its chain is not that of its payload", r.After.Index, w.end.Index)
+		return fmt.Errorf("record %d does not follow record %d, or its chain is not that of its payload",
+			r.After.Index, w.end.Index)
 	}
-	w.buf, w.end = s.appendTo(w.buf[:0]), r.After
+	w.buf = s.appendTo(w.buf[:0])
+	w.end = r.After
 	_, err := w.w.Write(w.buf)
 	return err
 }

@@ -10,23 +10,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sleeper lets the writer's thread sleep until it is woken. It is a futex: the loop's thread never
-// enters the Go scheduler, so a goroutine that it wakes through a channel waits until another
-// thread finds it.
+// sleeper lets the writer sleep until the replica's loop wakes it. It uses a futex and not a
+// channel. The loop's thread never enters the Go scheduler, so a goroutine that it woke through a
+// channel would wait until another thread found it.
 type sleeper struct{ word atomic.Uint32 }
 
 const (
 	awake    = 0
-	sleeping = 1 // until a record is appended, or the journal is closed
+	sleeping = 1 // the writer sleeps until a record is appended or the journal is closed
 
 	futexWaitPrivate = 0 | 128
 	futexWakePrivate = 1 | 128
 )
 
-// prepare announces a sleep. The caller then looks for work once more, so that no record is missed.
+// prepare announces a sleep, or cancels it. After announcing a sleep, the caller must check for
+// work once more, so that it misses no wake-up.
 func (s *sleeper) prepare(how uint32) { s.word.Store(how) }
 
-// sleep waits for at most so long.
+// sleep waits until wake is called, but at most for d.
 func (s *sleeper) sleep(d time.Duration) {
 	if how := s.word.Load(); how != awake {
 		ts := unix.NsecToTimespec(int64(d))
@@ -35,7 +36,7 @@ func (s *sleeper) sleep(d time.Duration) {
 	s.word.Store(awake)
 }
 
-// wake ends a sleep; the loop calls it.
+// wake ends the writer's sleep. The replica's loop calls it.
 func (s *sleeper) wake() {
 	if s.word.Load() == sleeping && s.word.CompareAndSwap(sleeping, awake) {
 		s.signal()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// sleeper lets the writer's thread sleep until it is woken; see sleep_linux.go.
+// sleeper lets the writer sleep until it is woken. This is the portable version of the type in
+// sleep_linux.go.
 type sleeper struct {
 	word atomic.Uint32
 	once atomic.Pointer[chan struct{}]

@@ -16,8 +16,8 @@ func ReadFile(disk Disk, name string) ([]byte, error) {
 	return io.ReadAll(io.NewSectionReader(f, 0, toEnd))
 }
 
-// WriteFile replaces a small file. After a power cut the file has its old content or the new one,
-// and the new one if the call has returned without an error.
+// WriteFile replaces a small file atomically. After a power cut, the file has either its old or its
+// new content. Once WriteFile has returned nil, the new content survives a power cut.
 func WriteFile(disk Disk, name string, content []byte) error {
 	f, err := disk.Create(name+newSuffix, 0)
 	if err != nil {

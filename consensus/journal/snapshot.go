@@ -18,18 +18,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// A snapshot is a file with a header and then the state in blocks. Little endian:
+// A snapshot file has a header, and then the application's state in blocks. The header is little
+// endian:
 //
 //	 0 u64 magic    "EXSNAPSH"
-//	 8 u32 format   1, or 2 with members
+//	 8 u32 format   1, or 2 if the file has a list of members
 //	12 u32 check    CRC32C of the header with this field zero
-//	16 position     that the state belongs to, 20 bytes
+//	16 position     of the state in the log, 20 bytes
 //	36 u64 epoch
-//	44 u32 version  behaviour version of the application
+//	44 u32 version  the cluster version
 //
-// A block is its length (u32), the CRC32C of the state up to its end (u32), and its bytes. The last
-// one has length 0. In format 2 the members come before the state: their length (u32), their CRC32C
-// (u32), and their bytes.
+// A block has its length (u32), the CRC32C of the state up to the block's end (u32), and its bytes.
+// The last block has length 0. In format 2, the members come before the state, with their length
+// (u32), their CRC32C (u32) and their bytes.
 const (
 	snapshotMagic  = 0x485350414e535845
 	snapshotFormat = 1
@@ -39,20 +40,21 @@ const (
 	snapshotSuffix = ".snapshot"
 )
 
-// Snapshot is a state of the application on disk.
+// Snapshot describes a file with the application's whole state at one entry.
 type Snapshot struct {
-	At      consensus.Position // behind the last entry that the state has
+	At      consensus.Position // position after the last entry that the state includes
 	Epoch   uint64
 	Version uint32
 	Bytes   int64 // size of the file
-	// Members are those of the cluster there, as its host encodes them; empty: they never changed.
+	// Members is the list of members at that position, as package replica encodes it. It is empty
+	// if the members have never changed.
 	Members string
 
 	name string
 	disk Disk
 }
 
-// File is the name of the snapshot's file.
+// File returns the path of the snapshot's file.
 func (s Snapshot) File() string { return s.name }
 
 func snapshotName(dir string, index uint64) string {
@@ -65,14 +67,14 @@ func snapshotIndex(name string) (uint64, bool) {
 	return index, ok && err == nil
 }
 
-// SaveSnapshot writes the state at a position. When it returns without an error, the snapshot was
-// synced and read back. Any goroutine but the loop's may call it. If the state has a method
-// Pause(), that is called before each piece is read back.
+// SaveSnapshot writes the state at a position. If it returns nil, the snapshot has been synced and
+// read back. It waits for the disk, so the replica's loop must not call it. If the state has a
+// method Pause(), SaveSnapshot calls that before each read of the file.
 func (j *Journal) SaveSnapshot(at consensus.Position, epoch uint64, version uint32, state io.WriterTo) error {
 	return j.SaveSnapshotAs(Snapshot{At: at, Epoch: epoch, Version: version}, state)
 }
 
-// SaveSnapshotAs is SaveSnapshot with At, Epoch, Version and Members of about.
+// SaveSnapshotAs is like SaveSnapshot, but takes At, Epoch, Version and Members from about.
 func (j *Journal) SaveSnapshotAs(about Snapshot, state io.WriterTo) error {
 	at, name := about.At, snapshotName(j.dir, about.At.Index)
 	if err := j.saveSnapshot(name+newSuffix, about, state); err != nil {
@@ -127,11 +129,11 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 	return readWhole(f)
 }
 
-// blockBuffers has the writers that divide a state into blocks. A small state would otherwise cost
-// less to save than its buffer does to allocate.
+// blockBuffers pools the buffered writers that divide a state into blocks. For a small state,
+// allocating the buffer would cost more than saving the state.
 var blockBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, snapshotBlock) }}
 
-// readWhole reads a snapshot to its end.
+// readWhole reads a snapshot to its end, and so verifies all its checksums.
 func readWhole(f File) error {
 	r, err := newSnapshotReader(f)
 	if err == nil {
@@ -164,11 +166,11 @@ func snapshotHead(s Snapshot) []byte {
 	return append(b, s.Members...)
 }
 
-// snapshotPerSync bounds the bytes of a snapshot that wait for the disk: the journal's syncs would
-// wait behind them.
+// snapshotPerSync limits the unsynced bytes of a snapshot, because the journal's own syncs would
+// have to wait for them.
 const snapshotPerSync = 8 << 20
 
-// blockWriter writes each call's bytes as a block.
+// blockWriter writes the bytes of each Write as blocks of at most snapshotBlock bytes.
 type blockWriter struct {
 	file  File
 	at    int64
@@ -203,7 +205,7 @@ func (w *blockWriter) block(b []byte) (err error) {
 
 func (w *blockWriter) end() error { return w.block(nil) }
 
-// Snapshots returns the snapshots, the newest first. One whose header is damaged is left out.
+// Snapshots returns the snapshots, the newest first. It omits those whose header cannot be read.
 func (f *files) Snapshots() []Snapshot {
 	names, _ := f.disk.List(f.dir)
 	var all []Snapshot
@@ -234,7 +236,7 @@ func readSnapshot(disk Disk, name string) (s Snapshot, err error) {
 	return r.about, err
 }
 
-// Open returns the state. Each block is verified before it is returned.
+// Open returns a reader of the state. The reader verifies each block before it returns its bytes.
 func (s Snapshot) Open() (io.ReadCloser, error) {
 	f, err := s.disk.Open(s.name)
 	if err != nil {
@@ -249,8 +251,8 @@ func (s Snapshot) Open() (io.ReadCloser, error) {
 	return r, nil
 }
 
-// DropDamagedSnapshots reads all snapshots and sets those aside that are damaged, so that they do
-// not count among those that are kept. It returns what was wrong with them.
+// DropDamagedSnapshots reads all snapshots, and sets the damaged ones aside, so that Prune does not
+// count them among the snapshots to keep. It returns one error for each snapshot that it dropped.
 func (j *Journal) DropDamagedSnapshots() (dropped []error, err error) {
 	names, err := j.disk.List(j.dir)
 	if err != nil {
@@ -272,7 +274,7 @@ func (j *Journal) DropDamagedSnapshots() (dropped []error, err error) {
 				dropped = append(dropped, fmt.Errorf("%s: %w; it is set aside in %s", name, damaged, a.Folder))
 			}
 		}
-		if !errors.Is(why, fs.ErrNotExist) { // pruned
+		if !errors.Is(why, fs.ErrNotExist) { // a snapshot that was pruned meanwhile is no error
 			err = errors.Join(err, why)
 		}
 	}
@@ -291,8 +293,8 @@ func (s Snapshot) Verify() error {
 	return errors.Join(readWhole(f), f.Close())
 }
 
-// Unreadable returns why Snapshots leaves out a snapshot that is not damaged: its file cannot be
-// opened, or a later build wrote it. nil: there is no such snapshot.
+// Unreadable returns an error if Snapshots omits a snapshot that is not damaged. That happens if
+// the file cannot be opened, or if a newer build wrote it.
 func (f *files) Unreadable() error {
 	names, _ := f.disk.List(f.dir)
 	for _, name := range names {
@@ -307,7 +309,7 @@ func (f *files) Unreadable() error {
 	return nil
 }
 
-// damagedSnapshot says what is wrong with the content of a snapshot.
+// damagedSnapshot is an error that says what is wrong with the content of a snapshot.
 type damagedSnapshot string
 
 func (d damagedSnapshot) Is(target error) bool { return target == ErrSnapshotDamaged }
@@ -343,11 +345,12 @@ func newSnapshotReader(f File) (*snapshotReader, error) {
 	var rest []byte
 	r.about.At, rest, _ = consensus.DecodePosition(b[16:])
 	r.about.Epoch, r.about.Version = binary.LittleEndian.Uint64(rest), binary.LittleEndian.Uint32(rest[8:])
-	if format == membersFormat { // they are laid out like a block
+	if format == membersFormat { // the members have the same layout as a block
 		if err := r.next(); err != nil {
 			return nil, err
 		}
-		r.about.Members, r.rest, r.check = string(r.rest), nil, 0
+		r.about.Members = string(r.rest)
+		r.rest, r.check = nil, 0
 	}
 	return r, nil
 }
@@ -366,7 +369,7 @@ func (r *snapshotReader) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// Len is how many bytes there are at most.
+// Len returns an upper bound for the size of the state: the size of the file.
 func (r *snapshotReader) Len() int { return int(r.about.Bytes) }
 
 func (r *snapshotReader) next() error {
@@ -396,7 +399,8 @@ func (r *snapshotReader) damaged() error {
 
 func (r *snapshotReader) Close() error { return r.file.Close() }
 
-// dropSnapshots removes those behind a position; all: also those before it.
+// dropSnapshots removes the snapshots after a position. If all is true, it also removes those
+// before it. A snapshot at exactly that position is kept.
 func (j *Journal) dropSnapshots(at consensus.Position, all bool) error {
 	if planted.Bug("snapshots behind a cut are kept") {
 		return nil

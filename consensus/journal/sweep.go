@@ -11,13 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A replica that was killed leaves its ring in shared memory, for its next start. If its directory
-// is removed instead, nobody would ever ask for that memory again. So each ring says whose it is.
+// A killed replica leaves its ring, the buffer of unsynced records, in shared memory for its next
+// start. If its directory is removed instead, that memory would stay allocated until the host
+// restarts. So each ring stores the path of its directory, and Sweep removes the rings whose
+// directories are gone.
 
 const (
 	memoryPattern = "exchange-journal-*"
-	// ringHome is where the first page of a ring has the directory of its journal, and the mount
-	// namespace in which that is its name. Both end with a zero byte.
+	// ringHome is the offset in a ring's first page of two strings: the path of the journal's
+	// directory, and the mount namespace in which that path is valid. Each ends with a zero byte.
 	ringHome = 1024
 )
 
@@ -25,14 +27,15 @@ func memoryName(dir *unix.Stat_t) string {
 	return filepath.Join(sharedMemory, fmt.Sprintf("exchange-journal-%x-%x", dir.Dev, dir.Ino))
 }
 
-// mountNamespace names the one in which this process sees files, as far as the system says so.
+// mountNamespace returns the name of this process's mount namespace, or "" if the system does not
+// provide it.
 func mountNamespace() string {
 	name, _ := os.Readlink("/proc/self/ns/mnt")
 	return name
 }
 
-// noteHome writes the directory into the ring. One whose name is too long is left out, and the ring
-// is kept for ever.
+// noteHome writes the directory's path into the ring. If the path is too long, it writes nothing,
+// and Sweep never removes that ring.
 func noteHome(ring []byte, dir string) {
 	at := ring[ringHome:ringPage]
 	clear(at)
@@ -50,23 +53,23 @@ func Sweep() {
 		if err != nil {
 			continue
 		}
-		// A new directory may have the number of one that is gone, and its replica be about to use
-		// the ring: nobody can begin to while it is locked.
+		// A new directory may have the inode number of a removed one, and its replica may be about
+		// to use this ring. The exclusive lock keeps that replica from opening the ring meanwhile.
 		if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil && deserted(f) {
-			_ = os.Remove(name) // it fails if the memory is another user's
+			_ = os.Remove(name) // this fails if the ring belongs to another user
 		}
 		f.Close()
 	}
 }
 
-// deserted tells whether the ring's directory is known to be gone.
+// deserted reports whether the ring's directory is known to be gone.
 func deserted(f *os.File) bool {
 	name, home := f.Name(), homeOf(f)
 	if home == "" || is(home, name) {
 		return false
 	}
 	beside, err := os.ReadDir(filepath.Dir(home))
-	for _, d := range beside { // it may have been moved there, to be looked at
+	for _, d := range beside { // an operator may only have renamed the directory, to examine it
 		if is(filepath.Join(filepath.Dir(home), d.Name()), name) {
 			return false
 		}
@@ -74,8 +77,8 @@ func deserted(f *os.File) bool {
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
-// homeOf reads from a ring which directory it belongs to; empty: it does not say so, or names one
-// that this process may not see.
+// homeOf returns the path of the directory that a ring belongs to. It returns "" if the ring has no
+// path, or if the path is from another mount namespace.
 func homeOf(f *os.File) string {
 	page := make([]byte, ringPage-ringHome)
 	if _, err := f.ReadAt(page, ringHome); err != nil {
@@ -88,7 +91,7 @@ func homeOf(f *os.File) string {
 	return string(parts[0])
 }
 
-// is tells whether a directory is the one that a ring belongs to.
+// is reports whether the ring with the given name belongs to the directory.
 func is(dir, name string) bool {
 	var about unix.Stat_t
 	return unix.Stat(dir, &about) == nil && memoryName(&about) == name

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The memory of a killed replica stays as long as its directory does.
+// Sweep keeps the shared memory of a killed replica as long as its directory exists.
 func TestSweep(t *testing.T) {
 	if _, err := os.Stat(sharedMemory); err != nil {
 		t.Skip(err)
@@ -24,7 +24,7 @@ func TestSweep(t *testing.T) {
 		if err != nil || m.Volatile != "" {
 			t.Fatal(err, m.Volatile)
 		}
-		if err := m.Close(false); err != nil { // as after kill -9
+		if err := m.Close(false); err != nil { // keep the memory, as kill -9 would
 			t.Fatal(err)
 		}
 		var about unix.Stat_t
@@ -39,7 +39,8 @@ func TestSweep(t *testing.T) {
 	if err := os.Rename(filepath.Join(parent, "moved"), filepath.Join(parent, "elsewhere")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir(filepath.Join(parent, "moved"), 0o700); err != nil { // somebody else's
+	// an unrelated directory takes the old name
+	if err := os.Mkdir(filepath.Join(parent, "moved"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(filepath.Join(parent, "gone")); err != nil {
@@ -52,15 +53,17 @@ func TestSweep(t *testing.T) {
 			got = strings.TrimPrefix(homeOf(f), parent+"/")
 			f.Close()
 		}
-		// another process may have made a directory with the number of the one that is gone
+		// Another process may have created a directory that reuses the removed directory's inode
+		// number.
 		if got != home && (home != "" || got == "gone") {
 			t.Errorf("%s is the memory of %q, expected that of %q", name, got, home)
 		}
 	}
 }
 
-// A new directory has the number of one that is gone. Its journal uses the memory that it finds
-// under that number, which nobody takes away, and which does not make it smaller.
+// A new directory reuses the inode number of a removed one, and so finds that directory's shared
+// memory. Sweep must not remove the memory while it is in use. The new journal must get a ring of
+// the full size, although the old memory is smaller.
 func TestMemoryOfAnEarlierDirectory(t *testing.T) {
 	if _, err := os.Stat(sharedMemory); err != nil {
 		t.Skip(err)

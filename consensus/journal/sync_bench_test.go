@@ -12,8 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkGroup measures what one group of records costs, by the way it is written and synced:
-// JOURNAL_DIR=/data go test -bench Group ./consensus/journal
+// BenchmarkGroup compares ways to write and sync one group of records. To measure a particular
+// disk:
+//
+//	JOURNAL_DIR=/data go test -bench Group ./consensus/journal
 func BenchmarkGroup(b *testing.B) {
 	const file = 64 << 20
 	for _, size := range []int{128, 4096, 65536} {
@@ -67,7 +69,7 @@ func BenchmarkGroup(b *testing.B) {
 					defer u.close()
 					write = u.writeSync
 				}
-				// Direct writes are whole blocks: the last one is written again with the next
+				// O_DIRECT writes whole blocks, so the last block is written again with the next
 				// group.
 				step, length := int64(size), size
 				if way.flags&unix.O_DIRECT != 0 {
@@ -113,7 +115,7 @@ func writeSync(b *testing.B, fd int, buf []byte, at int64) {
 	}
 }
 
-// uring is as much of io_uring as a write and a sync linked to it need.
+// uring is a minimal io_uring, just enough for a write with a linked sync.
 type uring struct {
 	fd             int
 	ring, requests []byte
@@ -155,7 +157,7 @@ func newUring(b *testing.B) *uring {
 
 func (u *uring) word(at uint32) *uint32 { return (*uint32)(unsafe.Pointer(&u.ring[at])) }
 
-// request fills the next place: opcode, file, buffer and flags.
+// request adds one request to the submission queue.
 func (u *uring) request(op, flags byte, fd int, buf []byte, at int64, how uint32) {
 	tail := *u.word(u.p.sq.tail)
 	i := tail & *u.word(u.p.sq.mask)
@@ -178,7 +180,7 @@ func (u *uring) writeSync(b *testing.B, fd int, buf []byte, at int64) {
 	u.request(opWrite, linked, fd, buf, at, 0)
 	u.request(opFsync, 0, fd, nil, 0, dataOnly)
 	head, submit := *u.word(u.p.cq.head), uintptr(2)
-	for atomic.LoadUint32(u.word(u.p.cq.tail))-head < 2 { // a signal ends the call early
+	for atomic.LoadUint32(u.word(u.p.cq.tail))-head < 2 { // a signal may end the system call early
 		_, _, errno := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(u.fd), submit, 2, wait, 0, 0)
 		if errno != 0 && errno != unix.EINTR {
 			b.Fatal(errno)

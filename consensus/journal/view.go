@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// View is a journal that is only read: of a replica that has stopped, or that runs. It changes
-// nothing and keeps nobody from using the journal.
+// View gives read-only access to the journal of a stopped or running replica. It changes nothing,
+// and does not lock the journal.
 type View struct {
 	files
 	ended     End
@@ -14,11 +14,11 @@ type View struct {
 	execution Execution
 }
 
-// ErrNone says that a directory has no journal.
+// ErrNone means that a directory has no journal.
 var ErrNone = errors.New("there is no journal")
 
-// Inspect reads what the journal in a directory has. Of a running replica it is what was written
-// until now. The error wraps ErrNone if there is no journal.
+// Inspect returns a View of the journal in a directory. If the replica is running, the view has the
+// records that were appended until now. The error wraps ErrNone if there is no journal.
 func Inspect(dir string, o Options) (*View, error) {
 	o = o.withDefaults()
 	v := &View{files: files{dir: dir, disk: o.Disk}}
@@ -37,7 +37,9 @@ func Inspect(dir string, o Options) (*View, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the journal in %s: %w", dir, err)
 	}
-	v.position, v.newestExtent, v.ended = found.end, &e, found.ended(e)
+	v.position = found.end
+	v.newestExtent = &e
+	v.ended = found.ended(e)
 	for _, d := range damages(v.newest, found.gaps) {
 		if d.Last >= d.First && v.damage == nil {
 			v.damage = d
@@ -45,21 +47,23 @@ func Inspect(dir string, o Options) (*View, error) {
 	}
 	if e.until != noLimit {
 		ring := newRing(m)
-		v.tail, v.execution = ring.records(v.position), ring.execution()
+		v.tail = ring.records(v.position)
+		v.execution = ring.execution()
 	}
 	return v, nil
 }
 
-// Ended says how the last use of the journal ended. A running one counts as killed.
+// Ended returns how the last use of the journal ended. For a journal that is in use, it returns
+// EndKilled.
 func (v *View) Ended() End { return v.ended }
 
-// Unbroken tells whether the journal has everything that was appended.
+// Unbroken reports whether the journal has every record that was appended.
 func (v *View) Unbroken() bool { return v.ended != EndLost }
 
-// Damage is what keeps Open from opening the journal, or nil. Verify finds all damage.
+// Damage returns the damage that would make Open fail, or nil. Use Verify to find all damage.
 func (v *View) Damage() *Damage { return v.damage }
 
-// OmitLast lets the view end before its last entry. The files stay as they are.
+// OmitLast hides the last entry from the view. It does not change the files.
 func (v *View) OmitLast() error {
 	if n := len(v.tail); n > 0 {
 		v.tail = v.tail[:n-1]
@@ -74,5 +78,5 @@ func (v *View) OmitLast() error {
 	return nil
 }
 
-// Read returns a reader of the records behind the index.
+// Read returns a reader of the records after the index.
 func (v *View) Read(after uint64) (*Reader, error) { return v.read(after) }

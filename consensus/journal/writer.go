@@ -12,30 +12,40 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writer is the state of what writes segments.
+// The writer moves records from the ring (the buffer that Append fills) to the disk:
+//
+//  1. It takes a group of records from the ring, and checks that each follows the previous one.
+//  2. It writes the group to the newest segment, and syncs it. If the segment is full, it first
+//     begins the next one (roll.go).
+//  3. Only then does it raise Stored, and free the records in the ring.
+//  4. When no record has arrived for markAfter, it writes a mark: a record without an entry, which
+//     proves that the last group was synced.
+
+// writer is the state of the journal's writer.
 type writer struct {
-	file   File               // of the newest segment
-	at     int64              // where the next record starts
-	size   int64              // of the file
-	end    consensus.Position // behind the last record written
+	file   File               // the newest segment
+	at     int64              // file offset for the next record
+	size   int64              // size of the file
+	end    consensus.Position // position after the last record that was written
 	buf    []byte
-	cached int       // bytes that were written since the system's cache was dropped
+	cached int       // bytes written since the file's page cache was last dropped
 	marked bool      // no record has been written since the last mark
-	ready  *prepared // the next segment's file
+	ready  *prepared // the file for the next segment, or nil
 }
 
-// markAfter is how long nothing is appended before a mark says that everything is synced. Until
-// then, damage to the last group looks like a group that was being written when the power failed.
+// markAfter is how long the journal must be idle before the writer writes a mark. Until then,
+// damage to the last group cannot be told from a write that a power cut interrupted.
 const markAfter = 100 * time.Millisecond
 
-// cachedBytes is how much of a segment stays in the system's cache when nobody waits for syncs.
+// cachedBytes is how many bytes the writer writes before it drops the segment's page cache. It does
+// that only if Options.Every is set, because then no caller waits for each sync.
 const cachedBytes = 2 << 20
 
-// write is the journal's thread: it takes what is in the ring, writes it, and syncs it with one
-// call. Records that arrive meanwhile are the next group.
+// write is the writer's goroutine. It writes the records in the ring as one group, with one sync.
+// Records that arrive meanwhile form the next group.
 func (j *Journal) write() {
 	defer close(j.done)
-	quiet := false // a mark says that everything is synced, or the journal has stopped
+	quiet := false // true when no mark is due, so that the writer can sleep for long
 	for !j.stopping() {
 		if j.Work() {
 			quiet = false
@@ -70,8 +80,9 @@ func (j *Journal) stopping() bool {
 	}
 }
 
-// pause lets records gather for the next sync. It uses a timer: after each long system call the Go
-// runtime's monitor wakes some sixty times, which takes more of the processors than the sync.
+// pause waits for Options.Every, so that more records share the next sync. It uses a timer and not
+// the sleeper's system call. After each long system call the Go runtime's monitor wakes about sixty
+// times, which costs more processor time than the sync.
 func (j *Journal) pause() {
 	if j.o.Every == 0 || j.ring.load(ringHead)-j.ring.load(ringTail) >= commitBytes {
 		return
@@ -83,8 +94,8 @@ func (j *Journal) pause() {
 	}
 }
 
-// Work writes and syncs one group of records; false: there were none, or the journal has stopped.
-// Only who set Options.Manual calls it.
+// Work writes and syncs one group of records. It returns false if there were no records, or if the
+// journal has stopped. Outside this package, call it only if Options.Manual is set.
 func (j *Journal) Work() bool {
 	return j.step(func() (bool, error) {
 		begun := j.o.Now()
@@ -96,8 +107,9 @@ func (j *Journal) Work() bool {
 	})
 }
 
-// Mark writes that everything is synced, unless the last record says so. Only who set
-// Options.Manual calls it, when nothing was appended for some time.
+// Mark writes a mark, which proves that all records before it are synced. It does nothing if the
+// last record is already a mark. Call it only if Options.Manual is set, when nothing has been
+// appended for some time.
 func (j *Journal) Mark() {
 	j.step(func() (bool, error) {
 		if j.marked {
@@ -107,7 +119,8 @@ func (j *Journal) Mark() {
 	})
 }
 
-// step runs a part of the writer's work, unless the journal has stopped.
+// step runs work under the writer's lock, unless the journal has stopped. An error of work stops
+// the journal. step reports whether work has stored records.
 func (j *Journal) step(work func() (bool, error)) bool {
 	if j.Err() != nil {
 		return false
@@ -124,16 +137,17 @@ func (j *Journal) step(work func() (bool, error)) bool {
 	return worked && err == nil
 }
 
-// fail stops the journal for good. The first error stays.
+// fail stops the journal permanently. Err returns the first error that was passed to fail.
 func (j *Journal) fail(err error) { j.failure.CompareAndSwap(nil, &err) }
 
-// commit writes a group of records from the ring and syncs it. Only then it is stored.
+// commit writes one group of records from the ring, and syncs it. The records count as stored only
+// after the sync.
 func (j *Journal) commit() (worked bool, err error) {
 	at, head := j.ring.load(ringTail), j.ring.load(ringHead)
 	if at == head {
 		return false, nil
 	}
-	j.buf = slices.Grow(j.buf[:0], 2*int(min(head-at, commitBytes))) // not by quarters, record by record
+	j.buf = slices.Grow(j.buf[:0], 2*int(min(head-at, commitBytes))) // grow once, not in many small steps
 	end := j.end
 	for at != head && len(j.buf) < commitBytes {
 		r, next, ok := j.ring.read(at, head)
@@ -142,7 +156,9 @@ func (j *Journal) commit() (worked bool, err error) {
 		}
 		s := stored{Record: r, before: end.Chain, unsynced: uint32(r.After.Index - 1 - j.end.Index)}
 		if !s.follows(end) || !s.chained() {
-			return false, fmt.Errorf("the journal has stopped: record %d does not follow record %d, or its chain is not that of its payload", r.After.Index, end.Index)
+			return false, fmt.Errorf(
+				"the journal has stopped: record %d does not follow record %d, or its chain is not that of its payload",
+				r.After.Index, end.Index)
 		}
 		if j.at+int64(len(j.buf)+s.size()+marksBytes) > j.size {
 			if len(j.buf) > 0 {
@@ -174,23 +190,23 @@ func (j *Journal) commit() (worked bool, err error) {
 	return true, nil
 }
 
-// marksBytes is the room behind the last record of a segment: for a mark, and for two when the
-// journal is closed.
+// marksBytes is the space that stays free after the last record of a segment. It holds one ordinary
+// mark and the two closing marks.
 const marksBytes = 3 * recordBytes
 
-// mark writes a mark behind the last record.
+// mark writes a mark of the given kind after the last record, and syncs it.
 func (j *Journal) mark(kind uint32) error {
 	s := stored{Record: Record{After: j.end}, kind: kind, before: j.end.Chain}
 	j.buf = s.appendTo(j.buf[:0])
-	if kind == kindClosed { // twice: one damaged bit must not make it look like a power cut
+	if kind == kindClosed { // written twice, so that one damaged bit does not look like a power cut
 		j.buf = s.appendTo(j.buf)
 	}
 	j.marked = true
 	return j.put(j.end)
 }
 
-// put writes the buffer behind the last record and syncs it. After an error nobody knows what the
-// disk has, and a second sync that succeeds does not tell. So nothing is tried again.
+// put writes the buffer after the last record, and syncs it. It never retries. After an error the
+// disk's content is unknown, even if a second sync succeeds.
 func (j *Journal) put(end consensus.Position) error {
 	if planted.Bug("stored before the sync") {
 		_ = j.file.Sync()
@@ -199,7 +215,7 @@ func (j *Journal) put(end consensus.Position) error {
 		return stopped(err)
 	}
 	if planted.Bug("stored before the sync") {
-		// It is synced with the next group.
+		// The planted bug leaves the sync to the next group.
 	} else if err := j.file.Sync(); err != nil && !(planted.Bug("failed sync tried again") && j.file.Sync() == nil) {
 		return stopped(err)
 	}
@@ -212,7 +228,7 @@ func (j *Journal) put(end consensus.Position) error {
 	return nil
 }
 
-// stopped says why the journal has stopped and what to do.
+// stopped wraps a disk error with the advice for the operator.
 func stopped(err error) error {
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
 		return fmt.Errorf("the journal has stopped: %w; free space on its disk, then restart the replica", err)
@@ -220,11 +236,11 @@ func stopped(err error) error {
 	return fmt.Errorf("the journal has stopped: %w; check the disk, then restart the replica", err)
 }
 
-// finish writes that the journal was closed.
+// finish writes the closing marks, and truncates the segment after them.
 func (j *Journal) finish() error {
 	if err := j.mark(kindClosed); err != nil {
 		return err
 	}
-	_ = j.file.Truncate(j.at) // the rest is zeros
+	_ = j.file.Truncate(j.at) // a failure only leaves zeros after the marks
 	return nil
 }

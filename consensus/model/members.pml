@@ -1,16 +1,22 @@
 /*
- * Changes of the voters (consensus/members.go), with five replicas. mu.pml shows that permissions and proposal numbers make a
- * prepare phase, so here that phase is one step, with any majority. One entry is undecided at a time. A replica has the entries
- * that it knows to be decided, and one entry behind them, its tail. A replica that takes no step any more has crashed.
+ * This model checks changes of the voters (consensus/members.go), with five replicas. mu.pml shows
+ * that permissions and proposal numbers make a correct prepare phase. So here that phase is one
+ * step, with any majority. At most one entry is in flight. A replica has the entries that it knows
+ * to be committed, and at most one more entry, its tail. A crash is a replica that takes no further
+ * step.
  *
- * An entry is the set of voters that holds behind it, and a mark that tells the entries of two leaders apart. Replica 0 leads
- * at first. 0 and 1 may stand. The seats of TOGGLED may be given and taken. A leader needs no entry of its own before a change.
+ * An entry has the set of voters that applies after it, and a tag that tells the entries of two
+ * leaders apart. Replica 0 leads at first, and replicas 0 and 1 may become candidates. The members
+ * in TOGGLED may be promoted and demoted. A leader needs no entry of its own before a change.
  *
- *   WHEN_WRITTEN   a change holds at a replica as soon as it is in its log
- *   OLD_MAJORITY   a candidate that copies or adopts changes goes on with the voters that it had
- *   WHEN_APPLIED   a change holds only when the application has taken it, which may never happen
- *   NOT_ADMITTED   a member gets a seat before it is admitted
- *   MOVED_VOTER    a voter moves with its seat: replica 4 is replica 2 at a new address, and both processes run
+ * Defining one of these names removes one rule:
+ *
+ *   WHEN_WRITTEN   a change applies at a replica as soon as it is in the replica's log
+ *   OLD_MAJORITY   a candidate that copies or adopts changes continues with its old voters
+ *   WHEN_APPLIED   a change applies only when the application has got it, which may never happen
+ *   NOT_ADMITTED   a member becomes a voter before it is admitted
+ *   MOVED_VOTER    a voter moves without giving up its vote: replica 4 is replica 2 at a new
+ *                  address, and both processes run
  */
 
 #ifndef FIRST
@@ -34,18 +40,18 @@
 #define VOTERS(entry)  ((entry) & 31)
 #define AFTER(slots)   VOTERS(decided[slots])
 
-byte decided[SLOTS + 1]; /* from 1; 0: nothing is. decided[0] is FIRST */
-byte fuo[REPLICAS];      /* how many entries it knows to be decided */
-byte tail[REPLICAS];     /* 0: none */
-byte number[REPLICAS];   /* of the tail */
+byte decided[SLOTS + 1]; /* the committed entries from index 1, or 0; decided[0] is FIRST */
+byte fuo[REPLICAS];      /* number of entries that the replica knows to be committed */
+byte tail[REPLICAS];     /* the uncommitted entry, or 0 */
+byte number[REPLICAS];   /* proposal number of the tail */
 byte promised[REPLICAS];
 byte admitted = FIRST;
 byte numbers = 1;
 
-/* Of replicas 0 and 1. */
-byte leads[2]; /* its number; 0: it does not lead */
-byte acked[2]; /* who has its tail */
-byte seats[2]; /* the voters that it counts, under OLD_MAJORITY and WHEN_APPLIED */
+/* These arrays are for replicas 0 and 1. */
+byte leads[2]; /* the leader's proposal number, or 0 if the replica does not lead */
+byte acked[2]; /* the set of replicas that have the leader's tail */
+byte seats[2]; /* the voters that the leader counts, with OLD_MAJORITY or WHEN_APPLIED */
 
 #if defined(WHEN_WRITTEN)
 #define SEATS(l) (tail[l] != 0 -> VOTERS(tail[l]) : AFTER(fuo[l]))
@@ -78,7 +84,7 @@ inline stand(quorum) {
 #if !defined(OLD_MAJORITY) && !defined(WHEN_APPLIED) && !defined(WHEN_WRITTEN)
 	for (r : fuo[l] + 1 .. top) {
 		if
-		:: AFTER(r) != counted -> leads[l] = 0 /* it has copied a change, and stands again */
+		:: AFTER(r) != counted -> leads[l] = 0 /* the candidate has copied a change, and must stand again */
 		:: else
 		fi
 	}
@@ -99,7 +105,7 @@ inline stand(quorum) {
 #define WRITE(p) :: d_step { LEADS && tail[l] != 0 && IN(SEATS(l) & ~acked[l], p) && promised[p] <= leads[l] && fuo[p] <= fuo[l]; \
 	promised[p] = leads[l]; fuo[p] = fuo[l]; tail[p] = tail[l]; number[p] = leads[l]; acked[l] = acked[l] | BIT(p) }
 
-/* mu.pml has admission. Here it is part of the proposal. */
+/* mu.pml models admission. Here it is part of the proposal. */
 #ifdef NOT_ADMITTED
 #define ADMIT(p) skip
 #else
@@ -132,9 +138,9 @@ proctype Replica(byte l) {
 		LEADS && tail[l] != 0 && MAJORITY(acked[l] & admitted, SEATS(l));
 		fuo[l]++;
 		assert(decided[fuo[l]] == 0 || decided[fuo[l]] == tail[l]); /* AGREEMENT */
-		assert(MAJORITY(admitted, VOTERS(tail[l])));                /* somebody can lead */
+		assert(MAJORITY(admitted, VOTERS(tail[l])));                /* the admitted voters can still elect a leader */
 #ifdef SEEN
-		assert(!(l == 1 && fuo[l] == SLOTS && SIZE(AFTER(SLOTS - 1) ^ FIRST) == 2)); /* a second leader decides behind two changes */
+		assert(!(l == 1 && fuo[l] == SLOTS && SIZE(AFTER(SLOTS - 1) ^ FIRST) == 2)); /* a second leader commits after two changes */
 #endif
 		decided[fuo[l]] = tail[l];
 #ifdef OLD_MAJORITY

@@ -1,36 +1,48 @@
 /*
- * Who may write a log, and what a new leader does before it writes: the rules of this package, small enough that every state can be looked at.
+ * This model checks who may write a log, and what a new leader does before it writes. It is small
+ * enough that spin can check every state.
  *
- * Three replicas. 0 and 1 want to lead, TRIES0 and TRIES1 times at most; 2 only lets others in. Each log has SLOTS slots, 1 or 2. A crash is in here: a replica
- * that takes no step any more. A step is one act on one memory: a request served, a READ of one header or tail, a WRITE of one entry or word. The steps of
- * all replicas mix in every order, so any of them may be as late as it likes.
+ * There are three replicas. Replicas 0 and 1 try to lead, at most TRIES0 and TRIES1 times. Replica
+ * 2 only grants permission. Each log has SLOTS slots, 1 or 2. A crash is a replica that takes no
+ * further step. A step is one action on one memory: serving a request, a READ of one header or
+ * tail, or a WRITE of one entry or word. The steps of all replicas interleave in every order, so
+ * any step may be delayed for any time.
  *
- *   LET_IN                     permission.go    revoke, then grant, then say so
- *   stand, know, copy          catchup.go       permission of a majority, what it has, what is missing here, a number above all that were found
- *   prepare, choose            catchup.go       followers are brought up and get the number, their tails are read
- *   propose, send, decide      leader.go
- *   meet, renumber, join       membership.go    one that let this leader in late is taken in
+ *   LET_IN                  permission.go  revoke, then grant, then answer
+ *   stand, know, copy       catchup.go     get a majority, read it, copy the missing entries,
+ *                                          and take a higher proposal number
+ *   prepare, choose         catchup.go     update the followers, write the number, read the tails
+ *   propose, send, decide   leader.go      replicate and commit entries
+ *   meet, renumber, join    membership.go  confirm a follower that granted permission late
  *
- * What must hold is asserted where it could break. Each of these names, defined, takes one rule out, and then an assertion has to fail:
+ * Each invariant is asserted where it could break. Defining one of these names removes one rule,
+ * and an assertion must then fail:
  *
- *   NO_REVOKE            the old writer keeps its right when the new one gets it
- *   GRANT_BEFORE_REVOKE  the new writer has its right, and is told, before the old one has lost its own
- *   BEFORE_MAJORITY      decided as soon as it lies in the leader's log
- *   NO_TAILS             a new leader does not look for what the old one wrote
- *   LOWEST_TAIL          of several entries for a slot the one with the lowest number is taken
- *   NUMBER_REUSED        a proposal number is taken that is not above all that were found
- *   NO_BRING_UP          followers are not written what they lack
- *   COMMIT_AHEAD         a follower is told that entries are decided before it has them
- *   DEPOSED_JOINS        a leader takes another in without a new number at a majority
- *   UNDRAINED_JOINS      it does so while something is under way
- *   NUMBER_AHEAD         with PARTS: a leader proposes under a new number that nobody else has yet
- *   SERVED_TWICE         with ANSWERS: an owner serves an old request again after somebody else was let in
- *   CHECKED_EARLY        with ANSWERS: it looks whether somebody was when the completion fails, and not when it serves the request
- *   NO_RECALL            with DELAYS: what a leader had under way is not recalled before it asks to be let in again
- *   FORGETFUL_VOTES      with LOSS: a replica that lost its memory votes
+ *   NO_REVOKE            the old writer keeps its permission when the new writer gets it
+ *   GRANT_BEFORE_REVOKE  the new writer gets permission and the answer before the old one loses it
+ *   BEFORE_MAJORITY      an entry is committed as soon as it is in the leader's log
+ *   NO_TAILS             a new leader does not read the followers' uncommitted entries
+ *   LOWEST_TAIL          of several entries for a slot, the one with the lowest number is adopted
+ *   NUMBER_REUSED        a new proposal number is not above all numbers that were found
+ *   NO_BRING_UP          followers do not get the entries that they lack
+ *   COMMIT_AHEAD         a follower gets the commit offset before it has the entries
+ *   DEPOSED_JOINS        a leader confirms a follower without a new number at a majority
+ *   UNDRAINED_JOINS      a leader confirms a follower while entries are in flight
+ *   NUMBER_AHEAD         with PARTS: a leader proposes under a number that no follower has yet
+ *   SERVED_TWICE         with ANSWERS: an owner serves an old request again after another replica
+ *                        has had the permission
+ *   CHECKED_EARLY        with ANSWERS: the owner checks for that when the completion fails, and not
+ *                        when it serves the request
+ *   NO_RECALL            with DELAYS: a leader asks again without cancelling its WRITEs in flight
+ *   FORGETFUL_VOTES      with LOSS: a replica that has lost its memory votes
  *
- * Five more make the model larger: with PARTS one that a leader is about to take in goes away; with ANSWERS completions of answers are late or lost; with DROPS a leader stops writing to one that is silent, and asks it again; with DELAYS a WRITE may be under way
- * for long; with LOSS replica 2 starts again once without its memory, as a learner (membership.go).
+ * Five more names make the model larger:
+ *
+ *   PARTS     a follower disappears while the leader is about to confirm it
+ *   ANSWERS   the completions of answers are late or lost
+ *   DROPS     a leader drops a silent follower, and asks it for permission again
+ *   DELAYS    a WRITE may stay in flight for a long time
+ *   LOSS      replica 2 restarts once without its memory, as a learner (membership.go)
  */
 
 #ifndef TRIES0
@@ -50,25 +62,28 @@
 #define AT(r, s) ((r) * SLOTS + (s))
 #define TO(r, l) ((r) * 2 + (l))
 
-/* What stands in each replica's log: the proposal number in its header, how much is known there to be decided, and the entries. The number 0 is an empty
- * slot's; a value is named by who proposed it first, and in which attempt. */
+/* Each replica's log has a proposal number in its header, a count of the entries that it knows
+ * to be committed, and the entries. An empty slot has the number 0. A value identifies the
+ * replica that first proposed it, and that replica's attempt. */
 byte minProposal[REPLICAS];
 byte commit[REPLICAS];
 byte number[REPLICAS * SLOTS];
 byte value[REPLICAS * SLOTS];
 
-/* Who may write each log as its memory enforces it, a set; and who holds it as its owner says. */
+/* writers is the set of replicas that can write each log, as its memory enforces it. holder is
+ * the replica that has the permission according to the log's owner. */
 byte writers[REPLICAS];
 byte holder[REPLICAS];
 
-/* Requests for permission, of 0 and 1, that are not served yet; and those of the present attempt that were granted. */
+/* asked has the requests of replicas 0 and 1 that are not served yet. granted has the answers to
+ * the requests of their current attempts. */
 bool asked[REPLICAS * 2];
 byte granted[REPLICAS * 2];
 #define BY_LEARNER 1
 #define BY_VOTER   2
 #define VOTED(p)   (granted[TO(p, l)] == BY_VOTER)
 
-/* Replica 2 votes unless it lost its memory; pairs to it break with that. */
+/* Replica 2 votes unless it has lost its memory. That loss also breaks the connections to it. */
 #ifdef LOSS
 bool lost, learns;
 bool broken[2];
@@ -84,17 +99,19 @@ bool broken[2];
 #endif
 
 #ifdef DELAYS
-/* A WRITE under way of each pair, that leaves now and arrives whenever it is let through. */
+/* Each connection may have one WRITE in flight. It arrives at any later time at which the sender
+ * has permission. */
 byte lateSlot[REPLICAS * 2] = SLOTS;
 byte lateNumber[REPLICAS * 2];
 byte lateValue[REPLICAS * 2];
 #endif
 
-/* The observer's: what was decided first in each slot. */
+/* decided has the value that was first committed in each slot. Only the assertions read it. */
 byte decided[SLOTS];
 
-/* Six things must hold. Each is a condition over other names, by which run.sh knows which one failed. With ONLY_AGREEMENT a rule that is left out has to break
- * agreement itself, not what it rests on. */
+/* These are the six invariants. Each condition uses different names, so run.sh can tell which
+ * one failed. ONLY_AGREEMENT disables the other five, so that a removed rule must break
+ * agreement itself. */
 #define AGREEMENT(s, v) assert(decided[s] == 0 || decided[s] == (v))
 #ifdef ONLY_AGREEMENT
 #define ONE_WRITER(r)  skip
@@ -111,17 +128,18 @@ byte decided[SLOTS];
 #define OPEN(top)      assert(top <= commit[l])
 #endif
 
-/* With SEEN, what it names is asserted never to happen: so it is shown to happen, and that the assertions above are asked something. */
+/* SEEN asserts that one of these situations never happens. The failing assertion then shows that
+ * the model does reach the situation. */
 #define DECIDED_BY_0     1
 #define DECIDED_BY_1     2
-#define CHANGE_OF_LEADER 3 /* one decides a value of its own behind one of the other's */
-#define CAUGHT_UP        4 /* a new leader copies what was decided without it */
-#define ADOPTED          5 /* a leader decides what the other proposed */
+#define CHANGE_OF_LEADER 3 /* a leader commits its own value after a value of the other leader */
+#define CAUGHT_UP        4 /* a new leader copies entries that were committed without it */
+#define ADOPTED          5 /* a leader commits a value that the other leader proposed */
 #define TWO_FOUND        6 /* a new leader finds two values for a slot */
 #define OVERTAKEN        7 /* a new leader finds a higher number than its own */
-#define UNAWARE          8 /* one proposes that nobody lets write any more, and does not know */
-#define TAKEN_IN         9 /* one that let the leader in late is taken in, and entries follow */
-#define ADMITTED         10 /* with LOSS: one that lost its memory votes again */
+#define UNAWARE          8 /* a leader proposes, unaware that it has lost all permissions */
+#define TAKEN_IN         9 /* a follower that granted permission late is confirmed before the log is full */
+#define ADMITTED         10 /* with LOSS: a replica that lost its memory votes again */
 #ifndef SEEN
 #define SEEN 0
 #endif
@@ -138,8 +156,10 @@ byte decided[SLOTS];
 #define ALLOW(r, l)  writers[r] = writers[r] | BIT(l); ONE_WRITER(r)
 #define ANSWER(r, l) holder[r] = l; asked[TO(r, l)] = false; granted[TO(r, l)] = (VOTES(r) -> BY_VOTER : BY_LEARNER); UNSURE(r, l, true)
 
-/* With ANSWERS the completion of an answer may be lost, though the answer arrived, or be as late as it likes. The owner then serves the same request once more, if nobody
- * else was let in since: that changes nothing. Otherwise the asker, a leader for all it knows, would write on in a log that was another's in between. */
+/* With ANSWERS, the completion of an answer may be late or lost, although the answer has
+ * arrived. If no other replica has had the permission since, the owner serves the request again,
+ * which changes nothing. Otherwise it must not: the requester still believes that it leads, and
+ * would continue to write a log that another replica has written meanwhile. */
 #ifdef ANSWERS
 bool unsure[REPLICAS * 2];
 #define UNSURE(r, l, yes) unsure[TO(r, l)] = yes
@@ -155,17 +175,18 @@ bool unsure[REPLICAS * 2];
 #define AGAIN(l, x)
 #endif
 
-/* Nobody may write a log between its revocation and its next grant, and nobody counts on it before the answer. What others do there could as well be
- * done before or after, so the three are one step. One that leads, or tries to, does so no more when its own log is another's. */
+/* LET_IN revokes, grants and answers in one step. That loses no behaviour: no replica can write
+ * the log between the revocation and the grant, and none relies on the grant before the answer.
+ * A leader or candidate that grants its own log steps down. */
 #ifdef GRANT_BEFORE_REVOKE
 #define LET_IN(l, x) d_step { ASKS(l, x); ALLOW(l, x); ANSWER(l, x); clear() } -> writers[l] = BIT(x)
 #else
 #define LET_IN(l, x) d_step { ASKS(l, x); REVOKE(l); ALLOW(l, x); ANSWER(l, x); clear() }
 #endif
 
-/* ---- one that leads, or tries to ---- */
+/* ---- a leader or candidate ---- */
 
-/* WRITEs are let through or not by the memory they go to, in the same step. */
+/* The target's memory allows or denies a WRITE in the same step in which it is made. */
 #define MAY_WRITE(p) (IN(writers[p], l))
 
 #if defined(DELAYS) && !defined(NO_RECALL)
@@ -174,7 +195,7 @@ bool unsure[REPLICAS * 2];
 #define RECALL(p) skip
 #endif
 
-/* stand takes the own log, forgets the attempt before, and asks for the others'. */
+/* stand begins a new attempt. It takes the replica's own log, and asks for the other logs. */
 inline stand() {
 	tries--;
 	attempt++;
@@ -203,7 +224,7 @@ inline clear() {
 	bestNumber[0] = 0; bestValue[0] = 0; bestNumber[SLOTS - 1] = 0; bestValue[SLOTS - 1] = 0
 }
 
-/* know READs the record and the log header of p: how much is decided there, and the highest number. */
+/* know READs the record and the log header of p, to get its commit offset and proposal number. */
 inline know(p) {
 	d_step {
 		IN(todo, p) && holder[p] == l;
@@ -220,7 +241,8 @@ inline know(p) {
 	}
 }
 
-/* take_number takes the next number of this replica's above the one found, a round and an id. */
+/* take_number takes a proposal number above the highest one found. It has a round and this
+ * replica's id. */
 inline take_number() {
 #ifdef NUMBER_REUSED
 	mine = 2 * (found < 2 -> 1 : found / 2) + l;
@@ -232,7 +254,7 @@ inline take_number() {
 	minProposal[l] = mine
 }
 
-/* copy READs, from the one that has most, what is decided and missing here. */
+/* copy READs the missing committed entries from the replica that has the most. */
 inline copy() {
 	d_step {
 		todo == 0 && CONNECTED(from);
@@ -253,7 +275,7 @@ inline copy() {
 	}
 }
 
-/* look_at keeps the entry with the highest number that was found for a slot behind what is decided. */
+/* look_at keeps, for an uncommitted slot, the entry with the highest proposal number so far. */
 #ifdef LOWEST_TAIL
 #define BETTER(n, best) (best == 0 || (n) < best)
 #else
@@ -275,7 +297,7 @@ inline look_at(p, s) {
 	fi
 }
 
-/* write WRITEs p the next entry that it lacks. */
+/* write WRITEs to p the next entry that p lacks. */
 inline write(p) {
 	FIXED(p, sent[p], value[AT(l, sent[p])]);
 	number[AT(p, sent[p])] = number[AT(l, sent[p])];
@@ -284,7 +306,8 @@ inline write(p) {
 }
 
 #ifdef DELAYS
-/* delay sends p the next entry that it lacks; it is placed when the network has it that way, if it is let through then. */
+/* delay sends p the next entry that it lacks, without placing it. The process Network places it
+ * later, if the sender has permission at that time. */
 inline delay(p) {
 	d_step {
 		IN(confirmed, p) && sent[p] < end && lateSlot[TO(p, l)] == SLOTS;
@@ -311,7 +334,7 @@ proctype Network() {
 }
 #endif
 
-/* push WRITEs p how much is decided. */
+/* push WRITEs the commit offset to p. */
 inline push(p) {
 	if
 	:: commit[l] > commit[p] -> commit[p] = commit[l]
@@ -320,7 +343,7 @@ inline push(p) {
 	BELIEVED(p)
 }
 
-/* How far a follower is in prepare. */
+/* These are the stages of a follower during prepare. */
 #define BRING_UP 0
 #define TAIL     1
 #define DONE     2
@@ -331,7 +354,8 @@ inline push(p) {
 #define LACKS(p) (sent[p] < end)
 #endif
 
-/* prepare WRITEs p what is decided and missing there, then how much is decided, then the number, and READs its tail. */
+/* prepare WRITEs to p the committed entries that p lacks, then the commit offset, and then the
+ * proposal number. read_tail follows. */
 inline prepare(p) {
 	d_step {
 		MAY_WRITE(p) && IN(confirmed, p) && stage[p] == BRING_UP;
@@ -357,11 +381,12 @@ inline read_tail(p) {
 	}
 }
 
-/* choose proposes what was found again, up to the first slot that is empty everywhere. */
+/* choose proposes the entries from the tails again, up to the first slot that is empty in all
+ * logs. */
 #define READY(p) (!IN(confirmed, p) || stage[p] == DONE)
 inline choose() {
 	d_step {
-		/* with a higher number than our own, another has written there meanwhile: this one was deposed */
+		/* A higher number than this candidate's means that another leader has deposed it. */
 		READY(o) && READY(2) && bestNumber[0] <= mine && bestNumber[SLOTS - 1] <= mine;
 		do
 		:: end < SLOTS && bestNumber[end] != 0 ->
@@ -372,11 +397,12 @@ inline choose() {
 		od;
 		bestNumber[0] = 0; bestValue[0] = 0; bestNumber[SLOTS - 1] = 0; bestValue[SLOTS - 1] = 0;
 		stage[o] = 0; stage[2] = 0;
-		placed = true /* with those whose tails were read */
+		placed = true /* the followers whose tails were read have the number */
 	}
 }
 
-/* drop stops writing to one that is not needed for a majority, as when it is silent, and asks it again. */
+/* DROP stops writing to a follower that the majority does not need, as if it were silent, and
+ * asks it for permission again. */
 #ifdef DROPS
 #define DROP(p, q) :: d_step { \
 	IN(confirmed, p) && IN(confirmed, q) && stage[p] != DONE && !dropped; \
@@ -386,7 +412,7 @@ inline choose() {
 #define DROP(p, q)
 #endif
 
-/* meet READs the header of one that let this leader in late. */
+/* meet READs the header of a follower that has granted permission late. */
 inline meet(p) {
 	d_step {
 		granted[TO(p, l)] != 0 && holder[p] == l && !IN(confirmed, p) && joining == 0;
@@ -396,7 +422,8 @@ inline meet(p) {
 	}
 }
 
-/* renumber, when nothing is under way, takes a new number. Nobody else has it yet. */
+/* renumber takes a new proposal number when no entry is in flight. No other replica has that
+ * number yet. */
 #ifdef UNDRAINED_JOINS
 #define DRAINED true
 #else
@@ -413,7 +440,7 @@ inline renumber() {
 	}
 }
 
-/* place WRITEs the number to q, which makes a majority: only who still leads can. */
+/* place WRITEs the new number to q, which makes a majority. A deposed leader cannot do that. */
 inline place(q) {
 	d_step {
 		!placed && COUNTS(q) && sent[q] == end && MAY_WRITE(q);
@@ -424,7 +451,7 @@ inline place(q) {
 	}
 }
 
-/* part: the one that was to join is gone, once an attempt. */
+/* PART makes the joining follower disappear, at most once in an attempt. */
 #ifdef PARTS
 #define PART :: d_step { joining != 0 && !parted; parted = true; joining = 0; top = 0; found = 0 }
 #else
@@ -437,7 +464,7 @@ inline place(q) {
 #define MAY_PROPOSE placed
 #endif
 
-/* join begins to write to p, from what is decided there on. */
+/* join confirms p, and begins to write to it after its committed entries. */
 inline join(p) {
 	d_step {
 		joining == 2 && placed && MAY_WRITE(p) && !IN(confirmed, p);
@@ -468,7 +495,7 @@ inline join(p) {
 #define STARTS_AS_LEARNER true
 #endif
 
-/* lose: replica 2 starts again without its memory. Nothing that it granted holds. */
+/* LOSE restarts replica 2 without its memory. Its earlier grants are no longer valid. */
 #define LOSE d_step { \
 	l == 2 && !lost; \
 	lost = true; learns = STARTS_AS_LEARNER; \
@@ -477,7 +504,7 @@ inline join(p) {
 	asked[TO(2, 0)] = false; asked[TO(2, 1)] = false; \
 	broken[0] = true; broken[1] = true }
 
-/* hear: one that leads, and would without it, asks it again. */
+/* hear lets a leader that has a majority without replica 2 notice the restart, and ask it again. */
 inline hear() {
 	d_step {
 		broken[l] && IN(confirmed, o);
@@ -491,7 +518,7 @@ inline hear() {
 	}
 }
 
-/* admit WRITEs a learner how much is decided, when it has that, and that it votes. */
+/* admit WRITEs the commit offset to a learner that has all entries, and makes it a voter. */
 inline admit() {
 	d_step {
 		IN(confirmed, 2) && learner && MAY_WRITE(2) && sent[2] == end && commit[l] == end;
@@ -512,24 +539,24 @@ inline admit() {
 #endif
 
 proctype Replica(byte l; byte tries) {
-	byte o = (l < 2 -> 1 - l : 2); /* the other one that may lead */
+	byte o = (l < 2 -> 1 - l : 2); /* the other replica that may lead */
 	byte attempt;
 	byte confirmed, todo;          /* sets of replicas */
-	byte found, mine;              /* the highest number found, and the own one */
-	byte top, from;                /* how much is decided as far as known, and who has it */
+	byte found, mine;              /* the highest proposal number found, and this replica's own */
+	byte top, from;                /* the highest known commit offset, and the replica that has it */
 	byte end;
 	byte joining;
-	bool placed;                   /* a majority has the own number */
+	bool placed;                   /* a majority has this replica's proposal number */
 #ifdef PARTS
-	bool parted;                   /* once an attempt */
+	bool parted;                   /* PART has happened in this attempt */
 #endif
 	byte sent[REPLICAS], stage[REPLICAS];
 	byte bestNumber[SLOTS], bestValue[SLOTS];
 #ifdef DROPS
-	bool dropped;                  /* once an attempt */
+	bool dropped;                  /* DROP has happened in this attempt */
 #endif
 #ifdef LOSS
-	bool learner;                  /* 2 is written to, and does not count */
+	bool learner;                  /* replica 2 is confirmed, but does not count yet */
 #endif
 
 follow:

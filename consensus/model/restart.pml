@@ -1,15 +1,23 @@
 /*
- * A restart from journals after changes of the voters (consensus/replica/epoch/changes.go), with five replicas. The log is the
- * same everywhere (members.pml); each replica's journal has synced a beginning of it. At any moment all may lose their memory,
- * and any set of replicas, with or without a vote, may promise. If the set is enough, the cluster continues from its longest
- * journal. An entry is the set of voters that holds behind it.
+ * This model checks a restart from journals after changes of the voters
+ * (consensus/replica/epoch/changes.go), with five replicas. All replicas have the same log
+ * (members.pml), and each journal has synced a prefix of it. An entry is the set of voters that
+ * applies after it.
  *
- * Without ONE_DISK, an entry is released when a majority of the voters has synced it, and a majority has to promise. With
- * ONE_DISK one voter's disk is enough, and all voters have to promise; that also stands for the policy memory.
+ * At any moment, all replicas may lose their memory. Any set of voters and non-voters may then
+ * promise to join a new epoch. If the set is large enough, the cluster continues from the longest
+ * journal in it.
  *
- *   OWN_JOURNAL       the coordinator counts the voters at the end of its own journal, so removed members begin an epoch
- *   NOT_SETTLED       a change is proposed before a majority has synced the last one
- *   NEW_DISK_COUNTS   the disk of a new voter counts before another disk has its seat
+ * Without ONE_DISK, an entry is released when a majority of the voters has synced it, and a
+ * majority must promise. With ONE_DISK, one voter's disk is enough, and all voters must promise.
+ * That case also covers the policy memory.
+ *
+ * Defining one of these names removes one rule:
+ *
+ *   OWN_JOURNAL       the coordinator counts the voters at the end of its own journal, so removed
+ *                     members can begin an epoch
+ *   NOT_SETTLED       a change is proposed before a majority has synced the previous change
+ *   NEW_DISK_COUNTS   a new voter's disk counts before another disk has the entry that promoted it
  */
 
 #define FIRST    7
@@ -21,9 +29,9 @@
 #define MAJORITY(s, v) (2 * SIZE((s) & (v)) > SIZE(v))
 #define HAVE(i)        ((synced[0] >= (i)) | (synced[1] >= (i)) << 1 | (synced[2] >= (i)) << 2 | (synced[3] >= (i)) << 3 | (synced[4] >= (i)) << 4)
 
-byte voters[ENTRIES + 1]; /* behind so many entries */
-byte decided, changed;    /* the last entry, and the last change */
-byte promoted;            /* a set: who got a seat by that change */
+byte voters[ENTRIES + 1]; /* the voters after each number of entries */
+byte decided, changed;    /* indexes of the last entry and of the last change */
+byte promoted;            /* the set of members that this change made voters */
 byte synced[REPLICAS];
 byte released;
 
@@ -51,8 +59,9 @@ byte released;
 
 hidden byte promises, r, base, counted, first;
 
-/* Every set of promises that is enough has all that was released. All such sets count voters that differ by one seat at most,
- * so the majorities that accept a base overlap, and one epoch begins. */
+/* restart checks every set of promises that is large enough. Each must have all released
+ * entries. The voters that these sets count must differ by at most one member, so that their
+ * majorities overlap and only one epoch begins. */
 inline restart() {
 	first = 0;
 	for (promises : 1 .. 31) {
@@ -72,7 +81,7 @@ inline restart() {
 			first = (first == 0 -> counted : first);
 			assert(SIZE(first ^ counted) <= 1);
 #ifdef SEEN
-			assert(SIZE(counted ^ FIRST) < 4) /* two have joined, and two have left */
+			assert(SIZE(counted ^ FIRST) < 4) /* two members have joined, and two have left */
 #endif
 		:: else
 		fi
@@ -80,7 +89,8 @@ inline restart() {
 	skip
 }
 
-/* The seat that changes next: 3 and 4 join, then 0 and 1 leave; or in turns, beginning with one that leaves. */
+/* NEXT is the member that the next change adds or removes. Replicas 3 and 4 join, and then 0 and
+ * 1 leave. With IN_TURNS, removals and additions alternate, beginning with a removal. */
 #ifdef IN_TURNS
 #define NEXT (IN(NOW, 0) -> 1 : (!IN(NOW, 3) -> 8 : (IN(NOW, 1) -> 2 : 16)))
 #else
@@ -96,6 +106,6 @@ active proctype Cluster() {
 	:: d_step { decided < ENTRIES && SETTLED; promoted = NEXT & ~NOW; voters[decided + 1] = NOW ^ NEXT; decided++; changed = decided }
 	SYNC(0) SYNC(1) SYNC(2) SYNC(3) SYNC(4)
 	:: d_step { released < decided && DURABLE(released + 1); released++ }
-	:: d_step { !DURABLE(released + 1); restart() } /* more that is released only asks for more */
+	:: d_step { !DURABLE(released + 1); restart() } /* releasing more only makes the check stricter, so release first */
 	od
 }

@@ -1,16 +1,23 @@
 /*
- * Whose tails a new leader has to read, with five replicas: three cannot show what goes wrong when two followers are left out one after the other, since without two
- * of three there is no majority to count. One slot; each replica's log has one entry for it at most.
+ * This model checks which followers' tails (uncommitted entries) a new leader must read. It has
+ * five replicas, because the fault needs two followers that are left out one after the other, and
+ * three replicas would then have no majority. There is one slot, so each log has at most one entry.
  *
- * It begins where a leader, 0, has written an entry into its own log and nobody else's. 0 and 1 want to lead, TRIES0 and TRIES1 times at most; 2, 3 and 4 let them in.
- * A replica that takes no step any more has crashed. A candidate may leave out any follower at any time before it has read its tail: its application may lag, so that
- * there is no room behind what it has not taken, or it may be slow.
+ * At the start, leader 0 has written an entry into its own log only. Replicas 0 and 1 try to lead,
+ * at most TRIES0 and TRIES1 times. Replicas 2, 3 and 4 only grant permission. A crash is a replica
+ * that takes no further step. A candidate may leave out any follower before it has read that
+ * follower's tail. In the code, that happens if the follower is slow, or if its application lags so
+ * that its log has no room.
  *
- * What one READs of a log that it holds cannot change until that is taken from it, and whoever lost a log is refused by its memory. So reading the headers of all
- * that let a candidate in is one step here, and so is writing the number to one and reading its tail. mu.pml has them apart.
+ * A log cannot change while the candidate has its permission, and the candidate's WRITEs fail after
+ * it has lost the permission. So reading the headers of all granting replicas is one step here.
+ * Writing the proposal number to a follower and reading its tail is also one step. mu.pml has these
+ * as separate steps.
  *
- *   LEFT_OUT_COUNTS   a follower that was left out counts as there when the next one is left out
- *   FEWER             one less than a majority lets a candidate begin
+ * Defining one of these names removes one rule:
+ *
+ *   LEFT_OUT_COUNTS   a follower that was left out still counts when the next one is left out
+ *   FEWER             a candidate begins with one replica less than a majority
  */
 
 #ifndef TRIES0
@@ -28,15 +35,15 @@
 #define SIZE(s)  (IN(s, 0) + IN(s, 1) + IN(s, 2) + IN(s, 3) + IN(s, 4))
 
 byte minProposal[REPLICAS];
-byte number[REPLICAS]; /* of the entry; 0: none */
+byte number[REPLICAS]; /* proposal number of the entry, or 0 if the slot is empty */
 byte value[REPLICAS];
-byte holder[REPLICAS]; /* who may write the log */
-byte asks[2];          /* sets: whose permission is asked for, */
-byte has[2];           /* and who has given it to the present attempt */
+byte holder[REPLICAS]; /* the replica that may write the log */
+byte asks[2];          /* the set of replicas that each candidate has asked */
+byte has[2];           /* the set of replicas that have granted its current attempt */
 byte decided;
 
 #define LET_IN(r, x) IN(asks[x], r); asks[x] = asks[x] & ~BIT(r); has[x] = has[x] | BIT(r); holder[r] = x
-/* Whoever leads or tries to, and gives its own log away, does so no more. */
+/* A leader or candidate that grants its own log steps down. */
 #define GIVE_WAY :: d_step { LET_IN(l, 1 - l); asks[l] = 0; has[l] = 0; clear() } -> goto follow
 
 inline clear() { confirmed = 0; todo = 0; left = 0; acked = 0; mine = 0; best = 0; bestValue = 0 }
@@ -66,12 +73,13 @@ inline stand() {
 #define ENOUGH MAJORITY
 #endif
 
-/* begin takes those that have let this one in so far, and a number above all that their logs have seen. */
+/* begin confirms the replicas that have granted permission so far, and takes a proposal number
+ * above all of theirs. */
 inline begin() {
 	d_step {
 		SIZE(has[l]) >= ENOUGH;
 		confirmed = has[l];
-		asks[l] = 0; /* who lets it in later is taken in by a leader: mu.pml */
+		asks[l] = 0; /* mu.pml models the followers that grant permission later */
 		todo = confirmed & ~BIT(l);
 		mine = 0;
 		r = 0;
@@ -97,7 +105,8 @@ inline begin() {
 #define COUNTED confirmed
 #endif
 
-/* 2, 3 and 4 are alike. So they can be named in the order in which 1 comes to them in its one attempt, and no other order of its steps has to be looked at. */
+/* Replicas 2, 3 and 4 are symmetric. So if replica 1 has only one attempt, it is enough to check
+ * one order in which it visits them. */
 #define IN_TURN(p) (l == 0 || TRIES1 > 1 || (p) < 2 || (todo & 28 & (BIT(p) - 1)) == 0)
 
 #define LEAVE_OUT(p) :: d_step { IN(todo, p) && IN_TURN(p) && SIZE(COUNTED & ~BIT(p)) >= MAJORITY; \
@@ -144,7 +153,7 @@ ask:
 	PREPARE(2)
 	PREPARE(3)
 	PREPARE(4)
-	:: d_step { /* choose; without an entry to take over it proposes one of its own */
+	:: d_step { /* choose: adopt the best entry, or propose a new one if there is none */
 		todo == 0;
 		number[l] = mine;
 		value[l] = (best > 0 -> bestValue : 2 * attempt + l + 1);
@@ -159,11 +168,11 @@ ask:
 	WRITE(2)
 	WRITE(3)
 	WRITE(4)
-	:: d_step { /* decide; nothing is left to do for this one */
+	:: d_step { /* decide: commit the entry, which ends this leader's work */
 		SIZE(acked) >= MAJORITY;
 		assert(decided == 0 || decided == value[l]);
 #ifdef SEEN
-		assert(decided == 0 || l == 1); /* the second one decides, too */
+		assert(decided == 0 || l == 1); /* the second leader commits too */
 #endif
 		decided = value[l]
 	   } -> break

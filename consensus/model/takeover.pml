@@ -1,14 +1,16 @@
 /*
- * Takeovers (consensus/replica/epoch/takeover.go). Replica 0 stands for the old voters, which may
- * run on, and may begin further histories. Replicas 1 to 3 have no vote. An operator lets any of
- * them take over, also twice. Elections and ballots are left to the other models and the simulation.
+ * This model checks takeovers (consensus/replica/epoch/takeover.go). Replica 0 stands for the old
+ * voters, which may keep running, and may begin further histories. Replicas 1 to 3 are non-voters.
+ * An operator lets some of them take over, possibly twice. The other models and the simulation
+ * cover elections and ballots.
  *
- * Rules that can be left out:
+ * Defining one of these names removes one rule:
+ *
  *   NO_PROMISE   the journals are compared while the survivors still follow the old voters
  *   LIVING_WINS  a replica that leads ignores a takeover
- *   BY_TIME      the history that began later wins, also against a takeover
- *   NO_CUT       a replica keeps its entries behind the base
- *   NO_ASIDE     it drops them without setting them aside
+ *   BY_TIME      the history that began later wins, even against a takeover
+ *   NO_CUT       a replica keeps its entries after the base, from which the takeover continues
+ *   NO_ASIDE     a replica drops those entries without setting them aside
  */
 #define N 4
 #ifndef ENTRIES
@@ -18,15 +20,15 @@
 #define AT(r, i) entry[(r) * ENTRIES + (i)]
 #define SURVIVES(r) (survivors >> (r) & 1)
 
-byte entry[N * ENTRIES];    /* the number of the order */
+byte entry[N * ENTRIES];    /* each entry is the number of an order */
 byte length[N];
-byte history[N], took[N];   /* times: of its history, and of the last takeover before it */
-byte knows[N];              /* the latest takeover that it has been told of */
+byte history[N], took[N];   /* when the replica's history began, and the last takeover in it */
+byte knows[N];              /* the latest takeover that the replica has learned of */
 bool leads[N], promised[N];
 byte base[HISTORIES];
 byte now, orders, aside;    /* aside has a bit for each order */
-byte survivors, chosen;     /* of the present order; chosen is the longest journal */
-byte top;                   /* its length when it was chosen */
+byte survivors, chosen;     /* the survivors of the current takeover, and the one with the longest journal */
+byte top;                   /* the length of that journal when it was chosen */
 byte i, r, kept;
 
 /* Replica a enters the history of replica b. */
@@ -34,7 +36,7 @@ inline enter(a, b) {
 	if
 	:: took[b] > took[a] ->
 #ifndef NO_CUT
-		do /* entries of a history that it has missed go too */
+		do /* also drop entries that differ because the replica has missed a history */
 		:: length[a] > 0 && (length[a] > base[took[b]] || AT(a, length[a] - 1) != AT(b, length[a] - 1)) ->
 			length[a]--;
 #ifndef NO_ASIDE
@@ -51,7 +53,7 @@ inline enter(a, b) {
 	history[a] = history[b]; took[a] = took[b]; leads[a] = false; promised[a] = false
 }
 
-/* Replica a gets a message of replica b. */
+/* In meet, replica a gets a message from replica b. */
 #ifdef BY_TIME
 #define LATER(a, b) (history[b] > history[a])
 #else
@@ -105,7 +107,7 @@ end:	do
 	ACTS(0) ACTS(1) ACTS(2) ACTS(3)
 	WITH(0, 1) WITH(0, 2) WITH(0, 3) WITH(1, 0) WITH(1, 2) WITH(1, 3)
 	WITH(2, 0) WITH(2, 1) WITH(2, 3) WITH(3, 0) WITH(3, 1) WITH(3, 2)
-	/* recover --continue-from at the old site */
+	/* An operator runs recover --continue-from at the old site. */
 	:: d_step { leads[0] && now + 1 < HISTORIES -> now++; history[0] = now }
 	:: atomic { survivors == 0 && now + 1 < HISTORIES ->
 		if :: survivors = 2 + 4 + 8 :: survivors = 2 + 4 :: survivors = 8 fi }

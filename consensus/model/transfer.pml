@@ -1,13 +1,17 @@
 /*
- * A replica takes the state of another, which goes on meanwhile and keeps the entries behind it for the taker; and the log holds only the last LOG entries, so that any
- * replica whose application lags needs a state, the one that gave its own among them.
+ * This model checks state transfers. A replica copies the state of a source. The source keeps
+ * running meanwhile, and keeps the later entries for the copying replica. The log has only the last
+ * LOG entries, so any replica whose application lags needs a state, even a source.
  *
- * What is decided is one sequence here; mu.pml is about that. A state is the set of entries that were applied to it, and has to be all up to its position.
+ * The committed entries are one fixed sequence here, because mu.pml checks agreement. A state is
+ * the set of entries that were applied to it. It must have all entries up to its position.
  *
- *   NOT_CLEARED   what a replica keeps for takers stays when it installs a state itself
- *   ANY_LATER     the taker applies any entry with a higher index than its state's, not just the next one
+ * Defining one of these names removes one rule:
  *
- * Either alone is made up for by the other; without both, two replicas have different states at one position.
+ *   NOT_CLEARED   a source keeps its saved entries when it installs a state itself
+ *   ANY_LATER     the copying replica applies any entry with a higher index, not only the next one
+ *
+ * Either rule alone is enough. Without both, two replicas get different states at one position.
  */
 
 #ifndef ENTRIES
@@ -19,10 +23,10 @@
 
 byte decided;
 byte position[REPLICAS];
-byte state[REPLICAS]; /* bit i: entry i + 1 was applied */
-byte kept[REPLICAS];  /* entries kept for takers, */
-byte since[REPLICAS]; /* from behind this one on; */
-bool keeps[REPLICAS]; /* if any */
+byte state[REPLICAS]; /* bit i is set if entry i + 1 was applied */
+byte kept[REPLICAS];  /* the set of entries that a source keeps for copying replicas */
+byte since[REPLICAS]; /* the position after which the source began to keep entries */
+bool keeps[REPLICAS]; /* whether the replica keeps entries */
 
 #define RIGHT(r) assert(state[r] == UP_TO(position[r]))
 #ifdef SEEN
@@ -45,7 +49,7 @@ bool keeps[REPLICAS]; /* if any */
 
 #define BIT(i) (1 << (i))
 
-/* How far a replica is in taking a state. */
+/* These are the phases of a replica that copies a state. */
 #define IDLE     0
 #define COPIED   1
 #define FOLLOWED 2
@@ -60,7 +64,7 @@ inline apply() {
 	}
 }
 
-/* take copies the state of s, which begins to keep what follows. */
+/* take copies the state of s, which begins to keep the later entries. */
 inline take(s) {
 	d_step {
 		phase == IDLE && s != r && decided - position[r] > LOG;
@@ -72,7 +76,7 @@ inline take(s) {
 	}
 }
 
-/* follow applies what the source has kept behind the copy. */
+/* follow applies to the copy the later entries that the source has kept. */
 inline follow() {
 	d_step {
 		phase == COPIED;
@@ -91,7 +95,8 @@ inline follow() {
 	}
 }
 
-/* install goes on from the copy, if the log still holds what follows it; otherwise another is asked for. */
+/* install continues from the copy if the log still has the entries after it. Otherwise the
+ * replica must copy another state. */
 inline install() {
 	d_step {
 		phase == FOLLOWED;
@@ -121,7 +126,7 @@ proctype Replica(byte r) {
 	od
 }
 
-/* What is next is decided at any time, whatever the applications do. */
+/* The leader commits the next entry at any time, however far the applications lag. */
 proctype Leader() {
 	do
 	:: d_step { decided < ENTRIES -> decided++ }

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// etcdMember is one member on go.etcd.io/raft. Its loop steps what comes over the channel and does
-// what is ready; the leader's loop proposes too, so that no goroutine lies between a proposal and
-// the library.
+// etcdMember is one member that uses go.etcd.io/raft. Its loop passes incoming messages to the
+// library, and handles each Ready. The leader's loop also makes the proposals, so that they reach
+// the library without a switch of goroutines.
 type etcdMember struct {
 	id      uint64
 	raw     *raft.RawNode
@@ -23,18 +23,18 @@ type etcdMember struct {
 	quit    chan struct{}
 	gone    chan struct{}
 	applied uint64
-	each    func() // called for each committed entry with data, by the leader's loop
+	each    func() // if not nil, called for each committed entry that has data
 }
 
 const (
 	etcdInbox   = 1 << 14
-	etcdCompact = 1 << 14 // entries after which the log is cut
+	etcdCompact = 1 << 14 // number of applied entries that compaction keeps
 )
 
-// etcdElectionTicks is etcd's own proportion of election to heartbeat.
+// etcdElectionTicks is the election timeout in heartbeats. It is the ratio that etcd itself uses.
 const etcdElectionTicks = 10
 
-// newEtcdStorage is an empty log of three voters.
+// newEtcdStorage returns an empty log for a cluster of three voters.
 func newEtcdStorage() *raft.MemoryStorage {
 	storage := raft.NewMemoryStorage()
 	_ = storage.ApplySnapshot(&raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
@@ -49,11 +49,12 @@ func newEtcdMember(id uint64) *etcdMember {
 		panic(err)
 	}
 	return &etcdMember{
-		id: id, raw: raw, storage: storage, in: make(chan *raftpb.Message, etcdInbox), quit: make(chan struct{}), gone: make(chan struct{}), applied: 1,
+		id: id, raw: raw, storage: storage, in: make(chan *raftpb.Message, etcdInbox),
+		quit: make(chan struct{}), gone: make(chan struct{}), applied: 1,
 	}
 }
 
-// newEtcd is all members in this process, joined by channels.
+// newEtcd returns three members in this process, connected by channels.
 func newEtcd() []*etcdMember {
 	all := make([]*etcdMember, members)
 	for i := range all {
@@ -61,14 +62,15 @@ func newEtcd() []*etcdMember {
 		all[i].send = func(msg *raftpb.Message) {
 			select {
 			case all[msg.GetTo()-1].in <- msg:
-			default: // full: lost, as on a network
+			default: // a full inbox drops the message, as a network would
 			}
 		}
 	}
 	return all
 }
 
-// run takes part until it is told to quit; led is called when the member comes to lead.
+// run is the member's loop, until m.quit is closed. It calls led when the member becomes the
+// leader.
 func (m *etcdMember) run(tick time.Duration, led func(m *etcdMember)) {
 	defer close(m.gone)
 	ticker := time.NewTicker(tick)
@@ -95,7 +97,7 @@ func (m *etcdMember) run(tick time.Duration, led func(m *etcdMember)) {
 	}
 }
 
-// drain steps what else has come.
+// drain passes all other waiting messages to the library.
 func (m *etcdMember) drain() {
 	for {
 		select {
@@ -107,7 +109,8 @@ func (m *etcdMember) drain() {
 	}
 }
 
-// ready does what the library asks for: keep, send, apply.
+// ready handles the library's Ready: it stores entries, sends messages and applies committed
+// entries.
 func (m *etcdMember) ready() {
 	for m.raw.HasReady() {
 		rd := m.raw.Ready()
@@ -131,12 +134,12 @@ func (m *etcdMember) ready() {
 	}
 }
 
-// etcdEngine is a leader that this goroutine runs, and two followers that leave it in office: their
-// clocks stand still.
+// etcdEngine runs the leader on the caller's goroutine. The clocks of its two followers do not
+// tick, so they never start an election.
 type etcdEngine struct {
 	leader *etcdMember
 	end    func()
-	waits  bool // for messages: sockets are not read as long as all processors are busy looking
+	waits  bool // block for messages, because Go reads no socket while all processors are spinning
 }
 
 const never = time.Hour
@@ -167,7 +170,7 @@ func (e *etcdEngine) lead() error {
 	return nil
 }
 
-// turn is one look around of the leader.
+// turn is one pass of the leader's loop.
 func (e *etcdEngine) turn() {
 	e.leader.ready()
 	if e.waits {
@@ -225,11 +228,12 @@ func (e *etcdEngine) round(size, flight, count int, record func(time.Duration)) 
 
 func (e *etcdEngine) stop() { e.end() }
 
-// etcdHard is three members that tick every millisecond, the least that the system's timers keep.
+// etcdHard is a cluster of three members for measuring failover. They tick every millisecond, the
+// shortest interval that the system's timers can keep.
 type etcdHard struct {
 	all    []*etcdMember
 	leader atomic.Pointer[etcdMember]
-	first  chan time.Time // when a leader's first own entry was committed
+	first  chan time.Time // receives the time at which each new leader commits its first entry
 }
 
 const etcdHardTick = time.Millisecond
@@ -248,7 +252,7 @@ func startEtcdHard() (*etcdHard, error) {
 	}
 	select {
 	case <-e.first:
-		time.Sleep(20 * time.Millisecond) // all have heard of it
+		time.Sleep(20 * time.Millisecond) // let all members learn who the leader is
 		return e, nil
 	case <-time.After(patience):
 		return nil, errors.New("etcd raft: no leader")
@@ -256,7 +260,7 @@ func startEtcdHard() (*etcdHard, error) {
 }
 
 func (e *etcdHard) kill() (time.Duration, error) {
-	for len(e.first) > 0 { // it changed meanwhile
+	for len(e.first) > 0 { // discard the times of leaders that were elected meanwhile
 		<-e.first
 	}
 	at := time.Now()

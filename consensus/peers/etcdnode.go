@@ -11,20 +11,19 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// etcdNode is one member in the library's ordinary form: a raft.Node, which has a goroutine and
-// channels of its own, and a goroutine here that does what is ready. Whoever proposes is a third
-// one.
+// etcdNode is one member that uses the library in the usual way. The raft.Node has its own
+// goroutine and channels. A second goroutine handles each Ready, and proposals come from a third.
 type etcdNode struct {
 	node      raft.Node
 	storage   *raft.MemoryStorage
 	in        chan *raftpb.Message
 	quit      chan struct{}
 	gone      chan struct{}
-	leads     chan struct{} // closed when the member leads
-	committed chan int      // how many entries with data were committed together; the leader's only
+	leads     chan struct{} // closed when the member becomes the leader
+	committed chan int      // receives the number of data entries in each commit; nil on followers
 }
 
-// etcdNodesEngine is three of them in this process, joined by channels.
+// etcdNodesEngine is a cluster of three etcdNodes in this process, connected by channels.
 type etcdNodesEngine struct{ all []*etcdNode }
 
 func startEtcdNodes() (*etcdNodesEngine, error) {
@@ -32,7 +31,8 @@ func startEtcdNodes() (*etcdNodesEngine, error) {
 	for i := range members {
 		storage := newEtcdStorage()
 		e.all = append(e.all, &etcdNode{
-			node: raft.RestartNode(etcdConfig(uint64(i+1), storage)), storage: storage, in: make(chan *raftpb.Message, etcdInbox),
+			node: raft.RestartNode(etcdConfig(uint64(i+1), storage)), storage: storage,
+			in:   make(chan *raftpb.Message, etcdInbox),
 			quit: make(chan struct{}), gone: make(chan struct{}), leads: make(chan struct{}),
 		})
 	}
@@ -55,7 +55,7 @@ func startEtcdNodes() (*etcdNodesEngine, error) {
 	}
 }
 
-// receive steps what comes, as a transport's goroutine does.
+// receive passes incoming messages to the library, as a transport's goroutine would.
 func (m *etcdNode) receive() {
 	for {
 		select {
@@ -67,8 +67,8 @@ func (m *etcdNode) receive() {
 	}
 }
 
-// run does what the library asks for: keep, send, apply. Its clock stands still, so no election
-// comes between.
+// run handles each Ready: it stores entries, sends messages and applies committed entries. The
+// member's clock never ticks, so no election disturbs the measurement.
 func (m *etcdNode) run(all []*etcdNode) {
 	defer close(m.gone)
 	applied, leading := uint64(1), false
@@ -85,7 +85,7 @@ func (m *etcdNode) run(all []*etcdNode) {
 			for _, msg := range rd.Messages {
 				select {
 				case all[msg.GetTo()-1].in <- msg:
-				default: // full: lost, as on a network
+				default: // a full inbox drops the message, as a network would
 				}
 			}
 			count := 0
@@ -144,10 +144,11 @@ func (e *etcdNodesEngine) stop() {
 	}
 }
 
-// etcdConfig is what all members have, in whichever form.
+// etcdConfig returns the configuration that the members of all etcd engines use.
 func etcdConfig(id uint64, storage *raft.MemoryStorage) *raft.Config {
 	return &raft.Config{
-		ID: id, ElectionTick: etcdElectionTicks, HeartbeatTick: 1, Storage: storage, Applied: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 1 << 12,
+		ID: id, ElectionTick: etcdElectionTicks, HeartbeatTick: 1, Storage: storage, Applied: 1,
+		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 1 << 12,
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	}
 }

@@ -14,23 +14,24 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A message on a socket: its length in 4 bytes, big endian, then the library's own encoding of it.
+// messageHead is the size of the big-endian length that precedes each message on a socket. The
+// message itself has the library's own encoding.
 const messageHead = 4
 
-// connect joins a member to others by sockets; ended is called when one of them is closed.
+// connect makes a member use the sockets for its messages. It calls ended when a socket is closed.
 func (m *etcdMember) connect(sockets map[uint64]net.Conn, ended func()) {
 	var buf []byte
 	m.send = func(msg *raftpb.Message) {
 		c := sockets[msg.GetTo()]
 		if c == nil {
-			return // followers do not know each other: they have nothing to say
+			return // followers have no sockets to each other, and need none
 		}
 		var err error
 		if buf, err = (proto.MarshalOptions{}).MarshalAppend(append(buf[:0], 0, 0, 0, 0), msg); err != nil {
 			panic(err)
 		}
 		binary.BigEndian.PutUint32(buf, uint32(len(buf)-messageHead))
-		_, _ = c.Write(buf) // broken: the reader notices
+		_, _ = c.Write(buf) // the reader notices a broken socket
 	}
 	for _, c := range sockets {
 		go func() {
@@ -59,8 +60,8 @@ func (m *etcdMember) read(c net.Conn) {
 	}
 }
 
-// startEtcd is a leader in this process and each follower in one of its own, joined by Unix
-// sockets.
+// startEtcd starts a leader in this process, and each follower in its own process. They are
+// connected by Unix sockets.
 func startEtcd() (*etcdEngine, error) {
 	dir, err := os.MkdirTemp("", "raft-peers-")
 	if err != nil {
@@ -95,8 +96,9 @@ func startEtcd() (*etcdEngine, error) {
 			return nil, err
 		}
 		children = append(children, c)
+		// The followers start one at a time, so this connection comes from the follower id.
 		sockets[id], err = l.Accept()
-		if err != nil { // one after the other: it is this one
+		if err != nil {
 			end()
 			return nil, err
 		}
@@ -106,7 +108,7 @@ func startEtcd() (*etcdEngine, error) {
 	return e, e.lead()
 }
 
-// follow is a follower's process, until the leader's socket is closed.
+// follow runs a follower's process until its socket to the leader is closed.
 func follow(id uint64, path string) error {
 	c, err := net.Dial("unix", path)
 	if err != nil {

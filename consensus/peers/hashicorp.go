@@ -18,14 +18,14 @@ func (nothing) Apply(*raft.Log) any                 { return nil }
 func (nothing) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("no snapshots") }
 func (nothing) Restore(r io.ReadCloser) error       { return r.Close() }
 
-// hashicorpEngine is three members on hashicorp/raft.
+// hashicorpEngine is a cluster of three members that use hashicorp/raft.
 type hashicorpEngine struct {
 	all        []*raft.Raft
 	transports []*raft.InmemTransport
 	leader     int
 }
 
-// logs is where a member keeps its log and its vote.
+// logs is the store for a member's log and its vote.
 type logs interface {
 	raft.LogStore
 	raft.StableStore
@@ -33,7 +33,7 @@ type logs interface {
 
 func inMemory(int) (logs, error) { return raft.NewInmemStore(), nil }
 
-// newHashicorp starts three members; timeout is for heartbeats, elections and leases alike.
+// newHashicorp starts three members. It uses timeout for heartbeats, elections and leases.
 func newHashicorp(timeout time.Duration, open func(member int) (logs, error)) (*hashicorpEngine, error) {
 	e := &hashicorpEngine{}
 	var servers []raft.Server
@@ -74,7 +74,8 @@ func newHashicorp(timeout time.Duration, open func(member int) (logs, error)) (*
 
 func startHashicorp() (*hashicorpEngine, error) { return newHashicorp(500*time.Millisecond, inMemory) }
 
-// startHashicorpWAL has each member's log on disk, in a directory beside this program.
+// startHashicorpWAL starts members that keep their logs on disk, in directories next to this
+// program's executable.
 func startHashicorpWAL() (*hashicorpEngine, error) {
 	return newHashicorp(500*time.Millisecond, func(member int) (logs, error) {
 		dir := fmt.Sprintf("%s-log-%d", os.Args[0], member)
@@ -85,12 +86,13 @@ func startHashicorpWAL() (*hashicorpEngine, error) {
 	})
 }
 
-// startHashicorpHard takes the least time-outs that the library accepts.
+// startHashicorpHard starts members with the shortest timeouts that the library accepts.
 func startHashicorpHard() (*hashicorpEngine, error) {
 	return newHashicorp(5*time.Millisecond, inMemory)
 }
 
-// find waits for a leader that commits, other than one.
+// find waits until a leader has committed an entry. It ignores the member with the index but, which
+// may be -1.
 func (e *hashicorpEngine) find(but int) error {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Microsecond) {
 		for i, r := range e.all {
@@ -111,7 +113,7 @@ func (e *hashicorpEngine) round(size, flight, count int, record func(time.Durati
 	waiting := make([]one, 0, count)
 	payload := make([]byte, size)
 	l := e.all[e.leader]
-	if l.State() != raft.Leader { // it lost its lease on a busy machine
+	if l.State() != raft.Leader { // the leader has lost its lease on a busy machine
 		if err := e.find(-1); err != nil {
 			return err
 		}
@@ -131,7 +133,8 @@ func (e *hashicorpEngine) round(size, flight, count int, record func(time.Durati
 	return nil
 }
 
-// kill cuts the leader off from all at once, as its death would.
+// kill simulates the leader's death by disconnecting it from all members. It returns the time until
+// the next leader's first commit.
 func (e *hashicorpEngine) kill() (time.Duration, error) {
 	time.Sleep(20 * time.Millisecond)
 	if e.all[e.leader].State() != raft.Leader {

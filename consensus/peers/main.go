@@ -1,17 +1,19 @@
-// Command peers runs replication by Go's raft libraries, for --with-peers of `exchange bench
-// replicate`, `failover` and `durability`.
+// Command peers measures replication with Go's Raft libraries, as a baseline. The benchmarks
+// `exchange bench replicate`, `failover` and `durability` run it when they get --with-peers.
 //
-// Logs are in the libraries' own in-memory stores, but for hashicorp_raft_wal's, which are on disk.
-// etcd_raft is three processes joined by Unix sockets; the others are three members in one process
-// that pass messages over channels: etcd_raft_node_in_process as the library is used, with a
-// goroutine for each raft.Node; etcd_raft_in_process with the leader's loop around a raft.RawNode
-// that never sleeps, the fastest set-up there is; hashicorp_raft.
+// It has these engines, each with three members:
 //
-// It reads requests, a line each, and answers a line each:
+//	etcd_raft                  three processes, connected by Unix sockets
+//	etcd_raft_node_in_process  one process with channels, and a goroutine for each raft.Node
+//	etcd_raft_in_process       the fastest setup: a leader's loop around a raft.RawNode never sleeps
+//	hashicorp_raft             one process with the library's in-memory transport
+//	hashicorp_raft_wal         the same with logs on disk; all other engines keep them in memory
 //
-//	round ENGINE BYTES IN_FLIGHT COUNT   replicates so many entries, with so many under way at a time
-//	figure ENGINE BYTES IN_FLIGHT        what was measured so far, as JSON
-//	failover ENGINE RUNS                 kills so many leaders; the answer is JSON
+// It reads one request from each line of its input, and answers with one line:
+//
+//	round ENGINE BYTES IN_FLIGHT COUNT   replicates COUNT entries, IN_FLIGHT at a time
+//	figure ENGINE BYTES IN_FLIGHT        returns the measurements so far, as JSON
+//	failover ENGINE RUNS                 kills a leader RUNS times, and returns the times as JSON
 package main
 
 import (
@@ -25,34 +27,43 @@ import (
 	"time"
 )
 
-// engine is three members that have a leader.
+// engine is a running cluster of three members with a leader.
 type engine interface {
-	// round replicates count entries of size bytes with flight under way, and records each one's
-	// time from proposal to commit at the leader.
+	// round replicates count entries of size bytes, and keeps up to flight of them in flight. It
+	// calls record with each entry's time from the proposal to the commit at the leader.
 	round(size, flight, count int, record func(time.Duration)) error
 	stop()
 }
 
-// killable is three members with the most aggressive time-outs that the library takes.
+// killable is a cluster of three members for measuring failover. It has the shortest timeouts that
+// the library accepts.
 type killable interface {
-	// kill stops the leader, and gives the time to the next one's first commit.
+	// kill stops the leader, and returns the time until the next leader's first commit.
 	kill() (time.Duration, error)
 	stop()
 }
 
 var engines = map[string]struct {
-	processes int // that round is measured in; failover: always one
+	processes int // number of processes for the request round; failover always uses one
 	start     func() (engine, error)
 	startHard func() (killable, error)
 }{
-	"etcd_raft":                 {members, func() (engine, error) { return startEtcd() }, func() (killable, error) { return startEtcdHard() }},
+	"etcd_raft": {
+		members,
+		func() (engine, error) { return startEtcd() },
+		func() (killable, error) { return startEtcdHard() },
+	},
 	"etcd_raft_node_in_process": {1, func() (engine, error) { return startEtcdNodes() }, nil},
 	"etcd_raft_in_process":      {1, func() (engine, error) { return startEtcdInProcess() }, nil},
-	"hashicorp_raft":            {1, func() (engine, error) { return startHashicorp() }, func() (killable, error) { return startHashicorpHard() }},
-	"hashicorp_raft_wal":        {1, func() (engine, error) { return startHashicorpWAL() }, nil},
+	"hashicorp_raft": {
+		1,
+		func() (engine, error) { return startHashicorp() },
+		func() (killable, error) { return startHashicorpHard() },
+	},
+	"hashicorp_raft_wal": {1, func() (engine, error) { return startHashicorpWAL() }, nil},
 }
 
-// figure is one distribution, as the benchmark's report has it.
+// figure is a distribution of latencies, in the format of the benchmark's report.
 type figure struct {
 	Name    string         `json:"name"`
 	Params  map[string]any `json:"params,omitempty"`
@@ -64,7 +75,7 @@ type figure struct {
 	Samples int            `json:"samples"`
 }
 
-// series is what was measured of one engine with one size and number in flight.
+// series has the measurements for one engine, one payload size and one number of entries in flight.
 type series struct {
 	times []time.Duration
 	took  time.Duration
@@ -145,7 +156,9 @@ func (p *program) do(words []string) (any, error) {
 		s.took += time.Since(from)
 		return true, err
 	case what == "figure" && n == 4 && p.seen[key] != nil:
-		return p.seen[key].figure(name, map[string]any{"bytes": size, "in_flight": flight, "replicas": members, "processes": e.processes})
+		return p.seen[key].figure(name, map[string]any{
+			"bytes": size, "in_flight": flight, "replicas": members, "processes": e.processes,
+		})
 	case what == "failover" && n == 3 && size > 0 && e.startHard != nil:
 		s := series{}
 		for range size {
@@ -167,5 +180,5 @@ func (p *program) do(words []string) (any, error) {
 
 const (
 	members  = 3
-	patience = 20 * time.Second // for a leader, and for a commit
+	patience = 20 * time.Second // timeout for an election and for a commit
 )

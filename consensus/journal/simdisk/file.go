@@ -11,14 +11,14 @@ import (
 
 const sector = 512
 
-// file is a file's content.
+// file is the content of a simulated file.
 type file struct {
-	cache []byte         // what reads return
-	disk  []byte         // what a power cut leaves
+	cache []byte         // the content in the page cache, which reads return
+	disk  []byte         // the content that survives a power cut
 	dirty map[int64]bool // sectors written since the last sync
 }
 
-// sectors returns the numbers of the dirty sectors in order.
+// sectors returns the numbers of the dirty sectors, sorted.
 func (f *file) sectors() (all []int64) {
 	for n := range f.dirty {
 		all = append(all, n)
@@ -27,7 +27,8 @@ func (f *file) sectors() (all []int64) {
 	return all
 }
 
-// put writes a sector of the cache to the disk, at the place of another one.
+// put copies sector n of the cache to sector at on the disk of the file to. Unless the write is
+// misdirected, that is the same sector of the same file.
 func (f *file) put(n int64, to *file, at int64) {
 	if from := n * sector; from < int64(len(f.cache)) && at*sector < int64(len(to.disk)) {
 		copy(to.disk[at*sector:], f.cache[from:min(from+sector, int64(len(f.cache)))])
@@ -41,12 +42,12 @@ func resized(b []byte, size int) []byte {
 	return append(b[:len(b):len(b)], make([]byte, size-len(b))...)
 }
 
-// powerCut keeps any part of what was not synced.
+// powerCut keeps a random part of the unsynced sectors, and clears the cache.
 func (f *file) powerCut(rng *rand.Rand) {
 	if rng.IntN(2) == 0 {
 		f.disk = resized(f.disk, len(f.cache))
 	}
-	all := rng.IntN(4) // sometimes everything or nothing
+	all := rng.IntN(4) // 0 keeps every sector, 1 keeps none, and 2 or 3 keep a random half
 	for _, n := range f.sectors() {
 		if all == 0 || all > 1 && rng.IntN(2) == 0 {
 			f.put(n, f, n)
@@ -60,7 +61,7 @@ func (f *file) dropCache() {
 	f.dirty = map[int64]bool{}
 }
 
-// open is an open file of a process.
+// open is a process's handle of an open file.
 type open struct {
 	*file
 	d       *Disk
@@ -70,7 +71,8 @@ type open struct {
 
 func (d *Disk) handle(name string, f *file) *open { return &open{f, d, name, d.process} }
 
-// begin starts an operation. Its caller unlocks the disk if there is no error.
+// begin starts an operation, and locks the disk. If it returns nil, the caller must unlock the
+// disk.
 func (o *open) begin(operation string) error {
 	if err := o.d.before(operation, o.name); err != nil {
 		if operation == "sync" {
@@ -86,8 +88,8 @@ func (o *open) begin(operation string) error {
 	return nil
 }
 
-// fail is what a failed sync leaves: a part is written, the rest is not, and the system has
-// forgotten which.
+// fail simulates a failed sync. It writes a random part of the dirty sectors, and then marks all of
+// them as clean.
 func (o *open) fail() {
 	o.d.mu.Lock()
 	defer o.d.mu.Unlock()
@@ -161,7 +163,8 @@ func (o *open) DropCache() {
 	}
 }
 
-// Sync writes the dirty sectors in groups that follow one another. Each may meet a silent fault.
+// Sync writes the dirty sectors, in groups of adjacent sectors. Each group may suffer a silent
+// fault.
 func (o *open) Sync() error {
 	if err := o.begin("sync"); err != nil {
 		return err

@@ -15,40 +15,40 @@ import (
 	"exchange/consensus/journal"
 )
 
-// Faults says how often a disk makes a silent fault, as a share of all groups of sectors that a
-// Sync writes.
+// Faults has the probabilities of silent faults. Each applies to every group of adjacent sectors
+// that a Sync writes.
 type Faults struct {
-	Lost        float64 // it is not written
-	Misdirected float64 // it is written to another place of the same or of another file
-	Changed     float64 // one bit is wrong
+	Lost        float64 // the group is not written
+	Misdirected float64 // the group is written to another place, in the same or another file
+	Changed     float64 // one bit of the group is flipped
 }
 
 // Disk is a simulated disk. Any goroutine may call its methods.
 type Disk struct {
-	// Capacity in bytes; 0: no limit.
+	// Capacity is the size of the disk in bytes. 0 means no limit.
 	Capacity int64
 	// Faults may be changed while no other method runs.
 	Faults Faults
-	// Before is called before each operation on a file or directory: create, open, read, write,
-	// truncate, sync, rename, link, remove, syncdir. It may wait, and its error becomes the
-	// operation's.
+	// Before, if not nil, is called before each of these operations: create, open, read, write,
+	// truncate, sync, rename, link, remove and syncdir. It may wait. If it returns an error, the
+	// operation fails with that error.
 	Before func(operation, name string) error
-	// WithoutMemory: the system has no memory that outlasts a process.
+	// WithoutMemory simulates a system without shared memory that survives a process.
 	WithoutMemory bool
 
 	mu      sync.Mutex
 	rng     *rand.Rand
-	names   map[string]*file // as the system sees it
-	lasting map[string]*file // as a power cut leaves it, without the changes
+	names   map[string]*file // the files by name, as the running system sees them
+	lasting map[string]*file // the files by name at the last SyncDir
 	changes []change
 	memory  map[string][]byte
 	locked  map[string]bool
-	process int // counts ended processes
-	made    int // silent faults
+	process int // number of processes that have ended
+	made    int // number of silent faults so far
 }
 
-// change is an operation on names that is not lasting yet: name stands for file, or for nothing if
-// that is nil, and from is removed.
+// change is an operation on file names that SyncDir has not yet made durable. It removes the name
+// from, and points name to file. If file is nil, it removes name.
 type change struct {
 	name string
 	file *file
@@ -63,7 +63,7 @@ func New(seed uint64) *Disk {
 	}
 }
 
-// ErrEnded is returned to a process that has ended.
+// ErrEnded is the error for the use of a file that was opened before Kill or PowerCut.
 var ErrEnded = errors.New("simdisk: the process has ended")
 
 func (d *Disk) before(operation, name string) error {
@@ -84,7 +84,7 @@ func (d *Disk) Kill() {
 	clear(d.locked)
 }
 
-// PowerCut ends the process and loses any part of what was not synced.
+// PowerCut ends the process, and loses a random part of the unsynced data.
 func (d *Disk) PowerCut() {
 	d.Kill()
 	d.mu.Lock()
@@ -116,7 +116,7 @@ func (d *Disk) sorted() (names []string) {
 	return names
 }
 
-// SilentFaults says how many silent faults the disk has made.
+// SilentFaults returns the number of silent faults so far.
 func (d *Disk) SilentFaults() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -138,7 +138,7 @@ func (d *Disk) Flip(name string, at int64, bit uint) error {
 	return nil
 }
 
-// Copy returns another disk with the files that this one has now, all of them synced.
+// Copy returns a new disk with the current files of this disk, all of them synced.
 func (d *Disk) Copy() *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -206,7 +206,7 @@ func (d *Disk) room(size int64) bool {
 	return d.Capacity == 0 || size <= d.Capacity
 }
 
-// set changes what a name stands for.
+// set points a name to a file, or removes the name if f is nil. It also removes the name from.
 func (d *Disk) set(name string, f *file, from string) {
 	c := change{name, f, from}
 	c.apply(d.names)
@@ -287,7 +287,9 @@ func (d *Disk) Memory(dir string, size int) (journal.Memory, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.WithoutMemory {
-		return journal.Memory{Bytes: make([]byte, size), Volatile: "the simulated system has none", Close: func(bool) error { return nil }}, nil
+		return journal.Memory{
+			Bytes: make([]byte, size), Volatile: "the simulated system has none", Close: func(bool) error { return nil },
+		}, nil
 	}
 	m := d.memory[dir]
 	if m == nil && size > 0 {
