@@ -5,44 +5,52 @@ import (
 	"exchange/book/internal/state"
 )
 
-// ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), their fees
-// (ledger_fees.go), and the transfers that were booked (ledger_transfers.go). It notes each change
-// of a balance (ledger_rows.go). It knows no order book and no session. The market passes it
-// participants' numbers and amounts (order_funds.go, order_fees.go, order_limits.go, trade.go).
+// ledger keeps the participants' accounts: their limits, funds (ledger_funds.go), fees
+// (ledger_fees.go) and booked transfers (ledger_transfers.go). It also records each change of a
+// balance as a row (ledger_rows.go).
+//
+// The ledger knows nothing about order books or sessions. The market passes it participant numbers
+// and amounts (order_funds.go, order_fees.go, order_limits.go, trade.go).
 type ledger struct {
-	accounts []account // by participant
-	// marketCurrency is that of instruments without a quote; empty: no participant has funds.
+	accounts []account // indexed by participant number
+	// marketCurrency is the quote currency of instruments that name none. It is empty while no
+	// participant is pre-funded.
 	marketCurrency string
-	funded         int // participants that have funds; derived
+	funded         int // the count of pre-funded participants, which is recomputed after a restore
 	supplies       []Supply
 	booked         bookedTransfers
 	lasting        lastingIDs
 	rows           newestRows
 	coverRequired  bool
-	// charges: an instrument has had fees. checksAll: cover has been required, or an instrument has
-	// had a MinValue. Both stay set, and spare all other markets the work.
+	// charges is true once any instrument has had fees. checksAll is true once buying power has
+	// been required, or any instrument has had a MinValue. Neither is ever reset. They let a market
+	// that never used these features skip the checks.
 	charges, checksAll bool
-	// atOnce is the newest purchase. It counts only within its command, so no snapshot has it.
+	// atOnce is the latest buy that had to trade a quantity at once. It matters only during its own
+	// command, so snapshots leave it out.
 	atOnce purchase
 }
 
 func newLedger(participants int) ledger { return ledger{accounts: make([]account, participants+1)} }
 
-// ParticipantLimits are those of all of a participant's sessions together. A field that is 0 is not
-// set. Values are in the units of MoneyDecimals.
+// ParticipantLimits has the risk limits that apply to all sessions of a participant together. A
+// field that is 0 is not set. Money values are in the units of MoneyDecimals.
 type ParticipantLimits struct {
 	MaxOpenOrders int64 `record:"max_open_orders"`
 	MaxOpenValue  int64 `record:"max_open_value"`
-	// MaxDayValue bounds the value of the day's buys and sells, with that of the open orders.
+	// MaxDayValue limits the combined value of the day's buys, the day's sells and the open orders.
 	MaxDayValue int64 `record:"max_day_value"`
-	// MaxPosition bounds, in each instrument, the day's net position with the open orders of one
-	// side. It is in whole shares or coins.
+	// MaxPosition limits the day's net position plus the open orders on one side, separately in
+	// each instrument. It is in whole shares or coins.
 	MaxPosition int64 `record:"max_position"`
-	// MaxOrdersPerSecond counts orders and replacements, also refused ones, by the log's seconds.
+	// MaxOrdersPerSecond limits the orders and replacements, including rejected ones, in each
+	// second of the commands' timestamps.
 	MaxOrdersPerSecond int64 `record:"max_orders_per_second"`
 }
 
-// account has a participant's limits, and what counts against them. open and orders are derived.
+// account has a participant's limits and funds, and the totals that count against the limits. open
+// is the value of the open orders, and orders is their count. Snapshots leave these two out,
+// because they follow from the open orders.
 type account struct {
 	accountState
 	wallet
@@ -51,11 +59,13 @@ type account struct {
 	orders int64
 }
 
-// accountState is in snapshots as it lies in memory.
+// accountState is the part of an account that snapshots copy byte for byte, so its layout must not
+// change.
 type accountState struct {
 	ParticipantLimits
 	traded risk.Sum
-	// passed is how many orders have passed in the second of that number.
+	// passed counts the orders that the rate limit has allowed in the current second. second is
+	// that second, counted from the Unix epoch.
 	second, passed int64
 }
 
@@ -63,13 +73,15 @@ func (a *account) limited() bool {
 	return a.MaxOpenOrders|a.MaxOpenValue|a.MaxDayValue|a.MaxPosition|a.MaxOrdersPerSecond != 0
 }
 
-// countOpen counts an order of a value that becomes open (sign 1), or ceases to be (sign -1).
+// countOpen adds an order and its value to the totals of open orders (sign 1), or removes them
+// (sign -1).
 func (a *account) countOpen(value, sign int64) {
 	a.orders += sign
 	a.open.Add(sign * value)
 }
 
-// countTraded counts the value of a trade for both parties. That of a cancelled trade is negative.
+// countTraded adds the value of a trade to the day's traded value of the buyer and the seller. For
+// a trade cancel, value is negative.
 func (l *ledger) countTraded(parties [2]uint16, value int64) {
 	l.accounts[parties[Buy]].traded.Add(value)
 	l.accounts[parties[Sell]].traded.Add(value)
@@ -81,19 +93,22 @@ func (l *ledger) newDay() {
 	}
 }
 
-// claim is the use that an order or a replacement would make of its participant's limits.
+// claim says how much of its participant's limits a new or replaced order would use.
 type claim struct {
-	// value may be added to the day's value. moreValue and moreOrders are added to the open orders.
-	// Values are in the units of MoneyDecimals.
+	// value is added to the day's traded value for the check of MaxDayValue. moreValue and
+	// moreOrders are what the order adds to the value and the count of the open orders. Both values
+	// are in the units of MoneyDecimals.
 	value, moreValue, moreOrders int64
-	// position is how long a buyer or how short a seller would be if the side's open orders were
-	// filled, in the units of decimals. raisesPosition: the order adds to it.
+	// position is how long a buyer, or how short a seller, would be if all its open orders on this
+	// side were filled. Its unit is given by decimals. raisesPosition is true if the order
+	// increases that position.
 	position       int64
 	raisesPosition bool
 	decimals       Decimals
 }
 
-// limitReason returns the first limit that a claim would breach, and the value of that limit.
+// limitReason returns the reject reason for the first limit that a claim would exceed, and the
+// value of that limit.
 func (a *account) limitReason(c *claim) (why Reason, limit int64) {
 	switch {
 	case a.MaxOpenOrders != 0 && c.moreOrders > 0 && a.orders >= a.MaxOpenOrders:
@@ -108,8 +123,8 @@ func (a *account) limitReason(c *claim) (why Reason, limit int64) {
 	return NoReason, 0
 }
 
-// countRate counts an order or a replacement, unless it is beyond the rate. The results are those
-// of limitReason.
+// countRate counts an order or a replacement against MaxOrdersPerSecond. If the limit is already
+// reached, it counts nothing, and returns the reject reason and the value of the limit.
 func (a *account) countRate(now int64) (why Reason, limit int64) {
 	switch {
 	case a.second != now/second:
@@ -122,7 +137,8 @@ func (a *account) countRate(now int64) (why Reason, limit int64) {
 	return NoReason, 0
 }
 
-// codeLimits writes or reads the ledger's part of the section "venue", which is also hashed.
+// codeLimits writes or reads the ledger's part of the snapshot section "venue". The state hash
+// includes this section.
 func (l *ledger) codeLimits(c *state.Codec, participants int) {
 	for number := 1; number <= participants; number++ {
 		state.Value(c, &l.accounts[number].accountState)

@@ -2,60 +2,66 @@ package book
 
 import "iter"
 
-// Accounts reads a market's fees, its rule for cover, and the rows of its ledger.
+// Accounts gives read access to a market's fee rates, its setting for required buying power, and
+// its ledger rows.
 type Accounts struct{ m *Market }
 
-// AccountsOf returns those of a market. They follow the market as it goes on.
+// AccountsOf returns the Accounts of a market. The result is not a copy, so it always shows the
+// market's current state.
 func AccountsOf(m *Market) Accounts { return Accounts{m} }
 
-// Rows yields the rows that the last command has made, in their order. A row is valid until the
-// next command, and must not be changed.
+// Rows yields the ledger rows that the last command produced, oldest first. A row is valid until
+// the next command, and must not be changed.
 func (a Accounts) Rows() iter.Seq[*LedgerRow] { return a.m.ledger.rows.of(a.m.counters.index) }
 
-// NewestRows yields a participant's rows whose Index is above after, the newest first; 0:
-// everybody's. With transfers it leaves out the rows of trades. They are valid as those of Rows.
-// Older rows need a replay of the log; after 0: there are none.
+// NewestRows yields the ledger rows of a participant that are still in memory, newest first.
+// Participant 0 means all participants. If transfers is true, it yields only deposits, withdrawals
+// and transfers. A row is valid until the next command, and must not be changed.
+//
+// The rows are complete for all commands whose index is above after. Older rows need a replay of
+// the log. If after is 0, no rows are missing.
 func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	return a.m.ledger.rows.newest(participant, transfers)
 }
 
-// InUse reports whether any participant has had funds.
+// InUse reports whether any participant has ever been pre-funded.
 func (a Accounts) InUse() bool { return a.m.ledger.inUse() }
 
-// Fees returns an instrument's fees, without a MarketCurrency.
+// Fees returns an instrument's fee rates and their payee. MarketCurrency is empty in the result.
 func (a Accounts) Fees(instrument uint16) InstrumentFees {
 	s := &a.m.venue.of[instrument].fees
 	return InstrumentFees{Name: a.m.ref.Entries[instrument].Name, FeeRates: s.FeeRates,
 		FeesTo: a.m.Participant(s.payee)}
 }
 
-// Terms returns the exceptions for a participant.
+// Terms returns a participant's own fee rates, and whether it is exempt from required buying power.
 func (a Accounts) Terms(participant uint16) AccountTerms {
 	return a.m.ledger.accounts[participant].terms
 }
 
-// Since returns the index of the command with which a participant got its name, or 0 if that was
-// before TurnsBehaviour. It tells apart the persons that have had one name: each has a number of
-// its own, and the newest has the highest index. It stays when the same customer comes back.
+// Since returns the index of the command that added a participant, or 0 if that was before cluster
+// version 15. Several persons may have had the same name, each under its own participant number,
+// and the newest of them has the highest index. The index does not change when a removed
+// participant returns as the same customer.
 func (a Accounts) Since(participant uint16) uint64 { return a.m.ref.Participants[participant].Since }
 
-// Rates returns the rates of an order that a participant enters now.
+// Rates returns the fee rates that currently apply to a participant in an instrument.
 func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 	return a.m.ledger.accounts[participant].rates(&a.m.venue.of[instrument].fees)
 }
 
-// CoverRequired reports whether a CoverRule requires cover.
+// CoverRequired reports whether a CoverRule requires buying power of all participants.
 func (a Accounts) CoverRequired() bool { return a.m.ledger.coverRequired }
 
-// TradesWithoutCover reports whether a participant can enter orders without cover, or has such
-// orders.
+// TradesWithoutCover reports whether a participant is not pre-funded, and still has open orders or
+// is allowed to enter orders.
 func (a Accounts) TradesWithoutCover(participant uint16) bool {
 	p := &a.m.ledger.accounts[participant]
 	return !p.funded && (p.orders > 0 || !a.m.ref.Participants[participant].Retired && !a.m.ledger.lacksFunds(p))
 }
 
-// Unbacked lists the currencies whose balances exceed their deposits less withdrawals. Their
-// Unfunded is negative by that much.
+// Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the
+// withdrawals. The Unfunded of such a currency is negative by that amount.
 func (a Accounts) Unbacked() (all []Supply) {
 	for _, s := range a.m.ledger.supplies {
 		if s.Unfunded.IsNegative() {
@@ -65,8 +71,8 @@ func (a Accounts) Unbacked() (all []Supply) {
 	return all
 }
 
-// HighestRates returns the highest of a participant's rates in all listed instruments. Those
-// without fees count with 0.
+// HighestRates returns the highest maker rate and the highest taker rate that a participant pays in
+// any listed instrument. An instrument without fees counts with rates of 0.
 func (a Accounts) HighestRates(participant uint16) (highest FeeRates) {
 	found := false
 	for number := 1; number < len(a.m.venue.of); number++ {

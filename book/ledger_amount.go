@@ -12,17 +12,18 @@ import (
 	"exchange/book/internal/risk"
 )
 
-// AmountDecimals is the precision of an Amount: that of any price times any quantity.
+// AmountDecimals is the number of decimals of an Amount. It is enough for any price times any
+// quantity.
 const AmountDecimals = MaxPriceDecimals + MaxQuantityDecimals
 
 // Amount is an exact amount of a currency, or of shares. The zero value is 0.
 //
-// It counts units of 10^-AmountDecimals in 192 bits, in two's complement. A trade or a transfer is
-// below 2^124 units, so 2^67 of them fit. Only with negative decimals may a trade be larger: up to
-// 2^164 units, of which 2^27 fit.
+// An Amount counts units of 10^-AmountDecimals in 192 bits, in two's complement. A trade or a
+// transfer is below 2^124 units, so the sum of 2^67 of them cannot overflow. In an instrument with
+// negative decimals, a trade can have up to 2^164 units, and the sum of 2^27 such trades fits.
 type Amount struct{ lo, mid, hi uint64 }
 
-// amountOf converts units that have so many decimals.
+// amountOf returns units times 10^-decimals as an Amount.
 func amountOf(units uint64, decimals int) (a Amount) {
 	if decimals < 0 {
 		return amountOf(units, 0).scaled(uint64(risk.Power(-decimals)))
@@ -31,7 +32,7 @@ func amountOf(units uint64, decimals int) (a Amount) {
 	return a
 }
 
-// scaled multiplies an amount that is below 2^128 units.
+// scaled returns a times factor. a must be below 2^128 units, and not negative.
 func (a Amount) scaled(factor uint64) (b Amount) {
 	b.mid, b.lo = bits.Mul64(a.lo, factor)
 	hi, mid := bits.Mul64(a.mid, factor)
@@ -58,7 +59,7 @@ func (a Amount) Sub(b Amount) Amount {
 
 func (a Amount) negated() Amount { return Amount{}.Sub(a) }
 
-// times multiplies by the sign of a number.
+// times returns -a if sign is negative, and otherwise a.
 func (a Amount) times(sign int64) Amount {
 	if sign < 0 {
 		return a.negated()
@@ -69,7 +70,8 @@ func (a Amount) times(sign int64) Amount {
 // IsNegative reports whether a is below 0.
 func (a Amount) IsNegative() bool { return int64(a.hi) < 0 }
 
-// String returns the exact decimal number, without zeros at the end of its fraction.
+// String returns the amount as an exact decimal number, without trailing zeros after the decimal
+// point.
 func (a Amount) String() string {
 	if a.IsNegative() {
 		return "-" + a.negated().String()
@@ -86,7 +88,8 @@ func (a Amount) String() string {
 
 var amountText = regexp.MustCompile(`^([0-9]{1,18})(?:\.([0-9]{1,18}))?$`)
 
-// ParseAmount reads an amount that is not negative, like 1000 or 0.25.
+// ParseAmount parses an amount that is not negative, such as 1000 or 0.25. It accepts up to 18
+// digits on each side of the decimal point.
 func ParseAmount(text string) (Amount, error) {
 	parts := amountText.FindStringSubmatch(text)
 	if parts == nil {
@@ -101,14 +104,16 @@ func ParseAmount(text string) (Amount, error) {
 	return amountOf(number(parts[1]), 0).Add(amountOf(number(parts[2]), len(parts[2]))), nil
 }
 
-// units converts the ticks and lots of an instrument's revision to amounts.
+// units has the tick size, lot size and decimals of an instrument. Its methods convert ticks and
+// lots to Amounts.
 type units struct {
 	tick, lot int64
 	decimals  Decimals
 }
 
-// value returns the amount of a sum of ticks times lots. The largest sum, of a trailing stop beyond
-// the highest price, is below 2^64 units.
+// value converts sum, in ticks times lots, to an amount of the quote currency. The multiplication
+// cannot overflow: the largest sum is that of a trailing stop above the highest price, and it stays
+// below 2^64 units.
 func (u units) value(sum uint64) Amount {
 	return amountOf(sum*uint64(u.tick)*uint64(u.lot), u.decimals.Value())
 }
@@ -117,15 +122,16 @@ func (u units) quantity(lots int64) Amount {
 	return amountOf(uint64(lots*u.lot), u.decimals.Quantity())
 }
 
-// lotsIn returns how many whole lots an amount of the base is, but at most one more than any order
-// may have.
+// lotsIn returns how many whole lots an amount of the base currency contains. The result is capped
+// at one lot more than the largest possible order.
 func (u units) lotsIn(a Amount) int64 {
 	return int64(sort.Search(int(MaxShares/u.lot)+1,
 		func(n int) bool { return a.Sub(u.quantity(int64(n) + 1)).IsNegative() }))
 }
 
-// cover returns the amount that so many lots of an order need at a price, in the currency that the
-// order pays with. A buy also needs its fee at a rate.
+// cover returns the buying power that an order needs for the given lots at a price. A sell needs
+// its quantity, in the base currency. A buy needs its value plus the fee at rate, in the quote
+// currency.
 func (u units) cover(k levels.Kind, price, lots int64, rate int32) Amount {
 	switch {
 	case Side(k.Side) == Sell:
@@ -136,7 +142,7 @@ func (u units) cover(k levels.Kind, price, lots int64, rate int32) Amount {
 	return u.cost(uint64(price)*uint64(lots), rate)
 }
 
-// money converts a price times a quantity, both with these decimals, to MoneyDecimals.
+// money converts a price times a quantity from these decimals to MoneyDecimals.
 func (d Decimals) money(value int64) int64 {
 	if d != 0 {
 		return risk.Shift(value, MoneyDecimals-d.Value())

@@ -9,25 +9,29 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// From IsolationBehaviour on, an instrument may have fees. They are paid in its quote currency:
+// From cluster version 14 on, an instrument may have fees. They are paid in its quote currency, to
+// a participant that is called the payee:
 //
-//  1. An order gets a bound when it is entered: the higher of its two rates (feeBound). A buy holds
-//     its fee at that rate, and no fill of the order pays a higher one.
-//  2. Each fill is rounded once, in the venue's favour (units.fee).
-//  3. Rounding never takes more than a buyer has, and a rebate never more than the payee can spare.
-//  4. The trade keeps what was charged, so that its cancel returns just that.
+//  1. On entry, an order gets a fee bound: the higher of its maker and taker rates (feeBound). No
+//     fill of the order pays a higher rate. The hold of a buy includes the fee at that rate.
+//  2. The fee of each fill is rounded once, in the venue's favour (units.fee).
+//  3. Rounding never takes more than a buyer has, and a rebate never takes more than the payee has
+//     available.
+//  4. The trade stores the fees that were charged, so that a trade cancel returns exactly those.
 
 const (
-	// FeeRateDecimals is the precision of a fee rate: 2,500 are 0.25 % of a trade's value.
+	// FeeRateDecimals is the number of decimals of a fee rate. So a rate of 2,500 is 0.25 % of a
+	// trade's value.
 	FeeRateDecimals = 6
-	// MaxFeeRate is the highest rate, and its negative the highest rebate.
+	// MaxFeeRate is the highest fee rate, 10 %. The largest rebate has the rate -MaxFeeRate.
 	MaxFeeRate = 100_000
-	// maxFee keeps the fee of the largest trades within an int64, in the units of Decimals.Fee.
+	// maxFee caps a fee, in the units of Decimals.Fee, so that the fees of the largest trades fit
+	// into an int64.
 	maxFee = 1 << 60
 )
 
-// FeeRates are those of a resting and of an incoming order. In an auction both sides are takers. A
-// negative rate is a rebate.
+// FeeRates has the fee rates of the resting order (Maker) and the incoming order (Taker). In an
+// auction, both sides pay the taker rate. A negative rate is a rebate.
 type FeeRates struct {
 	Maker int32 `record:"maker"`
 	Taker int32 `record:"taker"`
@@ -37,23 +41,27 @@ func (r FeeRates) valid() bool {
 	return max(r.Maker, r.Taker) <= MaxFeeRate && min(r.Maker, r.Taker) >= -MaxFeeRate
 }
 
-// feeSchedule has an instrument's rates, and the participant that gets the fees; 0: there are none.
+// feeSchedule has an instrument's fee rates, and the participant that receives the fees. payee is 0
+// if the instrument has no fees.
 type feeSchedule struct {
 	FeeRates
 	payee uint16
 }
 
-// AccountTerms are the exceptions that an operator has made for a participant.
+// AccountTerms has the exceptions that an operator has made for a participant: its own fee rates,
+// and an exemption from required buying power.
 type AccountTerms struct {
-	// FeeRates replace those of each instrument that has fees, where OwnMaker and OwnTaker say so.
+	// Maker applies only if OwnMaker is true, and Taker only if OwnTaker is true. Such a rate
+	// replaces the instrument's rate in every instrument that has fees.
 	FeeRates
 	OwnMaker bool `record:"own_maker"`
 	OwnTaker bool `record:"own_taker"`
-	// WithoutCover: it may trade without funds although the market requires cover.
+	// WithoutCover lets the participant trade without being pre-funded, even if the market requires
+	// buying power.
 	WithoutCover bool `record:"without_cover"`
 }
 
-// rates returns the rates of a participant in an instrument with a schedule.
+// rates returns the fee rates that the participant pays in an instrument with the schedule s.
 func (a *account) rates(s *feeSchedule) FeeRates {
 	r := s.FeeRates
 	if a.terms.OwnMaker && s.payee != 0 {
@@ -65,14 +73,15 @@ func (a *account) rates(s *feeSchedule) FeeRates {
 	return r
 }
 
-// feeBound returns the bound of an order that the participant enters now.
+// feeBound returns the highest rate that an order can be charged if the participant enters it now.
+// The result is never negative.
 func (a *account) feeBound(s *feeSchedule) int32 {
 	r := a.rates(s)
 	return max(r.Maker, r.Taker, 0)
 }
 
-// fee returns the fee for a sum of ticks times lots, in the units of Decimals.Fee. It rounds a fee
-// up, and a rebate towards 0.
+// fee returns the fee at rate for a value of sum, in ticks times lots. The result is in the units
+// of Decimals.Fee. A fee is rounded up, and a rebate is rounded towards 0.
 func (u units) fee(sum uint64, rate int32) int64 {
 	if rate == 0 {
 		return 0
@@ -93,17 +102,19 @@ func (u units) fee(sum uint64, rate int32) int64 {
 	return int64(min(fee, maxFee) + min(rest, 1))
 }
 
-// feeAmount converts a result of fee.
+// feeAmount converts a fee in the units of Decimals.Fee to an Amount.
 func (u units) feeAmount(fee int64) Amount {
 	return amountOf(uint64(max(fee, -fee)), u.decimals.Fee()).times(fee)
 }
 
-// isBelow reports whether a value is below a MinValue.
+// isBelow reports whether value is less than least, which is an instrument's MinValue in the units
+// of Decimals.Fee.
 func (u units) isBelow(value Amount, least int64) bool {
 	return value.Sub(u.feeAmount(least)).IsNegative()
 }
 
-// cost returns what a buyer pays for a sum of ticks times lots, with the fee at a rate.
+// cost returns what a buyer pays for a value of sum, in ticks times lots, including the fee at
+// rate.
 func (u units) cost(sum uint64, rate int32) Amount {
 	if rate == 0 {
 		return u.value(sum)
@@ -111,7 +122,7 @@ func (u units) cost(sum uint64, rate int32) Amount {
 	return u.value(sum).Add(u.feeAmount(u.fee(sum, rate)))
 }
 
-// within returns the largest part of a fee that an amount pays for.
+// within caps a fee at the amount most. The fee and the result are in the units of Decimals.Fee.
 func (u units) within(fee int64, most Amount) int64 {
 	if !most.Sub(u.feeAmount(fee)).IsNegative() {
 		return fee
@@ -119,7 +130,8 @@ func (u units) within(fee int64, most Amount) int64 {
 	return int64(sort.Search(int(fee), func(n int) bool { return most.Sub(u.feeAmount(int64(n) + 1)).IsNegative() }))
 }
 
-// withoutFee returns the part of a buyer's funds that is left for the value, at a rate.
+// withoutFee returns the highest value that a buyer's funds pay for, if they must also pay the fee
+// at rate.
 func withoutFee(funds int64, rate int32) int64 {
 	const whole = 1_000_000
 	hi, lo := bits.Mul64(uint64(funds), whole)
@@ -127,7 +139,8 @@ func withoutFee(funds int64, rate int32) int64 {
 	return int64(left)
 }
 
-// feesAt returns the fees of a trade at the rates that another one had.
+// feesAt returns f with its fees computed for a trade of lots at price. The rates and the payee
+// stay the same.
 func (u units) feesAt(f trades.Fees, price, lots int64) trades.Fees {
 	for side, rate := range f.Rates {
 		f.Amounts[side] = u.fee(uint64(price)*uint64(lots), rate)
@@ -135,21 +148,22 @@ func (u units) feesAt(f trades.Fees, price, lots int64) trades.Fees {
 	return f
 }
 
-// fill is a trade that is about to be settled, with its two orders by side.
+// fill is a trade that is about to be settled, together with its two orders. orders is indexed by
+// Side.
 type fill struct {
 	settlement
 	orders [2]*order
-	// resting is the side of the order that was in the book. In an auction both were.
+	// resting is the side of the resting order. In an auction, both orders were resting.
 	resting Side
 	auction bool
-	// index is that of the command.
+	// index is the index of the command that makes the trade.
 	index uint64
 }
 
-// feesOf returns the fees of a fill in an instrument that has a payee.
+// feesOf returns the fees of a fill. The instrument must have a payee.
 func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion) trades.Fees {
 	fees := trades.Fees{Payee: uint64(s.payee)}
-	var inForce int32 // the sum of both rates
+	var inForce int32 // the sum of both sides' current rates, before their fee bounds apply
 	for side, o := range f.orders {
 		r := l.accounts[f.parties[side]].rates(s)
 		if Side(side) == f.resting && !f.auction {
@@ -175,9 +189,10 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	return fees
 }
 
-// withoutNewLoss lowers a rebate if the other order's bound keeps its fee below the rate in force,
-// so that the two cost the payee no more than the rates in force would. Otherwise a firm could earn
-// by trading with its own orders from before a change of the rates.
+// withoutNewLoss lowers a rebate if the other order's fee bound keeps its fee below the current
+// rate. The trade then costs the payee no more than it would at the current rates, whose sum is
+// inForce. Otherwise a participant could earn money by trading with its own orders from before a
+// change of the rates.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {
@@ -187,8 +202,9 @@ func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	return rates
 }
 
-// roomForFee returns what a buyer has left after a fill, and after the cover of the order's rest.
-// The fills of one order are rounded one by one, so their fees may exceed the fee that it holds.
+// roomForFee returns the most that a buyer can pay as the fee of a fill. That is the money left
+// after paying for the fill, and after the hold for the order's remainder. The fee of each fill is
+// rounded up, so the fees of an order can add up to more than its hold includes.
 func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	o, sum := f.orders[Buy], f.price*f.lots
 	room := w.available(p.paidWith[Buy]).Sub(p.value(uint64(sum)))
@@ -202,8 +218,9 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	return room.Sub(p.cost(uint64(rest), o.FeeBound))
 }
 
-// limitRebates lowers rebates to what the trade's own fee and the payee's available balance pay
-// for. The payee is a party only before paysRebatesAsParty, and its balance does not count then.
+// limitRebates caps a trade's rebates at the fee that the other side pays plus the payee's
+// available balance. If the payee is itself the buyer or seller, its balance does not count. That
+// case comes here only before cluster version 15.
 func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
 	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] {
@@ -217,26 +234,30 @@ func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) 
 	}
 }
 
-// limitRebateOfParty lowers the other side's rebate in a trade of the payee, to what the payee has
-// left after the fill and does not need for the rest of its order. The payee's own fee or rebate
-// goes to itself, and so changes nothing.
+// limitRebateOfParty caps the other side's rebate in a trade in which the payee is the buyer or
+// seller. The cap is the money that the payee has left after the fill, and does not need for the
+// remainder of its order. The payee's own fee or rebate needs no cap, because the payee pays it to
+// itself.
 func (l *ledger) limitRebateOfParty(p *product, f *fill, fees *trades.Fees) {
 	payee := uint16(fees.Payee)
 	if payee == f.parties[Sell] || fees.Amounts[Sell] >= 0 {
-		return // The proceeds of a sale exceed any rebate.
+		return // The seller gets no rebate, or the payee is the seller and its proceeds exceed any rebate.
 	}
 	spare := l.accounts[payee].roomForFee(p, f).Sub(l.atOnce.costAfter(p, f))
 	fees.Amounts[Sell] = -p.within(-fees.Amounts[Sell], spare)
 }
 
-// purchase is a buy without a limit that has to trade a quantity at once, for so many ticks times
-// lots. Such an order holds nothing, so a rebate must leave that sum to it. index is its command.
+// purchase describes a buy without a limit price that must trade a quantity at once, such as a
+// fill-or-kill order. Such an order has no hold, so if its owner is the payee, rebates must not use
+// up the money that the order needs. index is the command's index, order is the order id, and
+// notional is the total cost in ticks times lots.
 type purchase struct {
 	index, order uint64
 	notional     int64
 }
 
-// costAfter returns what the purchase still needs after a fill; 0: the fill is of another order.
+// costAfter returns the money that the purchase still needs after the fill f. It returns 0 if the
+// fill belongs to another order or another command.
 func (b purchase) costAfter(p *product, f *fill) Amount {
 	o := f.orders[Buy]
 	if o.ID != b.order || f.index != b.index {
@@ -255,7 +276,8 @@ func (l *ledger) hasTerms(participants int) bool {
 	return l.charges || l.checksAll
 }
 
-// codeTerms writes or reads the ledger's part of the section "terms", which is also hashed.
+// codeTerms writes or reads the ledger's part of the snapshot section "terms". The state hash
+// includes this section.
 func (l *ledger) codeTerms(c *state.Codec, participants int) {
 	c.Values(&l.charges, &l.checksAll, &l.coverRequired)
 	for number := 1; number <= participants; number++ {
@@ -271,7 +293,8 @@ func (l *ledger) codeTerms(c *state.Codec, participants int) {
 	}
 }
 
-// spendable converts an order's funds to ticks times lots. A buy keeps back its fee at a rate.
+// spendable converts an order's funds to ticks times lots. For a buy, it first sets aside the fee
+// at rate.
 func (u units) spendable(funds int64, side Side, rate int32) int64 {
 	if side == Buy && rate != 0 {
 		funds = withoutFee(funds, rate)

@@ -10,18 +10,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// A participant has funds from its first deposit on (ledger_transfers.go). Then:
+// A participant is pre-funded from its first deposit on (ledger_transfers.go). Names in the code
+// call that "funded", and call buying power "cover". For a pre-funded participant:
 //
-//  1. An order or a replacement needs cover in the available balance (fundsReason).
-//  2. An open order holds its cover, also a stop between its trigger and its entry (hold).
-//  3. A buy without a limit holds nothing while it matches, so each fill is checked (payable).
-//  4. A trade, its cancel and its correction move the balances (settle). Where the other side
-//     has no funds, the currency's Unfunded takes its place. Each change is a row (book).
+//  1. A new or replaced order needs enough available balance (fundsReason).
+//  2. An open order has that amount on hold. A triggered stop keeps its hold until it starts to
+//     match.
+//  3. A buy without a limit price has no hold while it matches, so each fill is checked (payable).
+//  4. A trade, a trade cancel and a correction move the balances (settle), and each change produces
+//     a ledger row. For a party that is not pre-funded, the currency's Unfunded changes instead.
 //
-// Invariants, between commands: 0 <= Hold <= Total in each balance, and in each currency the sum of
-// all Totals and Unfunded is Deposited.
+// Two invariants hold between commands. In each balance, 0 <= Hold <= Total. In each currency, the
+// sum of all Totals plus Unfunded equals Deposited.
 
-// Balance is a participant's amount of one currency. Open orders Hold a part of the Total.
+// Balance is a participant's amount of one currency. Hold is the part of Total that is reserved for
+// open orders.
 type Balance struct {
 	Currency    string
 	Total, Hold Amount
@@ -30,9 +33,9 @@ type Balance struct {
 // Available returns the amount that new orders and withdrawals may use.
 func (b Balance) Available() Amount { return b.Total.Sub(b.Hold) }
 
-// Supply says where the whole of a currency is. Deposited is all deposits less all withdrawals.
-// Unfunded is the net amount that participants without funds have received by trading with those
-// that have funds. It is nobody's balance, and may be negative.
+// Supply has the market's totals for one currency. Deposited is all deposits minus all withdrawals.
+// Unfunded is the net amount that has gone from pre-funded participants to participants that are
+// not pre-funded. It belongs to no balance, and may be negative.
 type Supply struct {
 	Currency            string
 	Deposited, Unfunded Amount
@@ -43,12 +46,13 @@ func (s Supply) currency() string  { return s.Currency }
 func (b Balance) isEmpty() bool    { return b == Balance{Currency: b.Currency} }
 func (s Supply) isEmpty() bool     { return s == Supply{Currency: s.Currency} }
 
-// findCurrency searches a list that is ordered by currency.
+// findCurrency does a binary search for a currency in a list that is sorted by currency.
 func findCurrency[T interface{ currency() string }](list []T, name string) (at int, found bool) {
 	return slices.BinarySearchFunc(list, name, func(e T, name string) int { return strings.Compare(e.currency(), name) })
 }
 
-// entryOf returns the entry of a currency in such a list, and first adds the empty one if need be.
+// entryOf returns the entry for the currency of empty in a sorted list. If the list has no such
+// entry, it first inserts empty.
 func entryOf[T interface{ currency() string }](list *[]T, empty T) *T {
 	at, found := findCurrency(*list, empty.currency())
 	if !found {
@@ -57,18 +61,20 @@ func entryOf[T interface{ currency() string }](list *[]T, empty T) *T {
 	return &(*list)[at]
 }
 
-// wallet is a participant's part of the funds.
+// wallet holds a participant's balances. funded is true if the participant is pre-funded.
 type wallet struct {
 	funded bool
-	// since is the last match number before the first deposit. Older trades have moved nothing.
+	// since is the last match number before the participant became pre-funded. Trades up to that
+	// number have not moved its balances.
 	since    uint64
-	balances []Balance // by currency; the Holds are derived
+	balances []Balance // sorted by currency; the Holds are recomputed after a restore
 }
 
-// fewCurrencies is up to how many balances a search from the start is the fastest.
+// fewCurrencies is the number of balances up to which a linear search is faster than a binary
+// search.
 const fewCurrencies = 8
 
-// find returns the balance of a currency; nil: there is none.
+// find returns the balance in a currency, or nil if the wallet has none.
 func (w *wallet) find(currency string) *Balance {
 	if len(w.balances) <= fewCurrencies {
 		for i := range w.balances {
@@ -82,6 +88,7 @@ func (w *wallet) find(currency string) *Balance {
 	return nil
 }
 
+// balance returns the balance in a currency, and adds an empty balance if the wallet has none.
 func (w *wallet) balance(currency string) *Balance {
 	if b := w.find(currency); b != nil {
 		return b
@@ -99,12 +106,13 @@ func (w *wallet) available(currency string) Amount {
 	return Amount{}
 }
 
-// covers reports whether an amount is available.
+// covers reports whether the available balance in a currency is at least amount.
 func (w *wallet) covers(currency string, amount Amount) bool {
 	return !w.available(currency).Sub(amount).IsNegative()
 }
 
-// lacksFunds reports whether a participant may not trade until its first deposit.
+// lacksFunds reports whether a participant may not trade, because the market requires buying power
+// and the participant is neither pre-funded nor exempt.
 func (l *ledger) lacksFunds(a *account) bool {
 	return l.coverRequired && !a.funded && !a.terms.WithoutCover
 }
@@ -115,8 +123,9 @@ func (l *ledger) currenciesOf(s *InstrumentSpec) (base, quote string) {
 	return s.Moves(l.marketCurrency)
 }
 
-// changesCurrencies reports whether a listing would give an instrument other currencies while funds
-// are held and booked in the present ones.
+// changesCurrencies reports whether a new listing would change an instrument's base or quote
+// currency while any participant is pre-funded. That is not allowed, because holds and past trades
+// use the current currencies.
 func (l *ledger) changesCurrencies(present, to InstrumentSpec) bool {
 	if l.funded == 0 {
 		return false
@@ -135,21 +144,22 @@ func (l *ledger) listSupplies() []Supply {
 	return slices.DeleteFunc(slices.Clone(l.supplies), Supply.isEmpty)
 }
 
-// product is an instrument as the ledger sees it. paidWith has the currency that each side gives
-// away: the quote for a buy, and the base for a sell.
+// product has what the ledger needs to know about an instrument. paidWith is indexed by Side, and
+// has the currency that the side delivers: the quote for a buy, and the base for a sell.
 type product struct {
 	units
 	paidWith [2]string
 }
 
-// hold adds an order's cover to the hold (sign 1), or takes it off (sign -1). An order without a
-// limit is a stop, which holds at its stop price, or a sell: no other one may wait.
+// hold adds the buying power that an order needs to the balance's Hold (sign 1), or releases it
+// (sign -1). A buy without a limit price is valued at stop, its stop price. stop is 0 for a market
+// buy whose matching has paused, so that order holds nothing.
 func (w *wallet) hold(p product, o *order, stop, sign int64) {
 	b := w.balance(p.paidWith[o.Side])
 	b.Hold = b.Hold.Add(p.cover(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))
 }
 
-// settlement is a trade as the ledger sees it. Its arrays are by side.
+// settlement has what the ledger needs to know about a trade. Its arrays are indexed by Side.
 type settlement struct {
 	match       uint64
 	parties     [2]uint16
@@ -159,7 +169,7 @@ type settlement struct {
 	fees        trades.Fees
 }
 
-// leg is a change of one balance by a trade, or by one of its fees.
+// leg is one change of one balance, caused by a trade or by one of its fees.
 type leg struct {
 	participant uint16
 	fee         bool
@@ -168,11 +178,12 @@ type leg struct {
 	amount      Amount
 }
 
-// maxLegs are those of a trade with two fees.
+// maxLegs is the number of legs of a trade in which both sides have a fee.
 const maxLegs = 8
 
-// appendLegs appends the legs by which a trade's seller delivers, its buyer pays, and both pay
-// their fees. In this order no balance falls below 0: the payee pays a rebate last.
+// appendLegs appends the legs of a trade: the seller delivers the base, the buyer pays the quote,
+// and both pay their fees. The sequence keeps balances from falling below 0. In particular, the
+// payee receives a fee before it pays a rebate.
 func appendLegs(legs []leg, p *product, s *settlement) []leg {
 	qty, value := p.quantity(s.lots), p.value(uint64(s.price)*uint64(s.lots))
 	base, quote, buyer, seller := p.paidWith[Sell], p.paidWith[Buy], s.parties[Buy], s.parties[Sell]
@@ -193,16 +204,19 @@ func appendLegs(legs []leg, p *product, s *settlement) []leg {
 	return legs
 }
 
-// movedBy reports whether a trade moves the wallet's balances, and not the currencies' Unfunded.
+// movedBy reports whether the trade with this match number moves the wallet's balances. If it does
+// not, the trade changes the currencies' Unfunded instead.
 func (w *wallet) movedBy(match uint64) bool { return w.funded && match > w.since }
 
-// involvesFunds reports whether a party has funds, or the market has had fees. Only then may settle
-// and reversalReason be called.
+// involvesFunds reports whether a trade between the parties may move any balance. That is so if
+// either party is pre-funded, or if the market has had fees and some participant is pre-funded.
+// Call settle and reversalReason only if it returns true.
 func (l *ledger) involvesFunds(parties [2]uint16) bool {
 	return l.funded != 0 && (l.accounts[parties[Buy]].funded || l.accounts[parties[Sell]].funded || l.charges)
 }
 
-// book changes a balance, and returns its row for the caller to complete.
+// book adds amount to a participant's balance. It returns the new ledger row, in which the caller
+// sets the remaining fields.
 func (l *ledger) book(participant uint16, currency string, amount Amount, kind LedgerKind) *LedgerRow {
 	b, row := l.accounts[participant].balance(currency), l.rows.add()
 	b.Total = b.Total.Add(amount)
@@ -210,7 +224,8 @@ func (l *ledger) book(participant uint16, currency string, amount Amount, kind L
 	return row
 }
 
-// settle moves the balances by a trade (sign 1), or back in the reverse order (sign -1).
+// settle moves the balances for a trade (sign 1). For a trade cancel (sign -1), it undoes the legs
+// in reverse order.
 func (l *ledger) settle(p product, s settlement, sign int64) {
 	legs, ofTrade := appendLegs(make([]leg, 0, maxLegs), &p, &s), LedgerTrade
 	if sign < 0 {
@@ -233,7 +248,8 @@ func (l *ledger) settle(p product, s settlement, sign int64) {
 	}
 }
 
-// reversalLegs returns the legs that take a trade back, and those of the trade in its place.
+// reversalLegs returns the legs that undo a trade, followed by the legs of a corrected trade of
+// lots at price. For a trade cancel, lots is 0.
 func reversalLegs(p product, s settlement, price, lots int64) []leg {
 	legs := appendLegs(nil, &p, &s)
 	for i := range legs {
@@ -243,8 +259,8 @@ func reversalLegs(p product, s settlement, price, lots int64) []leg {
 	return appendLegs(legs, &p, &s)
 }
 
-// reversalReason returns the reject reason if a trade cannot give way to one of so many lots at a
-// price; 0 lots: to none.
+// reversalReason returns the reject reason if the balances do not allow a trade to be corrected to
+// lots at price. For a trade cancel, lots is 0.
 func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reason {
 	for _, participant := range s.parties {
 		if w := &l.accounts[participant].wallet; lots != 0 && w.funded && s.match <= w.since {
@@ -254,7 +270,9 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 	legs := reversalLegs(p, s, price, lots)
 	for _, one := range legs {
 		var need Amount
-		for _, same := range legs { // both sides may be one participant's
+		// Net all legs of this balance, because buyer, seller and payee may be the same
+		// participant.
+		for _, same := range legs {
 			if same.participant == one.participant && same.currency == one.currency {
 				need = need.Sub(same.amount)
 			}
@@ -266,9 +284,10 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 	return NoReason
 }
 
-// coverReason returns the reject reason if the legs of a cancel or a correction move a currency's
-// Unfunded for participants that need cover. It may come closer to 0 for one that has funds now, as
-// it does when a trade from before the first deposit is cancelled.
+// coverReason checks a trade cancel or a correction in a market that requires buying power. It
+// returns the reject reason if the legs change a currency's Unfunded on behalf of a participant
+// that is not exempt. As an exception, Unfunded may move towards 0 if the participant is pre-funded
+// by now. That happens when a trade from before its first deposit is cancelled.
 func (l *ledger) coverReason(legs []leg, match uint64) Reason {
 	for _, one := range legs {
 		var change, before Amount
@@ -291,14 +310,16 @@ func (l *ledger) coverReason(legs []leg, match uint64) Reason {
 	return NoReason
 }
 
-// fundsSection returns the section of the funds, which is also hashed.
+// fundsSection returns the snapshot section with the balances and supplies. The state hash includes
+// this section.
 func (l *ledger) fundsSection(participants int) state.Section {
 	return state.Section{Name: "funds", Empty: !l.inUse(), Code: func(c *state.Codec) { l.codeFunds(c, participants) }}
 }
 
-// codeFunds leaves out the supplies and balances that are 0.
+// codeFunds writes or reads the snapshot section "funds". It leaves out supplies and balances that
+// are 0.
 func (l *ledger) codeFunds(c *state.Codec, participants int) {
-	const most = 1 << 20 // currencies
+	const most = 1 << 20 // the most currencies that a snapshot may list
 	c.Values(&l.marketCurrency)
 	supplies := l.listSupplies()
 	for i := range state.Each[uint32](c, len(supplies), most, "currencies") {

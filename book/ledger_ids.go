@@ -8,13 +8,14 @@ import (
 	"exchange/book/internal/state"
 )
 
-// From rules 15 on, the market keeps the id of every transfer for good, and refuses new transfers
-// when it has maxLastingIDs. Nothing that the loop does takes time in proportion to their number:
+// From cluster version 15 on, the market keeps the id of every transfer for ever, and refuses new
+// transfers once it has maxLastingIDs. The replica's loop never does work in proportion to the
+// number of ids:
 //
-//   - The ids lie in chunks, which are only appended to. A StateCopy shares the chunks, and another
+//   - The ids are stored in append-only chunks. A StateCopy shares the chunks, and another
 //     goroutine writes them into the snapshot.
-//   - Their hash is kept up to date with each id.
-//   - The index consists of many small tables, and each table grows by itself.
+//   - The hash of all ids is updated with each new id.
+//   - The index consists of many small hash tables, and each table grows separately.
 
 const (
 	// maxLastingIDs is enough for 18,000 transfers on each day of ten years.
@@ -24,19 +25,21 @@ const (
 	bookedBytes   = int(unsafe.Sizeof(bookedTransfer{}))
 )
 
-// lastingIDs are the transfers that were booked under those rules.
+// lastingIDs holds all transfers that were booked from cluster version 15 on.
 type lastingIDs struct {
 	idChunks
 	count int
-	// sum is the hash of all transfers, and tables is the index. Both are derived.
+	// sum is the hash of all transfers, and tables is the index by id. Both are rebuilt after a
+	// restore.
 	sum    uint64
 	tables []idTable
 }
 
-// idChunks has transfers, the oldest first. All chunks but the last one are full.
+// idChunks holds booked transfers, oldest first. All chunks except the last are full.
 type idChunks [][]bookedTransfer
 
-// idTable is a hash table with linear probing. A slot has the position of a transfer plus 1, or 0.
+// idTable is a hash table with linear probing. A slot holds a transfer's position in idChunks plus
+// 1, or 0 if the slot is free.
 type idTable struct {
 	slots []uint32
 	used  int
@@ -46,12 +49,13 @@ func (all idChunks) at(position uint32) *bookedTransfer {
 	return &all[position/idsInChunk][position%idsInChunk]
 }
 
-// table returns the table of an id. An id is a digest, so any of its bits are evenly spread.
+// table returns the hash table that is responsible for an id. The id is a SHA-256 digest, so its
+// first bytes are evenly distributed.
 func (l *lastingIDs) table(id transferID) *idTable {
 	return &l.tables[binary.LittleEndian.Uint16(id[:])%idTables]
 }
 
-// slot returns the slot that has an id, or else the free slot for it.
+// slot returns the slot that holds an id, or else the free slot in which the id belongs.
 func (t *idTable) slot(all idChunks, id transferID) *uint32 {
 	mask := uint32(len(t.slots) - 1)
 	for i := binary.LittleEndian.Uint32(id[4:]); ; i++ {
@@ -62,7 +66,7 @@ func (t *idTable) slot(all idChunks, id transferID) *uint32 {
 	}
 }
 
-// makeRoom doubles a table that is half full.
+// makeRoom doubles the table's size if it is at least half full.
 func (t *idTable) makeRoom(all idChunks) {
 	if 2*t.used < len(t.slots) {
 		return
@@ -87,7 +91,7 @@ func (l *lastingIDs) find(id transferID) (terms [8]byte, booked bool) {
 	return l.at(entry - 1).terms, true
 }
 
-// add takes a transfer whose id is new.
+// add stores a transfer. Its id must not be stored yet.
 func (l *lastingIDs) add(t bookedTransfer) {
 	if l.tables == nil {
 		l.tables = make([]idTable, idTables)
@@ -106,7 +110,7 @@ func (l *lastingIDs) add(t bookedTransfer) {
 	table.used++
 }
 
-// hash takes the transfers into a rolling hash.
+// hash adds all transfers to the hash h, in constant time.
 func (l *lastingIDs) hash(h uint64) uint64 {
 	if l.count == 0 {
 		return h
@@ -114,10 +118,12 @@ func (l *lastingIDs) hash(h uint64) uint64 {
 	return state.HashWords(h, uint64(l.count), l.sum)
 }
 
-// lastingSection names the last section of a snapshot.
+// lastingSection is the name of the snapshot section with the transfer ids, which is always the
+// last section.
 const lastingSection = "transfer ids"
 
-// section only reads. appendSection writes, after all other sections.
+// section returns the snapshot section of the transfers, for reading only. appendSection writes the
+// section, after all other sections.
 func (l *lastingIDs) section() state.Section {
 	return state.Section{Name: lastingSection, Empty: true, Code: func(c *state.Codec) {
 		for range state.Each[uint32](c, 0, maxLastingIDs, "transfer ids") {
@@ -128,11 +134,12 @@ func (l *lastingIDs) section() state.Section {
 	}}
 }
 
-// frozen returns the present transfers. Any goroutine may read them while the market goes on.
+// frozen returns the transfers that are booked so far. Any goroutine may read the result while the
+// market books further transfers.
 func (l *lastingIDs) frozen() idChunks { return slices.Clone(l.idChunks) }
 
-// appendSection appends the section of the transfers, if there are any, and leaves room for the
-// snapshot's checksum.
+// appendSection appends the snapshot section of the transfers, unless there are none. It also
+// reserves capacity for the snapshot's checksum.
 func (all idChunks) appendSection(dst []byte) []byte {
 	if len(all) == 0 {
 		return dst

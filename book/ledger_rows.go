@@ -2,14 +2,14 @@ package book
 
 import "iter"
 
-// Each change of a balance is a LedgerRow. The rows follow from the log, and are no part of the
-// state: no snapshot and no hash has them. A market remembers the newest rows that it has made
-// itself, and a replay of the log gives all others.
+// Each change of a balance produces a LedgerRow. The rows can be computed from the log, so they are
+// not part of the replicated state, and no snapshot or hash includes them. A market keeps the
+// newest rows in memory, but none from before its snapshot. Older rows need a replay of the log.
 
 // LedgerKind says why a balance has changed.
 type LedgerKind uint8
 
-// The kinds of rows. The fee that a trade cancel returns is a LedgerFee too.
+// These are the kinds of ledger rows. A fee that a trade cancel returns is a LedgerFee too.
 const (
 	LedgerDeposit LedgerKind = 1 + iota
 	LedgerWithdrawal
@@ -25,56 +25,62 @@ func (k LedgerKind) String() string {
 
 // LedgerRow is a change of one balance.
 type LedgerRow struct {
-	// Index is that of the command, and Part counts its rows from 1. Together they name the row.
+	// Index is the index of the command that produced the row. Part numbers that command's rows
+	// from 1. Together they identify the row.
 	Index uint64
 	Part  uint32
 	Kind  LedgerKind
-	// Cancel: the row takes a trade back, or its fee.
+	// Cancel is true if the row reverses a trade or its fee.
 	Cancel bool
-	// Counterparty is the other participant of a LedgerTransfer.
+	// Participant owns the balance. Counterparty is the other participant in a LedgerTransfer.
 	Participant, Counterparty uint16
-	// Instrument, Match and OrderID are those of a trade. The payee of its fees has no OrderID.
+	// Instrument, Match and OrderID are set in the rows of a trade. OrderID is 0 in the rows of the
+	// participant that receives the fees.
 	Instrument     uint16
 	Match, OrderID uint64
-	// TransferID is that of a deposit, a withdrawal or a transfer.
+	// TransferID is set in the rows of a deposit, a withdrawal or a transfer.
 	TransferID string
 	// Time is in ns since the Unix epoch.
 	Time     int64
 	Currency string
-	// Balance is the participant's after the Amount, which is negative if the participant gives it.
+	// Amount is the change, which is negative if the balance falls. Balance is the participant's
+	// total after the change.
 	Amount, Balance Amount
 }
 
 const (
-	// keptRows is how many rows a market remembers, and more if its last command has made more.
+	// keptRows is about how many rows a market keeps in memory. It keeps more if the last command
+	// alone produced more.
 	keptRows    = 1 << 16
 	rowsInChunk = 1 << 9
 )
 
-// newestRows has rows in their order, in chunks that are full but for the last one.
+// newestRows holds the newest ledger rows, oldest first. All chunks except the last are full.
 type newestRows struct {
 	chunks [][]LedgerRow
-	// restored is the Index up to which a snapshot stood for the rows. lost has, by participant,
-	// the Index of the newest row that has gone since; lost[0] has that of all participants.
+	// restored is the Index up to which rows are missing because the market came from a snapshot.
+	// lost is indexed by participant, and says which rows were dropped since then. lost[0] is for
+	// all participants together.
 	restored uint64
 	lost     []lostRows
-	// index and time are those of the command that makes rows, and parts counts them.
+	// index and time belong to the last command that produced rows, and parts counts its rows.
 	index uint64
 	time  int64
 	parts uint32
 }
 
-// lostRows has the Index of the newest row that has gone: of any kind, and of a transfer.
+// lostRows has the Index of the newest dropped row of any kind, and the Index of the newest dropped
+// deposit, withdrawal or transfer.
 type lostRows struct{ any, transfer uint64 }
 
-// begin is called before a command makes rows.
+// begin must be called before a command adds rows. Further calls for the same command do nothing.
 func (n *newestRows) begin(index uint64, time int64) {
 	if index != n.index {
 		n.index, n.time, n.parts = index, time, 0
 	}
 }
 
-// add returns the next row, in which only Index, Part and Time are set.
+// add appends a row and returns it. Only Index, Part and Time are set.
 func (n *newestRows) add() *LedgerRow {
 	if len(n.chunks) == 0 || len(n.chunks[len(n.chunks)-1]) == rowsInChunk {
 		n.grow()
@@ -87,7 +93,8 @@ func (n *newestRows) add() *LedgerRow {
 	return row
 }
 
-// grow adds an empty chunk, in the memory of the oldest one if that may go.
+// grow appends an empty chunk. If enough rows are kept, it drops the oldest chunks and reuses their
+// memory. It never drops rows of the current command.
 func (n *newestRows) grow() {
 	var chunk []LedgerRow
 	for len(n.chunks) > keptRows/rowsInChunk && n.chunks[0][rowsInChunk-1].Index != n.index {
@@ -104,6 +111,7 @@ func (n *newestRows) grow() {
 	n.chunks = append(n.chunks, chunk[:0])
 }
 
+// lose records that readers no longer get a row, nor any older row of its participant.
 func (n *newestRows) lose(row *LedgerRow) {
 	for len(n.lost) <= int(row.Participant) {
 		n.lost = append(n.lost, lostRows{})
@@ -125,7 +133,8 @@ func (n *newestRows) len() int {
 
 func (n *newestRows) at(i int) *LedgerRow { return &n.chunks[i/rowsInChunk][i%rowsInChunk] }
 
-// of yields the rows of the last command, which has an index.
+// of yields the rows of the command with the given index. It yields nothing unless that is the last
+// command that produced rows.
 func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 	return func(yield func(*LedgerRow) bool) {
 		for i := n.len() - int(n.parts); index == n.index && i < n.len() && yield(n.at(i)); i++ {
@@ -133,8 +142,9 @@ func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 	}
 }
 
-// newest yields a participant's rows, or only its transfers, the newest first; 0: everybody's. It
-// has all whose Index is above after.
+// newest yields a participant's rows, newest first, or the rows of all participants if participant
+// is 0. If transfers is true, it leaves out the rows of trades and fees. The rows are complete for
+// all commands whose index is above after.
 func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	after = n.restored
 	if int(participant) < len(n.lost) {
@@ -155,7 +165,8 @@ func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*
 	}, after
 }
 
-// forget gives up the rows that name a participant whose number goes to another one.
+// forget marks all rows that mention a participant as dropped. It is called when the participant's
+// number or name goes to another person, who must not see those rows.
 func (n *newestRows) forget(participant uint16) {
 	for i := range n.len() {
 		if row := n.at(i); row.Participant == participant || row.Counterparty == participant {

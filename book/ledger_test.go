@@ -8,14 +8,15 @@ import (
 	"exchange/book/internal/state"
 )
 
-// These tests make no market.
+// These tests use the ledger alone, without a Market.
 
 const buyer, seller, unfunded = 1, 2, 3
 
-// coin has a tick of 0.5 EUR and a lot of 0.01 BTC.
+// coin is an instrument with a tick size of 0.5 EUR and a lot size of 0.01 BTC.
 var coin = product{units{tick: 50, lot: 1, decimals: MakeDecimals(2, 2)}, [2]string{Buy: "EUR", Sell: "BTC"}}
 
-// fundedLedger has a buyer with 100 EUR and a seller with 3 BTC, both from after the trade 5.
+// fundedLedger returns a ledger in which the buyer has 100 EUR and the seller has 3 BTC. Both made
+// their deposits after the trade with match number 5.
 func fundedLedger(t *testing.T) *ledger {
 	l := newLedger(3)
 	for participant, r := range map[uint16]Transfer{

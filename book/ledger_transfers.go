@@ -7,42 +7,45 @@ import (
 	"exchange/internal/planted"
 )
 
-// KeptTransfers is of how many of the newest transfers the market knows the ids before
-// TurnsBehaviour. From then on it forgets no id (ledger_ids.go).
+// KeptTransfers is how many of the newest transfer ids the market remembers before cluster version
+// 15. From that version on, it never forgets a new id (ledger_ids.go).
 const KeptTransfers = 1 << 16
 
-// maxTransferID is the longest id, in bytes. Before TurnsBehaviour it is ClientIDLen.
+// maxTransferID is the maximum length of a transfer id, in bytes. Before cluster version 15, the
+// maximum is ClientIDLen.
 const maxTransferID = 128
 
-// Transfer is the change record of a deposit, a withdrawal, or a transfer between two participants.
-// The first amount that a participant gets gives it funds (ledger_funds.go). A participant that was
-// removed keeps its balances, and can withdraw them.
+// Transfer is the Record for a deposit, a withdrawal, or a transfer between two participants. A
+// participant becomes pre-funded when it first receives an amount (ledger_funds.go). A removed
+// participant keeps its balances, and they can still be withdrawn.
 type Transfer struct {
-	// ID makes the record safe to repeat: with the id of a booked transfer it is done without a
-	// change if its terms are the same, and refused otherwise.
+	// ID makes the record safe to repeat. If a transfer with this id is already booked, the record
+	// succeeds without a change if its terms are the same, and is refused otherwise.
 	ID          string `record:"id"`
 	Participant string `record:"participant"`
 	Currency    string `record:"currency"`
-	// Amount is as ParseAmount reads it, and above 0.
+	// Amount is a decimal number in the format of ParseAmount. It must be above 0.
 	Amount   string `record:"amount"`
 	Withdraw bool   `record:"withdraw"`
-	// MarketCurrency is that of instruments that name none. It counts only while no participant has
-	// funds.
+	// MarketCurrency is the quote currency of instruments that name none. It is used only if no
+	// participant is pre-funded yet.
 	MarketCurrency string `record:"market_currency"`
-	// To is the participant that gets what is withdrawn; empty: the amount leaves the market.
-	// Insist lets more of a currency leave than was deposited. Both need IsolationBehaviour.
+	// To names the participant that receives a withdrawn amount. If To is empty, the amount leaves
+	// the market. Insist allows a withdrawal that takes more of a currency out of the market than
+	// was deposited. Both fields need cluster version 14.
 	To     string `record:"to"`
 	Insist bool   `record:"insist"`
 }
 
-// digest returns the digests of a transfer's id and terms.
+// digest returns shortened SHA-256 digests of the transfer's id and of its terms.
 func (r *Transfer) digest(amount Amount) (b bookedTransfer) {
 	id := sha256.Sum256([]byte(r.ID))
 	terms := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %t%s", r.Participant, r.Currency, amount, r.Withdraw, r.To))
 	return bookedTransfer{transferID(id[:16]), [8]byte(terms[:8])}
 }
 
-// isCurrency allows what the name of an instrument can be.
+// isCurrency reports whether name is valid for a currency. Any instrument name is valid, because an
+// instrument's shares count as a currency.
 func isCurrency(name string) bool { return isName(name) && len(name) <= MaxName }
 
 func (l *ledger) isBooked(id string) bool {
@@ -62,14 +65,15 @@ func (rules rulesVersion) isTransferID(id string) bool {
 	return isName(id) || rules.keepsTransferIDs() && id != "" && isWord(id, maxTransferID)
 }
 
-// holder is the participant that a transfer names. Its number is 0 if the name is unknown.
+// holder describes a participant that a transfer names. number is 0 if the name is unknown, and
+// retired is true if the participant was removed.
 type holder struct {
 	number             uint16
 	retired, hasOrders bool
 }
 
-// transferReason returns the reject reason if a transfer of a participant cannot be booked. to is
-// the participant that To names.
+// transferReason returns the reject reason if a transfer cannot be booked. h is the participant in
+// r.Participant, and to is the participant in r.To.
 func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) Reason {
 	amount, err := ParseAmount(r.Amount)
 	digest, w := r.digest(amount), &l.accounts[h.number].wallet
@@ -108,7 +112,7 @@ func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) R
 	return NoReason
 }
 
-// deposited returns all deposits of a currency less all withdrawals.
+// deposited returns all deposits in a currency minus all withdrawals.
 func (l *ledger) deposited(currency string) Amount {
 	if at, found := findCurrency(l.supplies, currency); found {
 		return l.supplies[at].Deposited
@@ -116,7 +120,8 @@ func (l *ledger) deposited(currency string) Amount {
 	return Amount{}
 }
 
-// transfer books a transfer that transferReason has passed, unless it is booked already.
+// transfer books a transfer that transferReason has accepted. It does nothing if the id is already
+// booked.
 func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64, rules rulesVersion) {
 	if l.isBooked(r.ID) && !planted.Bug("a repeated transfer is booked again") {
 		return
@@ -145,7 +150,9 @@ func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64,
 	}
 }
 
-// giveFunds lets the trades after lastMatch move a participant's balances, unless it has funds.
+// giveFunds makes a participant pre-funded, unless it already is. Only trades after the match
+// number lastMatch move its balances. The first pre-funded participant also sets the market's
+// currency.
 func (l *ledger) giveFunds(participant uint16, marketCurrency string, lastMatch uint64) {
 	if w := &l.accounts[participant].wallet; !w.funded {
 		l.funded++
@@ -156,8 +163,8 @@ func (l *ledger) giveFunds(participant uint16, marketCurrency string, lastMatch 
 	}
 }
 
-// endFunds ends the funds of a participant whose balances are 0. It reports whether those were the
-// last funds, so that the market's currency is forgotten.
+// endFunds ends the pre-funded state of a participant whose balances are 0. It reports whether that
+// was the last pre-funded participant. In that case it also clears the market's currency.
 func (l *ledger) endFunds(participant uint16) (last bool) {
 	w := &l.accounts[participant].wallet
 	if !w.funded {
@@ -173,8 +180,8 @@ func (l *ledger) endFunds(participant uint16) (last bool) {
 
 type transferID [16]byte
 
-// bookedTransfer has digests of a transfer's id and of its terms. It is in snapshots as it lies in
-// memory.
+// bookedTransfer has the digests of a transfer's id and of its terms. Snapshots copy it byte for
+// byte, so its layout must not change.
 type bookedTransfer struct {
 	id    transferID
 	terms [8]byte

@@ -7,42 +7,50 @@ import (
 	"exchange/book/internal/state"
 )
 
-// What operators do to participants and their orders. Each action is a command with the operator's
-// name, and the last ones are part of the state, so every replica and a cluster that was started
-// again know them. The orders that an action means end as those of a mass cancel
-// (order_sweep.go); Operated follows when they have.
+// This file has the actions with which operators cancel orders, block participants and disconnect
+// sessions:
+//
+//  1. Each action is an Operate command with the operator's name.
+//  2. The action is added to the audit log. The log is part of the replicated state, so every
+//     replica has it, also after a restart.
+//  3. If the action cancels orders, a sweep ends them in batches (order_sweep.go).
+//  4. An Operated event reports that the action is done.
 
-// The Codes of Operate.
+// These are the Codes of an Operate command.
 const (
-	// OperateParticipant, OperateSession and OperateAll end the orders of the participant or
-	// session that OrigID names, or all; with Instrument only those in it.
+	// OperateParticipant and OperateSession cancel the orders of the participant or session that
+	// OrigID names. OperateAll cancels all orders. If Instrument is not 0, only orders in that
+	// instrument are cancelled.
 	OperateParticipant byte = 'P'
 	OperateSession     byte = 'S'
 	OperateAll         byte = 'A'
-	// OperateBlock refuses the participant's orders and replacements from now on, and ends its
-	// orders. Its sessions stay connected, and hear what becomes of them.
+	// OperateBlock cancels a participant's orders, and rejects its orders and replacements from
+	// then on. The participant's sessions stay connected, and receive the reports of the cancels.
 	OperateBlock byte = 'B'
-	// OperateUnblock takes them again.
+	// OperateUnblock ends a block, so that the participant can enter orders again.
 	OperateUnblock byte = 'U'
-	// OperateDisconnect ends the connection of the session that OrigID names. It may log on again.
+	// OperateDisconnect ends the connection of the session that OrigID names. The session may log
+	// on again.
 	OperateDisconnect byte = 'D'
 )
 
-// operations are what operators did last, and the participants that are blocked.
+// operations holds the audit log and the blocked participants. count is the number of actions so
+// far, and so also the Number of the newest action.
 type operations struct {
-	actions []Action               // the last ones, the oldest first
-	routine [routineKinds][]Action // likewise; see operator_audit_routine.go
+	actions []Action               // the newest actions, oldest first
+	routine [routineKinds][]Action // the same for transfers and sign-ups (operator_audit_routine.go)
 	count   uint64
-	blocked []uint16 // rising
+	blocked []uint16 // participant numbers, sorted
 }
 
-// Blocked reports whether the orders of a participant are refused.
+// Blocked reports whether an operator has blocked a participant, so that its orders are rejected.
 func (m *Market) Blocked(participant uint16) bool {
 	_, blocked := slices.BinarySearch(m.operations.blocked, participant)
 	return blocked
 }
 
-// operate does what an operator asks for. What names nobody changes nothing.
+// operate executes an Operate command. It does nothing if the command has an unknown code,
+// participant, session or instrument.
 func (m *Market) operate() {
 	c, o := *m.cmd, &m.operations
 	participant, isParticipant := m.ParticipantByName(c.OrigID.Text())
@@ -62,7 +70,8 @@ func (m *Market) operate() {
 	if !m.rules.hasOperate() || !known || int(c.Instrument) >= len(m.ref.Instruments) {
 		return
 	}
-	m.operations.newAction(m.rules, m.counters.time, Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
+	m.operations.newAction(m.rules, m.counters.time,
+		Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
 	switch c.Code {
 	case OperateUnblock:
 		o.unblock(participant)
@@ -79,7 +88,8 @@ func (m *Market) operate() {
 	m.acted(o.count, 0)
 }
 
-// acted notes that an action is done, by which so many orders ended.
+// acted marks an action as done, stores how many orders it cancelled, and emits the Operated event.
+// It does nothing if the audit log has already dropped the action.
 func (m *Market) acted(number uint64, orders int64) {
 	a := m.operations.byNumber(number)
 	if a == nil {
@@ -87,10 +97,13 @@ func (m *Market) acted(number uint64, orders int64) {
 	}
 	a.Done, a.Orders = true, orders
 	e := m.event(Operated)
-	e.Code, e.Instrument, e.Qty, e.InSeq, e.ClientID, e.OrigID = a.Code, a.Instrument, orders, a.Request, a.Operator, a.About
+	e.Code, e.Instrument, e.Qty = a.Code, a.Instrument, orders
+	e.InSeq, e.ClientID, e.OrigID = a.Request, a.Operator, a.About
 }
 
-// code is the section of what operators did. Later rules have the actions in a named section.
+// code writes or reads the snapshot section with the count of actions and the blocked participants.
+// withActions adds the actions themselves, as rules before cluster version 12 store them. Later
+// rules use codeActions.
 func (o *operations) code(c *state.Codec, withActions bool) {
 	c.Values(&o.count)
 	if withActions {

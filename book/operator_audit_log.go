@@ -8,35 +8,39 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Action is what an operator did.
+// Action is an entry of the audit log. It describes one action of an operator.
 type Action struct {
-	// Number counts the actions from 1. Request is the command's InSeq.
+	// Number numbers all actions from 1. Request is the InSeq of the action's command, by which
+	// ActionByRequest finds the action.
 	Number, Request uint64
 	Time            int64 // ns since the Unix epoch
 	Code            byte
-	Done            bool // false: orders are still being ended, or an ActionNote has no Result yet
+	Done            bool // false while orders are still being cancelled, or an ActionNote has no Result yet
 	Instrument      uint16
-	Orders          int64 // that ended by it
+	Orders          int64 // how many orders the action has cancelled
 	Operator, About ClientID
-	// With the Code OperateNote these are the ActionNote's.
+	// These fields come from the ActionNote, and are set only if Code is OperateNote.
 	Verb, Subject, Result string
 	Refused               bool
 }
 
-// OperateNote is the Code of an Action that an ActionNote has put on record.
+// OperateNote is the Code of an Action that was added by an ActionNote, and not by an Operate
+// command.
 const OperateNote byte = 'N'
 
 const (
-	// actionsKept is how many actions each list has; before ReferenceBehaviour, fewActionsKept.
+	// actionsKept is how many actions each list of the audit log keeps. Before cluster version 12,
+	// the limit is fewActionsKept.
 	actionsKept    = 4096
 	fewActionsKept = 64
-	// maxActionText is where a Subject and a Result are cut.
+	// maxActionText is the length in bytes at which a Subject or a Result is truncated.
 	maxActionText = 200
 )
 
-// ActionNote is the Record that puts an operator's action on record, if that is no Operate. A note
-// without a Result can go before the action, so that it is on record whatever happens then. A
-// later one with the same request, Operator and Verb completes it.
+// ActionNote is the Record that adds an operator's action to the audit log. It is for all actions
+// other than Operate commands. A note without a Result can be sent before the action, so that the
+// log has the action even if it then fails. A later note with the same request id, Operator and
+// Verb completes that entry.
 type ActionNote struct {
 	Operator string `record:"operator"`
 	Verb     string `record:"verb"`
@@ -50,19 +54,25 @@ func (r ActionNote) apply(m *Market) Reason {
 	cut := func(text string, most int) string {
 		return strings.Clone(strings.ToValidUTF8(text[:min(len(text), most)], ""))
 	}
-	operator, verb, request := MakeClientID(cut(r.Operator, ClientIDLen)), cut(r.Verb, ClientIDLen), m.cmd.InSeq
+	operator := MakeClientID(cut(r.Operator, ClientIDLen))
+	verb := cut(r.Verb, ClientIDLen)
+	request := m.cmd.InSeq
 	a := m.operations.byRequest(request)
 	if a == nil || a.Done || a.Code != OperateNote || a.Operator != operator || a.Verb != verb {
-		a = m.operations.newAction(m.rules, m.counters.time, Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
+		a = m.operations.newAction(m.rules, m.counters.time,
+			Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
 	}
 	if r.Subject != "" {
 		a.Subject = cut(r.Subject, m.operations.subjectRoom(m.rules, verb))
 	}
-	a.Result, a.Refused, a.Orders, a.Done = cut(r.Result, maxActionText), r.Refused, r.Orders, r.Result != ""
+	a.Result = cut(r.Result, maxActionText)
+	a.Refused, a.Orders = r.Refused, r.Orders
+	a.Done = r.Result != ""
 	return NoReason
 }
 
-// newAction puts an action on record, with its number and time.
+// newAction gives an action its number and time, and adds it to the audit log. If the list is full,
+// it drops the oldest action.
 func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action {
 	kept := actionsKept
 	if !rules.keepsLongAuditLog() {
@@ -75,10 +85,11 @@ func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action 
 	return &(*list)[len(*list)-1]
 }
 
-// Actions appends the last actions of operators, the oldest first.
+// Actions appends the actions in the audit log to dst, oldest first.
 func (m *Market) Actions(dst []Action) []Action { return m.operations.appendAll(dst) }
 
-// ActionByRequest finds the last action of a request, which is not 0.
+// ActionByRequest returns the newest action with the given Request. It returns false if there is no
+// such action, or if request is 0.
 func (m *Market) ActionByRequest(request uint64) (Action, bool) {
 	if a := m.operations.byRequest(request); a != nil {
 		return *a, true
@@ -97,7 +108,8 @@ func (o *operations) byRequest(request uint64) (last *Action) {
 	return last
 }
 
-// codeActions has the actions from ReferenceBehaviour on, codeFewActions those before it.
+// codeActions writes or reads the main list of actions, from cluster version 12 on. Older rules use
+// codeFewActions.
 func (o *operations) codeActions(c *state.Codec) {
 	for i := range state.Each[uint16](c, len(o.actions), int(min(actionsKept, o.count)), "actions of operators") {
 		a := state.Element(c, &o.actions, i-1)
@@ -111,7 +123,8 @@ func (a *Action) code(c *state.Codec) {
 	c.Values(&a.Request, &a.Time, &a.Code, &a.Done, &a.Instrument, &a.Orders, &a.Operator, &a.About)
 }
 
-// number numbers the actions that were read.
+// number sets the Number of each action that was read from a snapshot. The numbers are consecutive,
+// and end at o.count. If they have gaps, routineSection corrects them afterwards.
 func (o *operations) number(c *state.Codec) {
 	for i := 0; c.Reading && i < len(o.actions); i++ {
 		o.actions[i].Number = o.count - uint64(len(o.actions)-1-i)
@@ -122,7 +135,7 @@ func (o *operations) hashActions(h uint64) uint64 {
 	for _, list := range o.lists() {
 		for i := range list {
 			h = list[i].hash(h)
-			if o.hasRoutine() { // without routine actions the numbers follow from the count
+			if o.hasRoutine() { // Without routine actions, the numbers follow from o.count and need no hash.
 				h = state.HashWords(h, list[i].Number)
 			}
 		}

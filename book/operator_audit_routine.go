@@ -7,9 +7,10 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A back office books transfers and signs up customers all day. From rules 15 on, each of these two
-// kinds of routine actions has a list of its own, so that it pushes no halt and no trade cancel out
-// of the audit log. The actions of all lists are numbered together.
+// A back office books transfers and signs up customers all day. From cluster version 15 on, each of
+// these two kinds of routine action has its own list in the audit log. So routine actions cannot
+// push a halt or a trade cancel out of the log. The actions of all lists share one sequence of
+// numbers.
 
 const (
 	routineTransfers = iota
@@ -17,10 +18,11 @@ const (
 	routineKinds
 )
 
-// maxTransferSubject has room for two names, a currency, an amount and the longest id.
+// maxTransferSubject is the maximum length of a transfer's Subject, in bytes. It is enough for two
+// participant names, a currency, an amount and the longest transfer id.
 const maxTransferSubject = 400
 
-// listFor returns the list that takes the actions with a verb.
+// listFor returns the list of the audit log that keeps the actions with the given verb.
 func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
 	if !rules.keepsRoutineApart() {
 		return &o.actions
@@ -34,7 +36,7 @@ func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
 	return &o.actions
 }
 
-// subjectRoom returns where the Subject of an action with a verb is cut.
+// subjectRoom returns the maximum length of the Subject for an action with the given verb.
 func (o *operations) subjectRoom(rules rulesVersion, verb string) int {
 	if o.listFor(rules, verb) == &o.routine[routineTransfers] {
 		return maxTransferSubject
@@ -46,7 +48,7 @@ func (o *operations) lists() [1 + routineKinds][]Action {
 	return [...][]Action{o.actions, o.routine[routineTransfers], o.routine[routineSignUps]}
 }
 
-// appendAll appends the actions of all lists, in the order of their numbers.
+// appendAll appends the actions of all lists to dst, sorted by Number.
 func (o *operations) appendAll(dst []Action) []Action {
 	lists := o.lists()
 	dst = slices.Grow(dst, len(lists[0])+len(lists[1])+len(lists[2]))
@@ -65,7 +67,8 @@ func (o *operations) appendAll(dst []Action) []Action {
 	}
 }
 
-// byNumber finds an action; nil: so many came since that it is not kept.
+// byNumber returns the action with the given Number, or nil if the audit log has already dropped
+// it.
 func (o *operations) byNumber(number uint64) *Action {
 	for _, list := range o.lists() {
 		at, found := slices.BinarySearchFunc(list, number, func(a Action, n uint64) int {
@@ -82,8 +85,9 @@ func (o *operations) hasRoutine() bool {
 	return len(o.routine[routineTransfers])+len(o.routine[routineSignUps]) > 0
 }
 
-// routineSection has the routine actions, and the numbers of the others, which now have gaps.
-// hashActions takes its place in the state's hash.
+// routineSection returns the snapshot section with the routine actions. It also has the numbers of
+// the other actions, because routine actions leave gaps in those numbers. The section is not
+// hashed, because hashActions covers the same data.
 func (o *operations) routineSection() state.Section {
 	return state.Section{Name: "routine actions", Empty: !o.hasRoutine(), Large: true, Code: func(c *state.Codec) {
 		for i := range o.actions {

@@ -7,27 +7,33 @@ import (
 	"exchange/internal/planted"
 )
 
-// A restore, a chosen replica and a takeover each begin a new history. The history that was given
-// up may have gone on from the same state, and clients hold its ids. So the mark of the new
-// history, before any other command:
+// A restore, a forced recovery and a takeover each begin a new history. The abandoned history may
+// have continued from the same state, and clients may have seen its ids. So the first command of a
+// new history is a mark, a Tick with the Code NewHistory. The mark does the following:
 //
-//  1. lets order ids, order references and match numbers go on above all that it can have used;
-//  2. is noted in the audit log.
+//  1. It raises the order ids, order references and match numbers above all that the abandoned
+//     history can have used.
+//  2. It adds an entry to the audit log.
 //
-// After a takeover the old site may still run. So its mark also:
+// After a takeover, the old site may still be running. So the mark of a takeover does two more
+// things:
 //
-//  3. resets the sequence numbers of FIX, which has no id of a session that could change;
-//  4. halts the market.
+//  3. It resets the sequence numbers of FIX sessions, because FIX has no session id that could
+//     change instead.
+//  4. It halts the market.
+//
+// Before cluster version 15, only a takeover does step 1, and no mark does step 2.
 
-// idsSince is the time from which the ids of a new history count microseconds, ns since the Unix
-// epoch. So two histories from one state use different ids, and all fit into a JSON number.
+// idsSince is the time from which a new history counts microseconds to choose its first ids. It is
+// in ns since the Unix epoch. Using the clock gives different ids to two histories that begin from
+// the same state. The late start keeps all ids small enough for a JSON number.
 var idsSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 
-// leastSkipped is how many ids a new history skips, whatever the clock says.
+// leastSkipped is the minimum number of ids that a new history skips, even if the clock is wrong.
 const leastSkipped = 1 << 36
 
-// AsTakeOver makes the mark of a history (NewHistory) that of a takeover. Before IsolationBehaviour
-// that changes nothing.
+// AsTakeOver takes the command that marks a new history (NewHistory), and returns it as the mark of
+// a takeover. Before cluster version 14, the market treats both marks alike.
 func AsTakeOver(mark Command) Command {
 	mark.Flags |= ResetNumbers
 	return mark
@@ -36,7 +42,8 @@ func AsTakeOver(mark Command) Command {
 // LastOrderID returns the highest order id that was used or skipped.
 func LastOrderID(m *Market) uint64 { return m.counters.order }
 
-// beginHistory applies the mark of a history.
+// beginHistory executes the command that marks a new history. Its InSeq is the time at which the
+// history began.
 func (m *Market) beginHistory() {
 	m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
 	takesOver := m.cmd.Flags&ResetNumbers != 0 && m.rules.hasTakeovers()
@@ -51,7 +58,7 @@ func (m *Market) beginHistory() {
 	}
 }
 
-// noteHistory writes the line of the audit log.
+// noteHistory adds the beginning of a new history to the audit log.
 func (m *Market) noteHistory(takesOver bool) {
 	a := Action{Code: OperateNote, Done: true, Operator: MakeClientID("exchange"), Verb: "new-history",
 		Subject: "by restore or recover --continue-from"}
@@ -62,9 +69,12 @@ func (m *Market) noteHistory(takesOver bool) {
 	m.operations.newAction(m.rules, m.counters.time, a)
 }
 
-// resetAndHalt does steps 3 and 4.
+// resetAndHalt resets the sequence numbers of all FIX sessions and halts the market, after a
+// takeover.
 func (m *Market) resetAndHalt() {
-	m.copyReports(m.copied) // orders may have expired, under the old numbers
+	// Orders may have expired in this command. Their drop copies must get sequence numbers from
+	// before the reset.
+	m.copyReports(m.copied)
 	m.copied = len(m.out)
 	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
 		s := &m.sessions.All[number]
@@ -74,20 +84,24 @@ func (m *Market) resetAndHalt() {
 		m.noteReset(number)
 		period := &m.delivery.periods[number]
 		if s.NextIn <= 1 {
-			period.oldFirst = 2 // the client may have logged on only at the lost site
+			period.oldFirst = 2 // The client may have logged on at the lost site, although this site saw no Logon.
 		}
-		period.expectOld(leastSkipped) // the client may have sent many messages to the lost site
+		// The client may have sent many more messages to the lost site. So a Logon with a much
+		// higher sequence number must also count as continuing the old numbers.
+		period.expectOld(leastSkipped)
 		flags := s.Flags
 		m.closeSession(number, NumbersWereReset, true)
 		if m.rules.treatsHistoriesAlike() {
-			s.Flags = flags // the client has sent no Logout: its connection is lost
+			s.Flags = flags // Undo LoggedOut: the client sent no Logout, so its connection counts as lost.
 		}
 	}
 	m.haltMarket(true)
 }
 
-// skipIDs makes all further ids higher than least. Soon after another new history they are so
-// already, and the clock must still make a difference.
+// skipIDs raises the order ids, order references and match numbers to at least least, which comes
+// from the clock. Soon after another new history, they may already be above that value. So each
+// counter also advances by an amount that depends on least, and two histories from the same state
+// still get different ids.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {

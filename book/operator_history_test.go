@@ -14,7 +14,7 @@ func takeOverAt(ns uint64) *Command {
 	return new(AsTakeOver(Command{Kind: Tick, Code: NewHistory, InSeq: ns}))
 }
 
-// tradeOnce lets an order of the OUCH session trade, and returns its events.
+// tradeOnce enters a sell order of the OUCH session that can trade at once, and returns the events.
 func tradeOnce(m *Market, userRefNum uint32) []Event {
 	return m.Apply(&Command{Kind: Enter, Session: asideOUCH, Protocol: OUCH, Epoch: 1, InSeq: uint64(userRefNum),
 		ClientID: NumberID(userRefNum), Instrument: 1, Side: Sell, Price: 5, Qty: 1}, nil)
@@ -23,7 +23,8 @@ func tradeOnce(m *Market, userRefNum uint32) []Event {
 func TestATakeOverUsesNoIDAgain(t *testing.T) {
 	at := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 	orders, matches := map[uint64]bool{}, map[uint64]bool{}
-	// The lost site, two takeovers from the same state, and one whose clock is wrong.
+	// The four histories are the lost site, two takeovers from the same state, and a takeover with
+	// a wrong clock.
 	for _, history := range []time.Time{{}, at, at.Add(time.Second), time.Unix(1, 0)} {
 		m := asideMarket(knownBehaviour)
 		if !history.IsZero() {
@@ -86,7 +87,8 @@ func TestTakeOversSoonAfterAnotherOneUseOtherIDs(t *testing.T) {
 	}
 }
 
-// Histories begin from any earlier state, by a restore or by a takeover, while the clock goes on.
+// The test begins new histories from random earlier states, by a restore or a takeover, while the
+// clock advances. No order id or match number may occur twice.
 func TestNoHistoryUsesAnIDAgain(t *testing.T) {
 	if err := playHistories(); err != nil {
 		t.Error(err)

@@ -8,19 +8,20 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// An operator may set aside a command whose execution ends the replicas. Ordinary commands take its
-// place in the log, so a replay needs to know nothing of it:
+// An operator can set aside a command that crashes the replicas when they execute it. Ordinary
+// commands take its place in the log, so a replay needs no special case:
 //
 //  1. A halt of the whole market.
-//  2. The operator's ActionNote.
-//  3. The command as a gateway refuses it, with the Reason SetAsideByOperator. That consumes its
-//     inbound sequence number, and sends the reject.
+//  2. The operator's ActionNote, for the audit log.
+//  3. For a client's request, the same command with the Reason SetAsideByOperator, as if a gateway
+//     had rejected it. This consumes the inbound sequence number, and sends the reject.
 
-// SetAsideVerb is the Verb of that ActionNote.
+// SetAsideVerb is the Verb of the ActionNote that SetAside adds to the audit log.
 const SetAsideVerb = "set-aside"
 
-// SetAside returns the commands of the next entry with commands[at] set aside. It changes neither
-// the market nor its arguments. Rules before ReferenceBehaviour cannot keep the note.
+// SetAside takes the commands of the next log entry, and returns a copy in which commands[at] is
+// set aside. It changes neither the market nor its arguments. Before cluster version 12 the note is
+// left out, because the audit log cannot store it.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)
@@ -54,8 +55,9 @@ func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
 	return ref.appendHaltOfEach(dst)
 }
 
-// refusalOf returns the command that rejects c; false: nobody waits for an answer under a sequence
-// number. If the reject of a request is set aside in turn, less of the request is repeated.
+// refusalOf returns the command that rejects c. It returns false if no reject can or need be sent,
+// for example because c does not come from a client. If c is itself such a reject and is set aside
+// again, the new reject repeats less of the request, so that it is less likely to crash.
 func refusalOf(c Command) (_ Command, is bool) {
 	again := c.Reason == SetAsideByOperator
 	c.Reason = SetAsideByOperator
@@ -63,10 +65,11 @@ func refusalOf(c Command) (_ Command, is bool) {
 	case c.Session == 0 || !fromConnection(c.Kind):
 		return c, false
 	case c.Protocol == OUCH && (c.Kind == Cancel || c.Kind == Reduce):
-		c.Kind, c.Code, c.Qty = Cancel, 0, 0 // only a whole cancel has a reject
+		c.Kind, c.Code, c.Qty = Cancel, 0, 0 // OUCH can reject only a cancel of the whole order.
 		return c, !again
 	case c.Protocol == OUCH:
-		// A refused Replace would cancel its order, so the UserRefNum is rejected by itself.
+		// In OUCH, a rejected Replace would cancel its order. So this command rejects only the
+		// UserRefNum, without naming the order.
 		numbered := Command{Kind: SessionMessage, Protocol: OUCH, Code: OUCHMassCancel, Reason: c.Reason, Session: c.Session,
 			Epoch: c.Epoch, InSeq: c.InSeq, ClientID: c.ClientID}
 		if c.Kind == Enter && !again {
@@ -79,7 +82,8 @@ func refusalOf(c Command) (_ Command, is bool) {
 	return sessionReject(&c), c.Protocol != Web && c.InSeq != 0
 }
 
-// fromConnection reports whether commands of a kind are requests of a client that is logged on.
+// fromConnection reports whether commands of this kind are requests from a client that is logged
+// on.
 func fromConnection(kind CommandKind) bool {
 	switch kind {
 	case Enter, Cancel, Replace, Reduce, MassCancel, Status, SessionMessage, CaptureTrades:
@@ -88,28 +92,29 @@ func fromConnection(kind CommandKind) bool {
 	return false
 }
 
-// otherRejectReason is SessionRejectReason (373) 99.
+// otherRejectReason is the value 99 (Other) of the FIX field SessionRejectReason (373).
 const otherRejectReason Reason = 99
 
-// sessionReject makes the FIX Reject of a message.
+// sessionReject returns the command that answers c with a session-level FIX Reject.
 func sessionReject(c *Command) Command {
 	reject := Command{Kind: SessionMessage, Protocol: c.Protocol, Code: MsgReject, Reason: otherRejectReason,
 		Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq}
 	if c.Kind == SessionMessage {
-		reject.SkipTo(c.skipsTo()) // of a gap fill
+		reject.SkipTo(c.skipsTo()) // If c is a gap fill, the reject still skips its sequence numbers.
 	}
 	reject.setText([]byte(SetAsideByOperator.String()))
 	return reject
 }
 
-// Explain says in words what a command of the next entry asks for, and whose it is. It shows no
-// password, and no field of a record.
+// Explain describes a command of the next log entry for an operator: what the command asks for, and
+// who sent it. The text never contains a password or a field of a record.
 func (m *Market) Explain(c *Command) string {
 	switch {
 	case c.Session != 0 && int(c.Session) <= m.NumSessions() && c.Kind != Gateway:
 		s := m.Session(c.Session)
 		way := map[Protocol]string{FIX: "FIX session " + s.Name, OUCH: "OUCH account " + s.Name, Web: "REST"}
-		return fmt.Sprintf("%s of participant %s (%s)", m.ref.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
+		return fmt.Sprintf("%s of participant %s (%s)",
+			m.ref.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
 	case c.Kind == Operate:
 		return fmt.Sprintf("an action of operator %q on %q", c.ClientID.Text(), c.OrigID.Text())
 	case c.Kind == RecordPart && c.Code != 0 && int(c.Code) < len(recordKinds):
@@ -122,7 +127,7 @@ func (m *Market) Explain(c *Command) string {
 	return fmt.Sprintf("the command %v%s %s", c.Kind, m.ref.explainInstrument(c), m.operations.explainAuthor())
 }
 
-// explainBacklog names the order whose turn it is in a busy instrument.
+// explainBacklog describes the order or request that a busy instrument processes next.
 func (m *Market) explainBacklog(number uint16) string {
 	name := m.InstrumentEntry(number).Name
 	if slot := m.orders.firstQueued(number); slot != 0 {
@@ -135,7 +140,8 @@ func (m *Market) explainBacklog(number uint16) string {
 	return "the stops and all-or-none orders of " + name
 }
 
-// explainAuthor names the operator whose action is under way.
+// explainAuthor describes who probably sent a command. It names the operator if the newest action
+// in the audit log is still in progress.
 func (o *operations) explainAuthor() string {
 	a := o.byNumber(o.count)
 	if a != nil && !a.Done && a.Code == OperateNote {
@@ -170,7 +176,7 @@ func (ref *catalog) explainRequest(c *Command) string {
 	return fmt.Sprintf("the command %v%s", c.Kind, ref.explainInstrument(c))
 }
 
-// explainTerms writes the quantity, the instrument and the limit of a new order.
+// explainTerms describes the quantity, the instrument and the limit price of a new order.
 func (ref *catalog) explainTerms(c *Command) string {
 	if !ref.Has(c.Instrument) {
 		return ""

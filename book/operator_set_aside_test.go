@@ -6,10 +6,11 @@ import (
 	"testing"
 )
 
-// Sessions of asideMarket.
+// These are the session numbers in the market that asideMarket returns.
 const asideFIX, asideOUCH = 1, 2
 
-// asideMarket is open, and each of its two sessions has an order and expects the number 3 next.
+// asideMarket returns an open market with a FIX session and an OUCH session. Each session has an
+// open order, and its next inbound sequence number is 3.
 func asideMarket(behaviour byte) *Market {
 	m := NewMarket(Limits{Orders: 16, ClientIDs: 1024, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 4})
 	for _, c := range []Command{
@@ -43,7 +44,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 	for _, test := range []struct {
 		command Command
 		words   string
-		answer  EventKind // 0: none
+		answer  EventKind // 0 if no answer is expected
 		nextIn  uint64
 	}{
 		{fix(order), `the order "new" to sell 7 ABC at 0.05 of participant FIRM (FIX session A>X)`, Rejected, 4},
@@ -103,7 +104,8 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 	}
 }
 
-// If the reject of a request ends the replicas too, the sequence number is still consumed.
+// The reject of a request may crash the replicas too. If that reject is set aside, the request's
+// sequence number must still be consumed.
 func TestARejectThatIsSetAsideRepeatsLess(t *testing.T) {
 	m := asideMarket(knownBehaviour)
 	reject := Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"), Reason: SetAsideByOperator}

@@ -2,24 +2,26 @@ package book
 
 import "cmp"
 
-// CoverRule is the Record that says whether a participant may trade without funds. If cover is
-// Required, the orders and replacements of such a participant are refused, unless its AccountTerms
-// exempt it. Open orders stay.
+// CoverRule is the Record that turns required buying power (require-cover) on or off. If Required
+// is true, the market rejects the orders and replacements of a participant that is not pre-funded,
+// unless its AccountTerms exempt it. Open orders are not affected.
 type CoverRule struct {
 	Required bool `record:"required"`
 }
 
 func (r CoverRule) apply(m *Market) Reason {
 	if l := &m.ledger; l.coverRequired != r.Required {
-		l.coverRequired, l.checksAll = r.Required, true
+		l.coverRequired = r.Required
+		l.checksAll = true
 		m.reference.countChange(m.rules)
 	}
 	return NoReason
 }
 
 // minValueReason returns the reject reason if an order is worth less than its instrument's
-// MinValue. An order with funds or a budget is worth that sum, or its size if that is worth less.
-// A market order without any price to go by passes.
+// MinValue. An order with funds or a budget is valued at that amount of money, and secondBoundBelow
+// also checks the value of its quantity. A market order passes if there is no price at which to
+// value it.
 func (m *Market) minValueReason(p *proposal) Reason {
 	least, u := m.ref.Entries[p.Instrument].MinValue, m.ref.units(p.Instrument)
 	if least == 0 {
@@ -30,7 +32,7 @@ func (m *Market) minValueReason(p *proposal) Reason {
 		price = min(max(p.stop, 0), m.ref.Instruments[p.Instrument].MaxPrice)
 	}
 	if p.price == 0 && price != 0 && Side(p.Side) == Sell && m.rules.valuesBySizeAndFunds() {
-		// A stop above the market sells at once, for less than its stop price.
+		// A sell stop above the market price triggers at once, and trades below its stop price.
 		price = min(price, cmp.Or(m.likelyPrice(p.Instrument, Sell), price))
 	}
 	if price == 0 {
@@ -51,8 +53,9 @@ func (m *Market) minValueReason(p *proposal) Reason {
 	return NoReason
 }
 
-// secondBoundBelow checks an order that has both a size and a sum. It reports whether the one of
-// them that minValueReason has not looked at is below a MinValue.
+// secondBoundBelow is for an order that has both a quantity and an amount of money (funds or a
+// budget). minValueReason checks only one of the two. secondBoundBelow reports whether the other is
+// worth less than least, the instrument's MinValue.
 func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 	u := m.ref.units(p.Instrument)
 	var size int64
@@ -61,7 +64,7 @@ func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 		size = min(m.sizing.most, m.ref.Instruments[p.Instrument].MaxQty)
 	case OrderType(p.Type) == Budget && Side(p.Side) == Buy:
 		size = p.total
-	case m.sizing.order != 0: // It is a stop with funds.
+	case m.sizing.order != 0: // The order is a stop with funds.
 		return u.isBelow(amountOf(m.cmd.Funds(), u.decimals.Value()), least)
 	}
 	sum := uint64(m.likelyPrice(p.Instrument, Side(p.Side))) * uint64(size)

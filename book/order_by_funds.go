@@ -5,25 +5,32 @@ import (
 	"math"
 )
 
-// A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
-// the funds pay for. From IsolationBehaviour on:
+// A market order over REST may have funds: an amount of money that its fills must not exceed. The
+// market sizes such an order, which means that it computes the quantity that the funds pay for.
+// From cluster version 14 on, the steps are:
 //
-//  1. The checks that need no quantity come first.
-//  2. The order is sized by the displayed book, and the limits are checked with that size.
-//  3. Only if its first fill is certain, it is sized again by the whole book.
-//     A sale is for no more than its owner has, and the funds of a buy include its fee.
-//  4. No fill takes it beyond its funds (payable), since the book may change before its turn.
+//  1. The checks that need no quantity run first.
+//  2. The order is sized against the displayed orders, and the limits are checked with that
+//     quantity. A pre-funded participant sells no more than it has, and the funds of a buy must
+//     also pay its fee.
+//  3. If the order is certain to get a fill, it is sized again against the whole book, including
+//     hidden orders. So an order that does not trade reveals nothing about hidden orders.
+//  4. During matching, each fill is checked against the funds again (payable), because the book may
+//     have changed since the order was sized.
 
-// sizing is about the order with funds that is being entered.
+// sizing holds the state for the order with funds that the current command enters.
 type sizing struct {
+	// active is true if sizeByFunds must compute the order's quantity.
 	active bool
-	// most is the quantity that the client has named; 0: none.
+	// most is the upper bound of the quantity, in lots, or 0 if there is no bound. It is the
+	// client's quantity, which sizeByFunds may lower to what a seller has.
 	most int64
-	// order is the id that the order gets.
+	// order is the order id that the order gets if it is accepted.
 	order uint64
 }
 
-// sizeByFunds gives the command's order its quantity, or returns why the order is refused.
+// sizeByFunds sets the quantity of the command's order (steps 2 and 3). It returns the reject
+// reason if the order cannot be accepted.
 func (m *Market) sizeByFunds() Reason {
 	c := m.cmd
 	breached := func() Reason {
@@ -57,7 +64,7 @@ func (m *Market) sizeByFunds() Reason {
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	steps := commandSteps // every command has these, so the size does not depend on other work
+	steps := commandSteps // Every command earns these steps, so the size does not depend on other work.
 	if !m.rules.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
@@ -68,11 +75,12 @@ func (m *Market) sizeByFunds() Reason {
 	return NoReason
 }
 
-// tradesAtOnce reports whether the command's order with funds is certain to get a fill.
+// tradesAtOnce reports whether the command's order with funds is certain to get at least one fill.
 func (m *Market) tradesAtOnce() bool {
 	c := m.cmd
 	var o order
-	o.Kind, o.Open, o.FeeBound = c.kind(), 1, m.feeBoundOf(c.Session, c.Instrument)
+	o.Kind, o.Open = c.kind(), 1
+	o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
 	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
@@ -84,9 +92,9 @@ func (m *Market) tradesAtOnce() bool {
 	return r.has(price) && m.payable(&o, max(m.newPurse(0).left, 1), price, 1) == 1
 }
 
-// wholeSize returns how many lots the command's funds pay for among all orders of the book, in so
-// many steps. All-or-none orders are left out, as in match: they could make a sale bring more than
-// the funds.
+// wholeSize returns how many lots the command's funds pay for, counting displayed and hidden
+// orders. It looks at no more than steps orders or price levels. Like match, it skips all-or-none
+// orders, because a fill with such an order could take a sell beyond its funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
 	c, s := m.cmd, m.newPurse(most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
@@ -109,21 +117,27 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 	return s.size()
 }
 
-// purse counts the lots that funds pay for, from the best price on.
+// purse counts the lots that an order's funds pay for. The caller passes it the opposite side of
+// the book, best price first.
 type purse struct {
+	// left is the unspent money in ticks times lots, and lots is the quantity counted so far. price
+	// is the last price that was passed to take.
 	left, lots, price int64
-	// most is the quantity that the client has named (0: none), largest that of any order.
+	// most is the order's own bound on its quantity, or 0 if it has none. largest is the highest
+	// quantity that any order in the instrument may have.
 	most, largest int64
 }
 
-// newPurse returns the purse of the command's order.
+// newPurse returns a purse that holds the funds of the command's order.
 func (m *Market) newPurse(most int64) purse {
 	c := m.cmd
 	left := m.ref.units(c.Instrument).spendable(int64(c.Funds()), c.Side, m.feeBoundOf(c.Session, c.Instrument))
 	return purse{left: left, most: most, largest: m.ref.Instruments[c.Instrument].MaxQty}
 }
 
-// take counts a quantity at a price, and reports whether more is needed.
+// take spends funds on qty lots at a price, and reports whether the caller should continue with the
+// next orders. If the funds run out at this price, take only records the price, and size counts the
+// remaining lots.
 func (p *purse) take(price, qty int64) bool {
 	p.price = price
 	if p.left/price <= qty || p.most != 0 && p.lots >= p.most {
@@ -133,8 +147,8 @@ func (p *purse) take(price, qty int64) bool {
 	return true
 }
 
-// size returns the order's quantity. What the book lacks is counted at its worst price, so that the
-// order then ends as cancelled.
+// size returns the order's quantity. Funds that are left over are counted at the last price that
+// was seen. So if the book is too thin, the order has an unfilled remainder and ends as cancelled.
 func (p *purse) size() int64 {
 	lots := int64(1)
 	if p.price != 0 {

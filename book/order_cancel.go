@@ -5,14 +5,17 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// target accepts a Cancel, Replace or Reduce, and finds the open order that it means, by any id
-// that leads to it. If there is none, or the request is refused, it answers and returns 0. The
-// request's own id is remembered. The command may be another one afterwards (complete).
+// target does the first steps of a Cancel, Replace or Reduce. It consumes the sequence number, and
+// finds the open order that the request refers to, by any of the order's ids. It returns the
+// order's slot, and the position of the request's own client order id in the table of ids.
+//
+// If there is no such order, or the request is rejected, it sends the answer and returns slot 0. It
+// may replace m.cmd with a completed copy, so callers must read m.cmd again.
 func (m *Market) target() (slot uint32, request clientid.Place) {
 	if !m.accept() {
 		return 0, request
 	}
-	slot, over := m.named() // first: it may note an id of the request's family
+	slot, over := m.named() // This must come before Look, because it may store an id and so change what Look returns.
 	m.complete(slot, over)
 	c := m.cmd
 	request = m.ids.Look(c.Session, c.ClientID.raw())
@@ -24,9 +27,10 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	case request.State != clientid.NeverSeen:
 		reason = DuplicateClientID
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.noMoreIDs() != NoReason:
-		// a Cancel needs no id: an order can always be taken out
+		// A Cancel is exempt, so that an order can be cancelled even when the table of ids is full.
 		reason = m.noMoreIDs()
-	case slot != 0 && c.differs(&m.ref, o.Kind, o.ID), over != nil && c.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && c.differs(&m.ref, o.Kind, o.ID),
+		over != nil && c.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		reason = OrderDiffers
 	case over != nil:
 		reason = TooLateToCancel
@@ -38,7 +42,8 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	switch {
 	case reason == NoReason:
 		return slot, request
-	case reason == DuplicateClientID && c.Flags&PossResend != 0: // it may have been done before
+	// The request may already have been executed, so answer with the order's status.
+	case reason == DuplicateClientID && c.Flags&PossResend != 0:
 		m.tell(&c.ClientID)
 		return 0, clientid.Place{}
 	}
@@ -46,9 +51,12 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	return 0, clientid.Place{}
 }
 
-// unknown returns why nothing can be said of an id that leads to no order. Of orders that ended
-// before an older snapshot was taken it is only known that they were there. So it is of an order
-// that is named by its order id, and may have ended before those that the market searches.
+// unknown returns the reject reason for a request whose order was not found. The reason is
+// UnknownOrder, except in two cases in which the order has probably ended:
+//   - The client order id belongs to an order that ended before a snapshot in an old format was
+//     taken. Such a snapshot keeps only the id.
+//   - The request has an order id that was already assigned, and the search by order id does not
+//     reach all of the day's ended orders.
 func (m *Market) unknown(id *ClientID) Reason {
 	c := m.cmd
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules.findsByOrderID() &&
@@ -58,8 +66,9 @@ func (m *Market) unknown(id *ClientID) Reason {
 	return UnknownOrder
 }
 
-// refuseRequest answers a request that changes nothing, and remembers its id. It is about an open
-// order, or one that is over, or none.
+// refuseRequest sends a CancelRejected for the command, and stores the request's client order id if
+// possible. If the order is open, slot is not 0. If the order has ended, over is its outcome. If
+// neither is set, no order was found.
 func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *clientid.Outcome, why Reason) {
 	c := m.cmd
 	e := m.event(CancelRejected)
@@ -91,7 +100,8 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	m.send(e, c.Session)
 }
 
-// amendedFlag returns the flag of an order that was replaced or reduced, by the order's number.
+// amendedFlag returns Amended if an order was replaced or reduced, and otherwise 0. number is the
+// order's Number, which holds that fact in one bit.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended
@@ -99,25 +109,29 @@ func amendedFlag(number uint32) uint8 {
 	return 0
 }
 
+// cancel executes a Cancel command.
 func (m *Market) cancel() {
 	slot, request := m.target()
 	if slot == 0 {
 		return
 	}
 	m.remember(request, m.order(slot).Number)
-	if m.requestDetails() != 0 && m.detailsReason() == NoReason && !hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.said()) {
+	if m.requestDetails() != 0 && m.detailsReason() == NoReason &&
+		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.said()) {
 		m.redescribe(slot)
 	}
 	m.end(slot, UserRequest, &m.cmd.ClientID)
 }
 
-// mayRemember reports whether the command's id is new, and there is room for it.
+// mayRemember reports whether the command's client order id can be stored. The id must be new, must
+// not be empty or an OUCH UserRefNum, and the table of ids must have room for it.
 func (m *Market) mayRemember(p clientid.Place) bool {
 	return m.cmd.ClientID[0] > NumberedID && p.State == clientid.NeverSeen && m.noMoreIDs() == NoReason
 }
 
-// remember keeps the command's id, which names no order of its own, if it may. number is that of
-// the order that it leads to.
+// remember stores the client order id of a request, if mayRemember allows that, and reports whether
+// it did. number is the Number of the order that the request refers to, or 0 if there is no order.
+// Later requests can then find that order by this id.
 func (m *Market) remember(p clientid.Place, number uint32) (kept bool) {
 	kept = m.mayRemember(p)
 	if kept {
@@ -126,7 +140,8 @@ func (m *Market) remember(p clientid.Place, number uint32) (kept bool) {
 	return kept
 }
 
-// reduce takes quantity off, at or above what is open the whole order.
+// reduce executes a Reduce command, which lowers an order's quantity by the command's Qty. If Qty
+// is at least the open quantity, it cancels the order.
 func (m *Market) reduce() {
 	c := m.cmd
 	slot, request := m.target()
@@ -145,8 +160,9 @@ func (m *Market) reduce() {
 	}
 }
 
-// rename makes the request's id the order's, if it has one, and returns the one before, which still
-// leads to the order.
+// rename gives an order the client order id of the request, and marks the order as amended. It
+// returns the previous id, by which later requests can still find the order. If the request has no
+// id, the order keeps its id and the result is empty.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
 	if m.cmd.ClientID[0] != 0 {
@@ -168,8 +184,9 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	return before
 }
 
-// lower takes quantity off a resting order where it stands, because its owner asked. before is the
-// id that it had.
+// lower reduces an open order by off lots at its owner's request, and sends the report. The order
+// keeps its time priority. before is the order's previous client order id. A smaller all-or-none
+// order may become fillable, so all-or-none orders are then tried again.
 func (m *Market) lower(slot, off uint32, before ClientID) {
 	o := m.order(slot)
 	e := m.shrink(slot, off)

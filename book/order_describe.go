@@ -8,12 +8,21 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// Details returns the table of the orders' optional fields, for whoever writes their reports. It
-// stays the same as long as the market.
+// This file connects commands with the table of order details (order_details.go). Details are an
+// order's optional fields, and a details number identifies them in the table.
+//
+//  1. A Command has no room for the client's own fields, such as the account. So the gateway sends
+//     them first, in one or more Describe commands.
+//  2. describe stores those fields, and keeps their details number in the session.
+//  3. The next request has the condition Described. An Enter combines the fields with its own
+//     optional values (detailsOf), and a Replace merges them into the order's details (redescribe).
+
+// Details returns the table of the orders' optional fields, which the code that encodes reports
+// needs. The market keeps the same table for its whole life.
 func (m *Market) Details() *DetailsTable { return m.details }
 
-// detailsInUse returns the lowest number of details that a report may have which can still be sent,
-// or an order that can be asked about.
+// detailsInUse returns the lowest details number that is still needed. Details are needed as long
+// as a report that can be resent, or an ended order that a client can ask about, refers to them.
 func (m *Market) detailsInUse() uint32 {
 	lowest := m.opening.kept
 	if !m.rules.keepsDetailsInUse() {
@@ -31,28 +40,30 @@ func (m *Market) detailsInUse() uint32 {
 	return lowest
 }
 
-// The beginnings of the two Fields that mean something to the book.
+// These are the prefixes of the only two Fields that the market interprets.
 const (
-	// AccountField is that by which a MassCancel or a Status may select orders.
+	// AccountField begins the order's account. A MassCancel or a Status may select orders by it.
 	AccountField = "1="
-	// SideField marks a sale as short (5) or short exempt (6). See SaidSide.
+	// SideField marks a sell as a short sale (5) or as short exempt (6). See SaidSide.
 	SideField = "54="
 )
 
-// noDetails is a session's number when the table had no room for what it said: the order that
-// follows is refused.
+// noDetails is stored as a session's details number if its Describe commands did not fit into the
+// table. The order that follows them is rejected.
 const noDetails = ^uint32(0)
 
-// describe keeps the optional fields of the session's next order. Its commands come before that
-// order's, under the same connection; OneSide goes on with what the one before said.
+// describe executes a Describe command, which carries optional fields for the session's next
+// request. Describe commands come before that request, on the same connection. With the flag
+// OneSide, the command appends to the fields of the previous Describe.
 func (m *Market) describe() {
 	c, s := m.cmd, m.connection()
 	if s == nil {
 		return
 	}
-	t, goesOn := m.details, c.Flags&OneSide != 0
+	t := m.details
+	continues := c.Flags&OneSide != 0
 	key := append(t.key[:0], noDetailsKey[:]...)
-	if goesOn {
+	if continues {
 		key = append(key, t.fields(s.Details)...)
 	}
 	t.key = clientid.Append(key, c.ClientID.raw())
@@ -60,14 +71,16 @@ func (m *Market) describe() {
 		t.key = clientid.Append(t.key, c.OrigID.raw())
 	}
 	switch {
-	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && goesOn || len(t.key) > detailsFixed+MaxFields:
+	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && continues ||
+		len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails
-	case !t.has(s.Details, t.key): // most sessions say the same again
+	case !t.has(s.Details, t.key): // Most sessions repeat the same fields, which then need no lookup.
 		s.Details = t.numberOfKey(t.renewBelow())
 	}
 }
 
-// said returns the fields that the session has described with the command.
+// said returns the fields that Describe commands have sent for the current command. It returns nil
+// if the command does not have the condition Described.
 func (m *Market) said() []byte {
 	if m.cmd.Conditions&Described == 0 {
 		return nil
@@ -75,7 +88,8 @@ func (m *Market) said() []byte {
 	return m.details.fields(m.sessions.All[m.cmd.Session].Details)
 }
 
-// detailsReason returns the reject reason if the command's optional fields cannot be kept.
+// detailsReason returns the reject reason if the table has no room for the command's optional
+// fields.
 func (m *Market) detailsReason() Reason {
 	c := m.cmd
 	if !detailed(c) {
@@ -90,15 +104,17 @@ func (m *Market) detailsReason() Reason {
 	return NoReason
 }
 
-// detailed reports whether an Enter has anything that only details say.
+// detailed reports whether a command has optional fields, either its own or from Describe commands.
 func detailed(c *Command) bool { return c.Conditions&Described != 0 || hasOwnDetails(c) }
 
-// hasOwnDetails leaves out what Describe commands have said.
+// hasOwnDetails reports whether the command itself has optional fields. It ignores fields from
+// Describe commands.
 func hasOwnDetails(c *Command) bool {
 	return c.Expire|c.Trail|c.MinQty|c.Display != 0 || c.SelfTrade != 0 || c.HasAddedFields()
 }
 
-// detailsOf returns the number of an Enter's optional fields.
+// detailsOf returns the details number for the optional fields of an Enter, and adds them to the
+// table if they are new. It returns 0 if there are no optional fields.
 func (m *Market) detailsOf(c *Command) uint32 {
 	t := m.details
 	if !detailed(c) {
@@ -110,15 +126,15 @@ func (m *Market) detailsOf(c *Command) uint32 {
 	return t.number(&d, m.said())
 }
 
-// describeIncoming gives the event of a refused order its optional fields. To OUCH the
-// event has something else there.
+// describeIncoming sets the details number in the event of a rejected order, if the table has room.
+// OUCH events get no details, because they use that field for another value.
 func (m *Market) describeIncoming(e *Event) {
 	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
 	}
 }
 
-// ofOrder returns the details of an order, or none.
+// ofOrder returns the details of an open order. They are empty if the order has none.
 func (t *DetailsTable) ofOrder(orders *openOrders, slot uint32) (d Details) {
 	if orders.order(slot).Marks&levels.HasTerms != 0 {
 		d, _ = t.Get(orders.Terms(slot).Details)
@@ -126,8 +142,9 @@ func (t *DetailsTable) ofOrder(orders *openOrders, slot uint32) (d Details) {
 	return d
 }
 
-// redescribe brings an order's details up to date after a Replace: expire, trail and display are
-// those that the order has, and each field that is sent again takes the place of the old one.
+// redescribe updates an order's details after a Replace or a Cancel. Expire, Trail and Display get
+// the order's current values. Each field that was sent with the request replaces the old field of
+// the same name.
 func (m *Market) redescribe(slot uint32) {
 	said := m.said()
 	if m.order(slot).Marks&levels.HasTerms == 0 && len(said) == 0 {
@@ -137,7 +154,7 @@ func (m *Market) redescribe(slot uint32) {
 	same := Details{Expire: t.Expire, Trail: t.Trail, Display: int64(t.Display)}
 	m.details.key = same.appendTo(m.details.key[:0], said)
 	if m.details.has(t.Details, m.details.key) {
-		return // no field changes
+		return // No field changes.
 	}
 	d := m.details.ofOrder(&m.orders, slot)
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
@@ -148,7 +165,9 @@ func (m *Market) redescribe(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// requestDetails returns the number of the fields that a request was described with, 0: none.
+// requestDetails returns the details number of the fields that were sent with the current request.
+// It returns 0 if there are none, if they did not fit, or if the rules do not repeat them in
+// answers.
 func (m *Market) requestDetails() uint32 {
 	if m.cmd.Conditions&Described == 0 || !m.rules.echoesRequestDetails() {
 		return 0
@@ -159,14 +178,16 @@ func (m *Market) requestDetails() uint32 {
 	return 0
 }
 
-// describeAnswer gives an answer that is no report of an order the fields of its request.
+// describeAnswer attaches the request's optional fields to its answer. It is for answers that do
+// not carry an order's own details, such as a CancelRejected.
 func (m *Market) describeAnswer(e *Event) {
 	if number := m.requestDetails(); number != 0 {
 		e.SetDetails(number)
 	}
 }
 
-// fieldsOfOrder returns the Fields of an open order, as they lie in the table.
+// fieldsOfOrder returns the Fields of an open order without copying them. The caller must not
+// change the bytes.
 func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
 	if orders.order(slot).Marks&levels.HasTerms == 0 {
 		return nil
@@ -174,19 +195,20 @@ func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
 	return t.fields(orders.Terms(slot).Details)
 }
 
-// selectsAccount reports whether a request for many orders has an account in OrigID.
+// selectsAccount reports whether a mass cancel or a mass status request is limited to one account.
+// The account is then in OrigID.
 func (c *Command) selectsAccount(rules rulesVersion) bool {
 	return c.OrigID[0] != 0 && rules.selectsByAccount()
 }
 
-// hasAccount reports whether the AccountField among some fields has a value.
+// hasAccount reports whether fields contains an AccountField with the given account.
 func hasAccount(fields []byte, account *ClientID) bool {
 	var room [len(AccountField) + ClientIDLen + 1]byte
 	field := append(append(append(room[:0], AccountField...), clientid.Bytes(account.raw())...), FieldEnd)
 	return hasFields(fields, field)
 }
 
-// hasFields reports whether each of some fields is among all.
+// hasFields reports whether every field in some also occurs in all, with the same value.
 func hasFields(all, some []byte) bool {
 	for rest := all; len(some) > 0; {
 		if len(rest) == 0 {
@@ -201,11 +223,11 @@ func hasFields(all, some []byte) bool {
 	return true
 }
 
-// withoutField returns the fields without the first one that has a beginning.
-func withoutField(fields, beginning string) string {
+// withoutField returns fields without the first field that starts with the given prefix.
+func withoutField(fields, prefix string) string {
 	at := 0
 	for field := range strings.SplitAfterSeq(fields, string(rune(FieldEnd))) {
-		if strings.HasPrefix(field, beginning) {
+		if strings.HasPrefix(field, prefix) {
 			return fields[:at] + fields[at+len(field):]
 		}
 		at += len(field)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// describedFlow are the commands of an order with an owner's fields, and its cancel.
+// describedFlow returns the commands that enter an order with the given optional fields, and then
+// cancel it.
 func describedFlow(m *Market, session uint16, next uint64, id byte, fields string) []Command {
 	s := m.Session(session)
 	c := Command{Protocol: FIX, Session: session, Epoch: s.Epoch}
@@ -25,8 +26,8 @@ func describedFlow(m *Market, session uint16, next uint64, id byte, fields strin
 	return append(all, c)
 }
 
-// What an order was described with is its own only: the next one, and those of other sessions, have
-// nothing of it.
+// The fields from Describe commands belong to one order only. Neither the session's next order nor
+// an order of another session gets them.
 func TestDescribedOrders(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 1, 2)
 	for i, fields := range []string{fieldsOf("1=A"), "", fieldsOf("58=" + strings.Repeat("x", 300)), fieldsOf("1=A", "58=y")} {
@@ -46,7 +47,7 @@ func TestDescribedOrders(t *testing.T) {
 	}
 }
 
-// An owner's account comes with each of his orders, and costs no memory again.
+// A client sends the same account with each order. Repeated fields must not allocate memory.
 func TestDescribedAllocatesNothing(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 1, 2)
 	out := make([]Event, 0, 16)

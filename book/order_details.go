@@ -10,43 +10,53 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Details are an order's optional fields, for which its events have no place. An order names them
-// by a number, and so do its events (Event.Details): most orders have none, and many of one owner
-// have the same.
+// Events have a fixed size, so an order's optional fields (its details) are stored in a table:
+//
+//  1. Each distinct set of details is encoded once, and gets the next details number. Number 0
+//     means no details. An index finds the number of equal details (order_details_index.go).
+//  2. Orders and events carry only that number. Other goroutines call Get to encode reports.
+//  3. A new day removes old details (beginDay, takeOver, endDay). Today's and yesterday's details
+//     always stay readable.
+
+// Details are an order's optional fields, for which an Event has no room. An order and its events
+// refer to them by a details number (Event.Details). This saves memory, because most orders have no
+// details, and many orders of one owner have equal details.
 type Details struct {
-	// Expire is when a GoodTillDate order ends, ns since the Unix epoch.
+	// Expire is the expiry time of a GoodTillDate order, in ns since the Unix epoch.
 	Expire int64
-	// Trail in ticks; MinQty, as it was entered, and Display in lots.
+	// Trail is in ticks. MinQty and Display are in lots, and MinQty keeps the value that was
+	// entered.
 	Trail, MinQty, Display int64
 	SelfTrade              SelfTrade
-	// Fields are the owner's own, which do not change how the order trades: each is NAME=VALUE,
-	// ended by FieldEnd. They come back with the order's reports.
+	// Fields are the client's own fields, which do not affect how the order trades. Each has the
+	// form NAME=VALUE and ends with FieldEnd. The order's reports repeat them.
 	Fields string
-	// New fields go here (command_added_fields.go).
+	// Add new struct fields here, as command_added_fields.go describes.
 }
 
-// details returns an Enter's optional fields, but for the Fields.
+// details returns the optional fields that an Enter command itself carries. Fields stays empty.
 func (c *Command) details() Details {
 	return Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade}
 }
 
-// NoEnd as Expire: the order is good till it is cancelled, though it was entered with a date.
+// NoEnd is the value of Expire for a GoodTillDate order whose date is so late that the order never
+// expires.
 const NoEnd = math.MaxInt64
 
-// FieldEnd ends each of the Fields.
+// FieldEnd is the byte that ends each field in Details.Fields.
 const FieldEnd = 0x01
 
-// MaxFields is the longest Fields in bytes.
+// MaxFields is the maximum length of Details.Fields, in bytes.
 const MaxFields = 800
 
-// Described in a command's Conditions: the session's Describe commands before it belong to this
-// Enter or Replace.
+// Described is a bit in a command's Conditions. It says that the session's preceding Describe
+// commands carry optional fields for this command.
 const Described Conditions = 1 << 4
 
-// What a Replace says of the order besides price and quantity, as bits of Command.Say. What is said
-// and equal changes nothing; what is not said stays as it is.
+// These bits for Command.Say tell which terms a Replace states, besides price and quantity. A term
+// that is not stated, or is stated with its current value, does not change.
 const (
-	SaidTIF uint16 = 1 << iota // with Expire
+	SaidTIF uint16 = 1 << iota // covers both TIF and Expire
 	SaidConditions
 	SaidSelfTrade
 	SaidMinQty
@@ -55,30 +65,33 @@ const (
 	SaidSlide
 )
 
-// Amended in the Flags of a Told or CancelRejected, and of a Triggered or Reduced that nobody asked
-// for: the order was replaced or reduced at least once.
+// Amended is a bit in Event.Flags. It says that the order was replaced or reduced at least once. It
+// is set in a Told or a CancelRejected, and in a Triggered or Reduced that does not answer a
+// request.
 const Amended uint8 = 1 << 1
 
-// DetailsTable gives details by number. It is safe to use while the market goes on: whoever has an
-// event can read its details.
+// DetailsTable maps details numbers to Details. Any goroutine may call Get with the number from an
+// event, while the market continues to apply commands.
 type DetailsTable struct {
 	view atomic.Pointer[detailsView]
 
-	// The market's own. today is the first number of this day; limit how many a day has.
+	// Only the market's goroutine uses the remaining fields. next is the next unused details
+	// number, today is the first number of this day, and limit is how many numbers a day may use.
+	// key is a buffer for the encoded details that are being looked up.
 	index detailsIndex
 	next  uint32
 	today uint32
 	limit int
 	key   []byte
-	// renews: an order's details have a number of its day, so its reports can be read until the
-	// next day ends.
+	// renews is true if details from an earlier day get a new number when an order uses them again.
+	// The order's reports can then be read until the next day ends.
 	renews bool
 }
 
-// detailsView is where the encoded details lie: chunks never move, and a view is replaced when one
-// is added or dropped.
+// detailsView is the list of chunks that hold the encoded details. Readers use it without a lock.
+// Chunks never move, and the market publishes a new view when it adds or drops a chunk.
 type detailsView struct {
-	first  uint32 // the number of the first entry of chunks[0]; what is below is forgotten
+	first  uint32 // the lowest details number that is kept, which lies in chunks[0]
 	chunks []*detailsChunk
 }
 
@@ -92,8 +105,8 @@ func newDetailsTable(limit int) *DetailsTable {
 	return t
 }
 
-// Get returns the details of a number that an event has. false: there are none, or they are no
-// longer kept (endDay).
+// Get returns the details for a number from an event. It returns false if the number is 0, or if
+// the details are so old that the table has dropped them.
 func (t *DetailsTable) Get(number uint32) (Details, bool) {
 	b := t.view.Load().at(number)
 	if b == nil {
@@ -102,6 +115,7 @@ func (t *DetailsTable) Get(number uint32) (Details, bool) {
 	return decodeDetails(b), true
 }
 
+// at returns the encoded details for a number, or nil if the view does not have them.
 func (v *detailsView) at(number uint32) []byte {
 	if number == 0 || number < v.first || int(number/detailsChunkLen-v.first/detailsChunkLen) >= len(v.chunks) {
 		return nil
@@ -109,13 +123,14 @@ func (v *detailsView) at(number uint32) []byte {
 	return v.chunks[number/detailsChunkLen-v.first/detailsChunkLen][number%detailsChunkLen]
 }
 
-// detailsFixed is how long encoded details are without Fields.
+// detailsFixed is the length in bytes of encoded details without Fields.
 const detailsFixed = 4*8 + 1
 
-// noDetailsKey is how details are encoded that say nothing.
+// noDetailsKey is the encoding of empty details.
 var noDetailsKey [detailsFixed]byte
 
-// fields returns the Fields of a number as they lie in the table, nothing if it has none.
+// fields returns the Fields for a details number without copying them, or nil if the number is
+// unknown.
 func (t *DetailsTable) fields(number uint32) []byte {
 	if b := t.view.Load().at(number); b != nil {
 		return b[detailsFixed:fieldsEnd(b)]
@@ -123,7 +138,8 @@ func (t *DetailsTable) fields(number uint32) []byte {
 	return nil
 }
 
-// fieldsEnd returns where the Fields end in encoded details: at a NUL, if added fields follow.
+// fieldsEnd returns the offset at which the Fields end in encoded details. If added fields
+// (command_added_fields.go) follow, a NUL byte separates them from the Fields.
 func fieldsEnd(b []byte) int {
 	if detailsWords > fixedDetailsWords {
 		if n := bytes.IndexByte(b[detailsFixed:], 0); n >= 0 {
@@ -133,7 +149,8 @@ func fieldsEnd(b []byte) int {
 	return len(b)
 }
 
-// appendTo appends the encoded details, with more fields behind their own.
+// appendTo appends the encoding of d to dst. The fields in more are encoded as if they followed
+// d.Fields.
 func (d *Details) appendTo(dst, more []byte) []byte {
 	for _, w := range [...]int64{d.Expire, d.Trail, d.MinQty, d.Display} {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(w))
@@ -146,45 +163,51 @@ func (d *Details) appendTo(dst, more []byte) []byte {
 }
 
 func decodeDetails(b []byte) Details {
-	word, end := func(i int) int64 { return int64(binary.LittleEndian.Uint64(b[8*i:])) }, fieldsEnd(b)
+	word := func(i int) int64 { return int64(binary.LittleEndian.Uint64(b[8*i:])) }
+	end := fieldsEnd(b)
 	d := Details{Expire: word(0), Trail: word(1), MinQty: word(2), Display: word(3), SelfTrade: SelfTrade(b[32]),
 		Fields: textOf(b[detailsFixed:end])}
 	if end < len(b) {
-		_, _ = decodeAdded(b, end+1, d.added()) // appendTo wrote them, under rules that this program knows
+		// This cannot fail, because appendTo wrote the bytes under rules that this program knows.
+		_, _ = decodeAdded(b, end+1, d.added())
 	}
 	return d
 }
 
-// left returns how many other details may be added before the next day.
+// left returns how many new details can still be added today.
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
-// ofToday reports whether a number was given today. Equal details then get that number.
+// ofToday reports whether a details number was assigned today. If so, a lookup of equal details
+// returns the same number.
 func (t *DetailsTable) ofToday(number uint32) bool { return number >= t.today && number < t.next }
 
-// has reports whether encoded details would get a number, and saves the search for them.
+// has reports whether number was assigned today and belongs to the encoded details in key. It is a
+// fast check that saves a lookup in the index.
 func (t *DetailsTable) has(number uint32, key []byte) bool {
 	return t.ofToday(number) && bytes.Equal(t.view.Load().at(number), key)
 }
 
-// renewBelow returns the lowest number that is given again to equal details.
+// renewBelow returns the lowest details number that a lookup may return. Equal details with a lower
+// number are added again, under a new number.
 func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(t.renews)) }
 
-// number returns the number of details with more fields, which are added if nobody had them yet. 0:
-// there is nothing to say.
+// number returns the details number for d with the fields in more appended. It adds the details to
+// the table if they are new, and returns 0 if they are empty.
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
 	return t.numberOfKey(t.renewBelow())
 }
 
-// add puts encoded details under the next number. No event has that before add is done, so nobody
-// reads what is being written.
+// add stores encoded details under the next number, and returns that number. It needs no lock: no
+// event has the number before add returns, so no reader looks at the new entry.
 func (t *DetailsTable) add(b []byte) uint32 {
 	v, number := t.view.Load(), t.next
 	if len(v.chunks) == 0 {
 		v = &detailsView{first: number, chunks: []*detailsChunk{{}}}
 		t.view.Store(v)
 	} else if int(number/detailsChunkLen-v.first/detailsChunkLen) == len(v.chunks) {
-		v = &detailsView{first: v.first, chunks: append(v.chunks, &detailsChunk{})} // older views end before it
+		// This append is safe, because older views do not include the new element.
+		v = &detailsView{first: v.first, chunks: append(v.chunks, &detailsChunk{})}
 		t.view.Store(v)
 	}
 	v.chunks[len(v.chunks)-1][number%detailsChunkLen] = b
@@ -192,16 +215,17 @@ func (t *DetailsTable) add(b []byte) uint32 {
 	return number
 }
 
-// beginDay begins a day. It returns the first number that is kept: the details of the day that
-// ended stay readable, since its reports may be asked for again. Then takeOver gets the numbers
-// that are still in use, and endDay forgets the older details.
+// beginDay starts a new day, and returns the first details number of the day that ended. Details
+// from that number on stay readable, because clients may ask for that day's reports again. The
+// caller must then call takeOver for each number that is still in use, and finally endDay.
 func (t *DetailsTable) beginDay() (kept uint32) {
 	kept, t.today = t.today, t.next
 	t.index.beginDay()
 	return kept
 }
 
-// takeOver gives details that would be forgotten a number that is kept.
+// takeOver keeps the details of an order that stays open over a change of day. If *number is below
+// kept, the details could be dropped, so takeOver replaces it with a number that is kept.
 func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
 	if *number != 0 && *number < kept {
 		d, _ := t.Get(*number)
@@ -210,13 +234,15 @@ func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
 	}
 }
 
-// Bounds of the details that are kept from before yesterday.
+// These constants limit how many details from before yesterday are kept, and their total size.
 const (
 	maxOlderDetails      = 1 << 21
 	maxOlderDetailsBytes = 128 << 20
 )
 
-// endDay also keeps older details from the number inUse on: the newest, as far as there is room.
+// endDay completes a change of day by dropping old details. It keeps all details from the number
+// kept on. It also keeps older details down to the number inUse, newest first, as far as
+// maxOlderDetails and maxOlderDetailsBytes allow.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
 	t.index.endDay(kept)
@@ -231,7 +257,7 @@ func (t *DetailsTable) endDay(kept, inUse uint32) {
 	}
 }
 
-// code is the table's section of a snapshot.
+// code writes or reads the table's section of a snapshot.
 func (t *DetailsTable) code(c *state.Codec) {
 	first, next := t.next, t.next
 	if v := t.view.Load(); len(v.chunks) > 0 {
@@ -240,12 +266,12 @@ func (t *DetailsTable) code(c *state.Codec) {
 	c.Values(&first, &t.today, &next)
 	if first == 0 || first > next || t.today > next {
 		c.Fail("details %d to %d", first, next)
-	} else if c.Reading && first > 1 { // also if none is kept: the hash begins there
+	} else if c.Reading && first > 1 { // Set first even if the table is empty, because the hash starts there.
 		t.next = first
 		t.view.Store(&detailsView{first: first})
 	}
 	for number := first; number < next && c.Err == nil; number++ {
-		// The values may be any: refused orders have details too.
+		// Only the length is checked. Rejected orders have details too, so any values can occur.
 		if b := state.Sized[uint16](c, t.view.Load().at(number)); len(b) < detailsFixed {
 			c.Fail("details %d", number)
 		} else if c.Reading {
@@ -257,7 +283,7 @@ func (t *DetailsTable) code(c *state.Codec) {
 	}
 }
 
-// hash is over what is kept.
+// hash adds all details that the table keeps to the hash h.
 func (t *DetailsTable) hash(h uint64) uint64 {
 	v := t.view.Load()
 	for number := v.first; number < t.next; number++ {
@@ -266,7 +292,8 @@ func (t *DetailsTable) hash(h uint64) uint64 {
 	return state.HashWords(h, uint64(t.next), uint64(t.today))
 }
 
-// withFields returns the fields with those of more in place of the ones that have the same names.
+// withFields merges two lists of fields. A field in more replaces the field of the same name in
+// fields.
 func withFields(fields, more string) string {
 	if fields == "" || more == "" {
 		return fields + more

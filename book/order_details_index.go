@@ -5,26 +5,30 @@ import (
 	"hash/maphash"
 )
 
-// detailsIndex finds the number of equal details. No command pays for its size: each day has a map
-// of its own, so a change of day moves nothing, and a map grows by parts of at most 1,024 entries.
-// It is no part of the state.
+// detailsIndex finds the number of details that are already in the table. No command takes time in
+// proportion to the size of the index: each day has its own map, so a change of day moves no
+// entries, and a Go map grows in parts of at most 1,024 entries. The index is not in snapshots or
+// hashes.
 type detailsIndex struct {
-	// days has today first, and then yesterday. It has the day before too while the day changes.
+	// days[0] is today's map and days[1] is yesterday's. days[2] holds the day before yesterday,
+	// but only during a change of day.
 	days [3]detailsOfDay
-	// lowest is the lowest number that may be found. Older details are only read.
+	// lowest is the lowest number that a lookup may return. Older details can only be read by their
+	// number.
 	lowest uint32
 }
 
-// detailsOfDay has numbers by the hash of their details. Details whose hash is taken have the next
-// free one.
+// detailsOfDay maps the hash of encoded details to their number. If two details have the same hash,
+// the later ones use the next free key (linear probing).
 type detailsOfDay map[uint32]uint32
 
-// detailsSeed keeps a client from choosing details that share one hash.
+// detailsSeed is random, so that a client cannot choose many details with the same hash.
 var detailsSeed = maphash.MakeSeed()
 
 func hashOfDetails(key []byte) uint32 { return uint32(maphash.Bytes(detailsSeed, key)) }
 
-// find returns the number of encoded details, or 0, and the place that they have or would have.
+// find returns the number of the encoded details in key, or 0 if they are not in the map. place is
+// the map key under which they are stored, or should be stored.
 func (d detailsOfDay) find(v *detailsView, key []byte, hash uint32) (number, place uint32) {
 	for place = hash; ; place++ {
 		number = d[place]
@@ -43,11 +47,13 @@ func (d *detailsOfDay) put(place, number uint32) {
 
 func (x *detailsIndex) beginDay() { x.days = [3]detailsOfDay{nil, x.days[0], x.days[1]} }
 
-// endDay forgets the details before yesterday's first number.
+// endDay removes the details from before yesterday from the index. yesterday is the first details
+// number of that day.
 func (x *detailsIndex) endDay(yesterday uint32) { x.days[2], x.lowest = nil, yesterday }
 
-// numberOfKey is number for the encoded details in key, and not below lowest. It allocates only for
-// what is new.
+// numberOfKey returns the number of the encoded details in t.key, or 0 if they are empty. If the
+// table has no equal details with a number of at least lowest, it adds them. It allocates only in
+// that case.
 func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	if string(t.key) == string(noDetailsKey[:]) {
 		return 0
@@ -64,8 +70,8 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	return number
 }
 
-// reindex makes the index of a table that was read from a snapshot. Of equal details the later
-// ones count.
+// reindex builds the index of a table that was read from a snapshot. If equal details have several
+// numbers, a lookup finds the highest.
 func (t *DetailsTable) reindex() {
 	v := t.view.Load()
 	t.index = detailsIndex{}

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// An index that is built anew shows in the bytes that one command allocates: 4 MiB at 262,144
-// details. Here neither a step of 256 orders nor a change of day allocates more than a few parts
-// of a map, however many details there are.
+// Rebuilding the index would make one command allocate a lot: 4 MiB at 262,144 details. The test
+// checks that neither a batch of 256 orders nor a change of day allocates more than a few parts of
+// a map, however many details the table has.
 func TestNoCommandRebuildsTheIndexOfDetails(t *testing.T) {
 	const details, step, mostBytes = 300_000, 256, 256 << 10
 	table := newDetailsTable(2 * details)
@@ -30,7 +30,7 @@ func TestNoCommandRebuildsTheIndexOfDetails(t *testing.T) {
 	if n := allocated(func() { table.endDay(table.beginDay(), table.next) }); n > mostBytes {
 		t.Errorf("the change of day allocates %d bytes", n)
 	}
-	for i := 1; i <= details; i++ { // some of them share a hash
+	for i := 1; i <= details; i++ { // Among so many details, some have the same hash.
 		if n := table.number(&Details{Expire: int64(i)}, nil); n != uint32(i) {
 			t.Fatalf("details %d have the number %d", i, n)
 		}

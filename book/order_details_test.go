@@ -41,7 +41,7 @@ func TestDetailsAreKeptOnce(t *testing.T) {
 	}
 }
 
-// What was said two days ago is forgotten, unless an order that is still there has it.
+// The table drops details from two days ago, unless an open order still uses them.
 func TestDetailsOfOtherDays(t *testing.T) {
 	table := newDetailsTable(10_000)
 	say := func(day, i int) Details { return Details{Fields: fieldsOf(fmt.Sprintf("1=D%dN%d", day, i))} }
@@ -108,7 +108,8 @@ func TestDamagedDetails(t *testing.T) {
 	}
 }
 
-// Replicas compare the hashes of their whole states, also after one has restored a snapshot.
+// A table that is restored from a snapshot must have the same hash as the original, even after days
+// without new details. Replicas compare these hashes.
 func TestDetailsOfNoRecentDay(t *testing.T) {
 	table := newDetailsTable(100)
 	table.number(&Details{MinQty: 1}, nil)
@@ -121,7 +122,8 @@ func TestDetailsOfNoRecentDay(t *testing.T) {
 	}
 }
 
-// written is what a section's code writes, and read lets it read that.
+// written returns the bytes that a snapshot section's code function writes. read passes such bytes
+// back to a code function.
 func written(code func(*state.Codec)) []byte {
 	var c state.Codec
 	code(&c)

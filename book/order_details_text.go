@@ -2,6 +2,7 @@ package book
 
 import "unsafe"
 
-// textOf returns a part of encoded details as a string, without a copy: each report reads its
-// order's details. Invariant: the bytes of an entry of a DetailsTable are never written again.
+// textOf returns a part of encoded details as a string. It avoids a copy, because every report
+// reads its order's details. This is safe only because an entry of a DetailsTable never changes
+// after it is added.
 func textOf(encoded []byte) string { return unsafe.String(unsafe.SliceData(encoded), len(encoded)) }

@@ -2,14 +2,15 @@ package book
 
 import "math"
 
-// How many orders whose time has come end with a Tick, and with any other command: many at one time
-// end in pieces.
+// These constants limit how many expired orders one command ends: a Tick, or any other command. If
+// more orders expire at the same time, later commands end the rest.
 const (
 	expireByTick = pieceSteps / endSteps
 	expireByAny  = 4
 )
 
-// expire ends the orders whose time has come.
+// expire ends the orders whose expiry time has passed, earliest first, up to the command's limit.
+// It stops at an order that may still get a fill in an auction in progress.
 func (m *Market) expire() {
 	left := expireByAny
 	switch {
@@ -27,9 +28,9 @@ func (m *Market) expire() {
 	}
 }
 
-// NextDue returns when the clock next decides something: the end of the first order that expires,
-// ns since the Unix epoch; math.MaxInt64 if nothing is due ever. The leader proposes a Tick then,
-// so that the order ends in a market where nobody else sends a command.
+// NextDue returns the earliest expiry time of any open order, in ns since the Unix epoch. It
+// returns math.MaxInt64 if no order expires. The leader proposes a Tick at that time, so that the
+// order expires even if no other command arrives.
 func (m *Market) NextDue() int64 {
 	_, at := m.orders.NextDue()
 	return at

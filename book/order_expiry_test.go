@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestNextDue: the market names the next moment at which the clock decides something, and a Tick at
-// that moment decides it.
+// NextDue returns the earliest expiry time, and a Tick at that time ends the order.
 func TestNextDue(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 1, 1)
 	enter := func(id string, expire int64) {

@@ -7,14 +7,17 @@ import (
 
 // This file connects orders, trades and change records with the ledger's fees (ledger_fees.go).
 
-// InstrumentFees is the Record that replaces an instrument's fees. Open orders keep their bounds.
+// InstrumentFees is the Record that replaces an instrument's fee rates and their payee. An open
+// order never pays more than the highest rate that applied when it was entered.
 type InstrumentFees struct {
 	Name string `record:"name"`
 	FeeRates
-	// FeesTo is the participant that gets the fees and pays the rebates. It has funds from then on.
-	// Without it there are no fees, and the rates must be 0.
+	// FeesTo names the payee: the participant that receives the fees and pays the rebates. The
+	// payee becomes pre-funded. If FeesTo is empty, the instrument has no fees, and the rates must
+	// be 0.
 	FeesTo string `record:"fees_to"`
-	// MarketCurrency is as in a Transfer.
+	// MarketCurrency is the quote currency of instruments that name none. As in a Transfer, it is
+	// used only if no participant is pre-funded yet.
 	MarketCurrency string `record:"market_currency"`
 }
 
@@ -50,7 +53,7 @@ func (r InstrumentFees) apply(m *Market) Reason {
 	return NoReason
 }
 
-// ParticipantTerms is the Record that replaces a participant's AccountTerms. Open orders stay.
+// ParticipantTerms is the Record that replaces a participant's AccountTerms. Open orders stay open.
 type ParticipantTerms struct {
 	Name string `record:"name"`
 	AccountTerms
@@ -74,7 +77,7 @@ func (r ParticipantTerms) apply(m *Market) Reason {
 	return NoReason
 }
 
-// paysFeesTo reports whether the fees of an instrument go to a participant.
+// paysFeesTo reports whether the participant receives the fees of any instrument.
 func (ve *venue) paysFeesTo(participant uint16) bool {
 	for _, v := range ve.of {
 		if v.fees.payee == participant {
@@ -84,7 +87,8 @@ func (ve *venue) paysFeesTo(participant uint16) bool {
 	return false
 }
 
-// feeBoundOf returns the bound of an order that a session enters now.
+// feeBoundOf returns the fee bound for an order that the session enters now. The fee bound is the
+// highest rate that the order's fills can be charged.
 func (m *Market) feeBoundOf(session, instrument uint16) int32 {
 	if !m.ledger.charges {
 		return 0
@@ -92,8 +96,9 @@ func (m *Market) feeBoundOf(session, instrument uint16) int32 {
 	return m.accountOf(session).feeBound(&m.venue.of[instrument].fees)
 }
 
-// feeBoundAfter returns the bound of an order after a replacement. An order with a new price or a
-// higher quantity is checked like a new one, and so gets the rates in force.
+// feeBoundAfter returns an order's fee bound after a replacement. An order with a new price or a
+// higher quantity is checked like a new order, so it gets the current rates. Any other order keeps
+// its bound.
 func (m *Market) feeBoundAfter(o *order, price, total int64) int32 {
 	if price == o.Price && total <= int64(o.Qty) {
 		return o.FeeBound
@@ -101,8 +106,8 @@ func (m *Market) feeBoundAfter(o *order, price, total int64) int32 {
 	return m.feeBoundOf(o.Session, o.Instrument)
 }
 
-// chargeFees gives a new trade of two orders its fees. A correction keeps the rates in corrected,
-// which are the fees of the cancelled trade.
+// chargeFees computes the fees of a new trade between two orders, and stores them in t. If the
+// trade is a correction, corrected has the fees of the cancelled trade, and the same rates apply.
 func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *trades.Fees) {
 	switch s := &m.venue.of[t.Instrument].fees; {
 	case t.Code == Correction:
@@ -117,8 +122,9 @@ func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *t
 	}
 }
 
-// TradeFees are what the two sides of a trade were charged, in the units of Decimals.Fee, at which
-// rates, and the number of the participant that got them; 0: the trade had no fees.
+// TradeFees has the fees that the buyer and the seller of a trade were charged, and their rates.
+// The fees are in the units of Decimals.Fee. Payee is the number of the participant that received
+// the fees, or 0 if the trade had no fees.
 type TradeFees struct {
 	BuyFee   int64  `record:"buy_fee"`
 	SellFee  int64  `record:"sell_fee"`
@@ -131,20 +137,22 @@ func exportedFees(f *trades.Fees) TradeFees {
 	return TradeFees{f.Amounts[Buy], f.Amounts[Sell], f.Rates[Buy], f.Rates[Sell], uint16(f.Payee)}
 }
 
+// kept converts the fees to the form in which the market stores them with a trade.
 func (f *TradeFees) kept() trades.Fees {
 	return trades.Fees{Amounts: [2]int64{f.BuyFee, f.SellFee}, Rates: [2]int32{f.BuyRate, f.SellRate},
 		Payee: uint64(f.Payee)}
 }
 
-// possible reports whether a trade of the market can have had these fees.
+// possible reports whether a trade in this market could have had these fees. It is a plausibility
+// check for fees that come from outside the market's state.
 func (f *TradeFees) possible(m *Market) bool {
 	return *f == TradeFees{} || m.ledger.charges && f.Payee != 0 && int(f.Payee) <= m.NumParticipants() &&
 		FeeRates{f.BuyRate, f.SellRate}.valid() && max(f.BuyFee, f.SellFee) <= maxFee+1 &&
 		min(f.BuyFee, f.SellFee) >= -maxFee
 }
 
-// termsSection returns the section of the fee rates and of the rule for cover, which is also
-// hashed.
+// termsSection returns the snapshot section with the fee rates and the setting for required buying
+// power. The state hash includes this section.
 func (m *Market) termsSection() state.Section {
 	return state.Section{Name: "terms", Empty: !m.ledger.hasTerms(m.NumParticipants()), Code: func(c *state.Codec) {
 		m.ledger.codeTerms(c, m.NumParticipants())
@@ -162,8 +170,9 @@ func (m *Market) termsSection() state.Section {
 	}}
 }
 
-// feesSection returns the section of the fees of open orders, kept trades and blotters, whose own
-// sections are older than fees. Their hashes have the fees.
+// feesSection returns the snapshot section with the fees of open orders, kept trades and blotters.
+// The formats of their own sections have no room for fees. This section is not hashed, because the
+// hashes of those three parts already include the fees.
 func (m *Market) feesSection() state.Section {
 	return state.Section{Name: "fees", Empty: !m.ledger.charges, Large: true, Code: func(c *state.Codec) {
 		m.orders.CodeFeeBounds(c, MaxFeeRate)

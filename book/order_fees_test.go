@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// feesRecord reads a line with a record about fees or cover; nil: it is another line. Rates are in
-// millionths, and a participant's rate "-" is that of the instrument.
+// feesRecord parses a story line with a record about fees or required buying power. It returns nil
+// for any other line. Rates are in millionths, and "-" as a participant's rate means that the
+// instrument's rate applies.
 func (s *story) feesRecord(words []string) Record {
 	rate := func(word string) int32 {
 		n, err := strconv.ParseInt(word, 10, 32)
@@ -45,11 +46,11 @@ func (s *story) ledgerRows() (out string) {
 	return out
 }
 
-// roundedFee is the rule of units.fee in other arithmetic.
+// roundedFee computes the same fee as units.fee, but independently, with big.Rat.
 func roundedFee(value *big.Rat, rate int32, d Decimals) *big.Rat {
 	unit := decimal(d.Fee())
 	less := new(big.Rat).Quo(new(big.Rat).Mul(value, big.NewRat(-int64(rate), 1e6)), unit)
-	units := new(big.Int).Div(less.Num(), less.Denom()) // rounds down
+	units := new(big.Int).Div(less.Num(), less.Denom()) // Div rounds the negated fee down, which rounds the fee up.
 	return unit.Mul(unit, new(big.Rat).SetInt(units.Neg(units)))
 }
 
@@ -73,7 +74,7 @@ func TestFeesAreRoundedOnceInTheVenuesFavour(t *testing.T) {
 type auditor struct {
 	*venueFlow
 	balances map[string]Amount
-	charged  map[[2]uint64]int64 // by match number and side
+	charged  map[[2]uint64]int64 // the key is the match number and the side
 	kinds    map[LedgerKind]int
 	rebates  int
 }
@@ -119,7 +120,8 @@ func (a *auditor) follow(events []Event) {
 	}
 }
 
-// The flow also checks the invariants of funds after each command, and restores a twin.
+// The random flow also checks the invariants of funds after each command, and compares the market
+// with a copy that is restored from a snapshot.
 func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 	kinds, rebates := map[LedgerKind]int{}, 0
 	for seed := range uint64(8) {

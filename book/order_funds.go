@@ -7,29 +7,32 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file connects orders and change records with the ledger's funds (ledger_funds.go).
+// This file connects orders and change records with the ledger's funds. ledger_funds.go describes
+// the flow. In names, "cover" means buying power, and a participant that "has funds" is pre-funded.
 
 func (m *Market) accountOf(session uint16) *account {
 	return &m.ledger.accounts[m.sessions.All[session].Participant]
 }
 
-// HasFunds reports whether a participant's orders need cover.
+// HasFunds reports whether a participant is pre-funded, so that its orders need buying power.
 func (m *Market) HasFunds(participant uint16) bool { return m.ledger.accounts[participant].funded }
 
-// Balances lists a participant's balances that are not 0, by currency.
+// Balances returns a participant's balances that are not 0, sorted by currency.
 func (m *Market) Balances(participant uint16) []Balance {
 	return m.ledger.accounts[participant].listBalances()
 }
 
-// Supplies lists the currencies whose Deposited or Unfunded is not 0, by name.
+// Supplies returns the totals of each currency whose Deposited or Unfunded is not 0, sorted by
+// currency.
 func (m *Market) Supplies() []Supply { return m.ledger.listSupplies() }
 
-// MarketCurrency returns the currency of instruments that name none, as the first deposit gave it;
-// empty: no participant has funds.
+// MarketCurrency returns the quote currency of instruments that name none. It is set when the first
+// participant becomes pre-funded, and is empty while no participant is pre-funded.
 func (m *Market) MarketCurrency() string { return m.ledger.marketCurrency }
 
-// product returns an instrument's units and currencies. Call it only while a participant has funds:
-// then the currencies that it keeps cannot change (changesCurrencies, endFunds).
+// product returns an instrument's units and currencies, and caches the currencies. Call it only
+// while some participant is pre-funded. During that time the currencies cannot change
+// (changesCurrencies), and endFunds clears the cache afterwards.
 func (m *Market) product(instrument uint16) product {
 	names := &m.venue.of[instrument].paidWith
 	if names[Buy] == "" {
@@ -38,8 +41,8 @@ func (m *Market) product(instrument uint16) product {
 	return product{m.ref.units(instrument), *names}
 }
 
-// fundsReason returns the reject reason if an order, or an order with new terms, is worth too
-// little or has no cover.
+// fundsReason returns the reject reason if a new or replaced order is below the instrument's
+// minimum value, or if its owner lacks the buying power for it.
 func (m *Market) fundsReason(p *proposal) Reason {
 	w, side := m.accountOf(p.Session), Side(p.Side)
 	if m.ledger.checksAll {
@@ -62,7 +65,7 @@ func (m *Market) fundsReason(p *proposal) Reason {
 	case side == Sell || price != 0:
 		need = product.cover(p.Kind, price, p.open, m.feeBoundOf(p.Session, p.Instrument))
 	case m.venue.collects(p.Instrument, TimeInForce(p.TIF)):
-		return FundsNeedLimit // the auction's price has no bound
+		return FundsNeedLimit // The auction price has no upper bound, so the cost is unknown.
 	default:
 		var entering order
 		entering.Kind, entering.Open = p.Kind, uint32(p.open)
@@ -74,8 +77,9 @@ func (m *Market) fundsReason(p *proposal) Reason {
 	return NoReason
 }
 
-// costNow returns the ticks times lots of a buy if it came in now. From IsolationBehaviour on only
-// displayed orders count, so that a refusal tells nothing of the others.
+// costNow returns what a buy without a limit price would cost if it traded now, in ticks times
+// lots. From cluster version 14 on, only displayed orders count, so that a reject reveals nothing
+// about hidden orders.
 func (m *Market) costNow(o *order) int64 {
 	if m.rules.hidesOrders() {
 		return m.shownCost(o)
@@ -83,13 +87,16 @@ func (m *Market) costNow(o *order) int64 {
 	return m.dryRun(o, o.Open).notional
 }
 
-// payable returns how many of qty lots an order without a limit can trade at a price: within its
-// own funds (0: it has none), and within its owner's balance.
+// payable returns how many of qty lots an order without a limit price can trade at a price. The
+// fill must stay within the order's own funds, and a pre-funded buyer must be able to pay for it.
+// funds is in ticks times lots, or 0 if the order has no funds.
 func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	if funds != 0 && m.rules.capsFillsByFunds() {
 		lots := max(funds-o.Notional, 0) / price
 		if o.side() == Sell && o.cum() == 0 {
-			lots = max(lots, 1) // or a seller could find a hidden bid above its funds without a trade
+			// A sell always trades its first lot. Otherwise the seller could detect a hidden bid
+			// above its funds without trading.
+			lots = max(lots, 1)
 		}
 		qty = uint32(min(int64(qty), lots))
 	}
@@ -102,8 +109,10 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, price*int64(lots+1), 1) }))
 }
 
-// stopUnpaid stops an order that cannot pay for one lot of a resting order. It returns the reason
-// if the order ends. An order without a fill ends as it would without the hidden orders.
+// stopUnpaid handles an incoming order that cannot pay for a fill with the resting order in slot
+// met. It returns the reason for ending the incoming order, normally InsufficientFunds. If the
+// resting order is not displayed and the incoming order has no fill yet, the result must not reveal
+// the resting order. It is then the same as if only the displayed orders existed.
 func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	if o := m.order(slot); m.orders.conceals(m.rules, met) && o.cum() == 0 {
 		if shown := m.bestKnown(o.Instrument, 1-o.side()); shown == 0 || !r.has(shown) {
@@ -113,13 +122,16 @@ func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	return InsufficientFunds
 }
 
-// buysWithoutCover reports whether an incoming order is a buy with funds that no limit bounds.
+// buysWithoutCover reports whether an order is a pre-funded participant's buy without a limit
+// price. Such an order has no hold while it matches, so each fill must be checked against the
+// balance.
 func (m *Market) buysWithoutCover(o *order) bool {
 	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
 }
 
-// canPay reports whether such an order's owner can pay for a sum of ticks times lots, with the fees
-// of so many fills. Each fill rounds its fee up.
+// canPay reports whether the owner of a buy has enough available balance for sum, in ticks times
+// lots, plus the fees. fills is the number of fills. It matters because each fill rounds its fee
+// up.
 func (m *Market) canPay(o *order, sum int64, fills int) bool {
 	p := m.product(o.Instrument)
 	need := p.cost(uint64(sum), o.FeeBound)
@@ -129,14 +141,16 @@ func (m *Market) canPay(o *order, sum int64, fills int) bool {
 	return m.accountOf(o.Session).covers(p.paidWith[Buy], need)
 }
 
-// canPayAtOnce is canPay for the goal of a dry run. It remembers the purchase for the rebates.
+// canPayAtOnce reports whether a buyer can pay for the quantity that its order must trade at once,
+// at the prices of the dry run t. It also records that cost in the ledger, so that rebates cannot
+// use up the money (see purchase).
 func (m *Market) canPayAtOnce(t *trial) bool {
 	m.ledger.atOnce = purchase{m.counters.index, t.o.ID, t.o.Notional + t.goalNotional}
 	return m.canPay(t.o, t.goalNotional, t.met)
 }
 
-// Booked reports whether a transfer of an id was booked. Of the transfers before TurnsBehaviour
-// it knows only the last KeptTransfers.
+// Booked reports whether a transfer with this id was booked. Of the transfers from before cluster
+// version 15, the market remembers only the last KeptTransfers.
 func (m *Market) Booked(id string) bool { return m.ledger.isBooked(id) }
 
 func (r Transfer) check(m *Market) Preview {
@@ -155,8 +169,8 @@ func (r Transfer) apply(m *Market) Reason {
 	return NoReason
 }
 
-// FundsEnd is the Record after which a participant trades without funds again. All its balances
-// must be 0. For a participant without funds it changes nothing.
+// FundsEnd is the Record that ends a participant's pre-funded state. All balances of the
+// participant must be 0. The record changes nothing if the participant is not pre-funded.
 type FundsEnd struct {
 	Participant string `record:"participant"`
 }
@@ -178,7 +192,9 @@ func (r FundsEnd) apply(m *Market) Reason {
 	return NoReason
 }
 
-// endFunds ends the funds of a participant whose balances are 0. It has no open order then.
+// endFunds ends the pre-funded state of a participant. Its balances must be 0, which implies that
+// no order has a hold. If no pre-funded participant is left, endFunds clears the instruments'
+// cached currencies.
 func (m *Market) endFunds(participant uint16) {
 	if m.ledger.endFunds(participant) {
 		for _, v := range m.venue.of {

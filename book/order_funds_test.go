@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// fundsRecord reads a line with a record about funds; nil: it is another line.
+// fundsRecord parses a story line with a record about funds. It returns nil for any other line.
 func (s *story) fundsRecord(words []string) Record {
 	switch {
 	case words[0] == "end-funds" && len(words) == 2:
@@ -41,7 +41,7 @@ func exactly(a Amount) *big.Rat {
 	return r
 }
 
-// decimal is a product of numbers, with so many decimals.
+// decimal returns the product of the factors times 10^-decimals.
 func decimal(decimals int, factors ...int64) *big.Rat {
 	r, _ := new(big.Rat).SetString(fmt.Sprint("1e", -decimals))
 	for _, f := range factors {
@@ -50,10 +50,10 @@ func decimal(decimals int, factors ...int64) *big.Rat {
 	return r
 }
 
-// checkFunds checks the invariants of ledger_funds.go, and counts the holds again in other
-// arithmetic.
+// checkFunds checks the invariants of ledger_funds.go. It also recomputes all holds from the open
+// orders, independently, with big.Rat.
 func (m *Market) checkFunds() error {
-	left := map[string]*big.Rat{} // must come to 0
+	left := map[string]*big.Rat{} // Each sum must be 0 at the end.
 	add := func(key string, r *big.Rat) { left[key] = r.Add(r, cmp.Or(left[key], new(big.Rat))) }
 	for _, s := range m.Supplies() {
 		add(s.Currency, exactly(s.Unfunded.Sub(s.Deposited)))
@@ -76,8 +76,8 @@ func (m *Market) checkFunds() error {
 		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.present(slot).stop)
 		lots := int64(o.Open)
 		if o.Price == 0 && o.side() == Buy && m.orders.queued(o) && !m.matching.untriggered(&m.orders, slot) {
-			continue // it holds nothing, and pays for each fill or ends
-		} else if o.typ() == Budget { // its price is that of all its lots
+			continue // A queued market buy has no hold, because each of its fills is checked.
+		} else if o.typ() == Budget { // The Price of a budget order is the amount for all its lots.
 			lots = 1
 		}
 		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {
@@ -101,7 +101,8 @@ func (m *Market) checkFunds() error {
 	return nil
 }
 
-// randomTransfer is a story's line about funds that suffice for a few of randomOrder's orders.
+// randomTransfer returns a random story line: a deposit, a withdrawal or an end-funds. The amounts
+// are enough for a few of the orders that randomOrder makes.
 func randomTransfer(r *rand.Rand, id int) string {
 	if r.IntN(30) == 0 {
 		return "end-funds " + oneOf(r, "FIRM", "OTHER")
@@ -138,7 +139,7 @@ func TestAmountsAreExact(t *testing.T) {
 		}
 	}
 	sum, want := amountOf(1<<64-1, 0), decimal(0, 1<<32-1, 1<<32+1)
-	for range 64 { // as many trades as there are match numbers
+	for range 64 { // Doubling 64 times gives the sum of 2^64 trades, one for each match number.
 		sum, want = sum.Add(sum), want.Add(want, want)
 	}
 	if exactly(sum).Cmp(want) != 0 || sum.IsNegative() {

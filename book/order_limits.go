@@ -10,27 +10,43 @@ import (
 	"exchange/internal/planted"
 )
 
-// MoneyDecimals is the unit of all values in limits: 1/10,000 of the currency, whatever the
-// Decimals of the instrument.
+// This file has the risk limits of instruments and participants. A new or replaced order is checked
+// in this sequence, and the first limit that it exceeds is the reject reason:
+//
+//  1. The participant's order rate (countRate).
+//  2. The instrument's collar, maximum quantity and maximum value (limitReason).
+//  3. The minimum value and the buying power (order_funds.go).
+//  4. The participant's open orders, open value, day's value and position (accountReason).
+//
+// Step 4 needs the totals of each participant's open orders, which expose keeps up to date. A
+// ladder is one of an instrument's lists of open orders, such as the bids or the sell stops. An
+// order counts towards the totals while it is in a ladder.
+
+// MoneyDecimals is the number of decimals of all money values in limits. So their unit is 1/10,000
+// of the currency, regardless of the instrument's Decimals.
 const MoneyDecimals = risk.MoneyDecimals
 
-// InstrumentLimits are an instrument's limits and corridors. A field that is 0 is not set. Widths
-// are in basis points (100 are 1 %), up to 10,000, and times are at most a day.
+// InstrumentLimits has an instrument's risk limits and price bands, which the field names call
+// corridors. A field that is 0 is not set. The widths of the collar and the bands are in basis
+// points (100 is 1 %), up to 10,000. Durations are at most one day.
 type InstrumentLimits struct {
-	// MaxQty is the largest order in the units of Decimals, and MaxValue in those of MoneyDecimals.
+	// MaxQty is the largest quantity of an order, in the units of Decimals. MaxValue is the largest
+	// value of an order, in the units of MoneyDecimals.
 	MaxQty   int64 `record:"max_qty"`
 	MaxValue int64 `record:"max_value"`
-	// The collar lies around the reference price. Its width is the larger of the two.
+	// Collar and CollarTicks give the width of the collar around the reference price, in basis
+	// points and in ticks. The wider of the two applies.
 	Collar      int64 `record:"collar"`
 	CollarTicks int64 `record:"collar_ticks"`
-	// The dynamic and the wide corridor lie around the reference price. The static one lies around
-	// the day's last auction price, or else the previous close.
+	// The dynamic and the wide price band are centred on the reference price. The static band is
+	// centred on the day's last auction price, or else on the previous close.
 	DynamicCorridor int64 `record:"dynamic_corridor"`
 	StaticCorridor  int64 `record:"static_corridor"`
 	WideCorridor    int64 `record:"wide_corridor"`
-	// CallSeconds is the length of a volatility call and of the call after a halt; 0:
-	// DefaultCallSeconds. ExtensionSeconds is that of an extension; 0: the same. A call ends up to
-	// RandomEndSeconds later, unless an operator ends it.
+	// CallSeconds is the length of a volatility call phase, and of the call phase after a halt. If
+	// it is 0, DefaultCallSeconds applies. ExtensionSeconds is the length of an extension, or 0 for
+	// the same length as the call phase. The end of a call phase is delayed by a random time of up
+	// to RandomEndSeconds, unless an operator ends it.
 	CallSeconds      int64 `record:"call_seconds"`
 	ExtensionSeconds int64 `record:"extension_seconds"`
 	RandomEndSeconds int64 `record:"random_end_seconds"`
@@ -42,13 +58,14 @@ func (l *InstrumentLimits) valid() bool {
 		max(l.CallSeconds, l.ExtensionSeconds, l.RandomEndSeconds) <= secondsOfDay
 }
 
-// hasNegative reports whether a field of a struct of int64s is below 0.
+// hasNegative reports whether any field of a struct is negative. All fields must be int64.
 func hasNegative[T any](limits *T) bool {
 	return slices.ContainsFunc(state.Words(limits), func(w uint64) bool { return int64(w) < 0 })
 }
 
 // InstrumentRules is the Record that replaces an instrument's calendar and all its limits. Open
-// orders stay. Without a Calendar the instrument stays in its phase until an operator sets another.
+// orders stay open. If Calendar is empty, the instrument stays in its phase until an operator sets
+// another phase.
 type InstrumentRules struct {
 	Name     string `record:"name"`
 	Calendar string `record:"calendar"`
@@ -76,7 +93,8 @@ func (r InstrumentRules) apply(m *Market) Reason {
 	} else if v.InstrumentLimits == r.InstrumentLimits {
 		return NoReason
 	}
-	v.calendar, v.InstrumentLimits, v.limited = r.Calendar, r.InstrumentLimits, r.InstrumentLimits != InstrumentLimits{}
+	v.calendar, v.InstrumentLimits = r.Calendar, r.InstrumentLimits
+	v.limited = r.InstrumentLimits != InstrumentLimits{}
 	if v.static == 0 && m.ref.Entries[number].ReferencePrice == 0 {
 		v.static = m.ref.LastPrice(number)
 	}
@@ -90,7 +108,7 @@ func (m *Market) InstrumentRules(instrument uint16) InstrumentRules {
 	return InstrumentRules{m.ref.Entries[instrument].Name, v.calendar, v.InstrumentLimits}
 }
 
-// ParticipantRules is the Record that replaces all limits of a participant. Open orders stay.
+// ParticipantRules is the Record that replaces all limits of a participant. Open orders stay open.
 type ParticipantRules struct {
 	Name string `record:"name"`
 	ParticipantLimits
@@ -114,7 +132,8 @@ func (r ParticipantRules) apply(m *Market) Reason {
 	return NoReason
 }
 
-// renewAccount clears the account of a number that goes to another participant.
+// renewAccount clears a participant's funds, limits, ledger rows and positions, before its number
+// is reused for another participant.
 func (m *Market) renewAccount(participant uint16) {
 	m.endFunds(participant)
 	m.ledger.rows.forget(participant)
@@ -126,29 +145,32 @@ func (m *Market) renewAccount(participant uint16) {
 	}
 }
 
-// Exposure is a participant's limits, and what it has used of them.
+// Exposure has a participant's limits, and the current values that count against them.
 type Exposure struct {
 	ParticipantLimits
 	OpenOrders, OpenValue, DayValue int64
 }
 
-// Exposure returns that of a participant.
+// Exposure returns a participant's limits and how much of them it has used.
 func (m *Market) Exposure(participant uint16) Exposure {
 	a := &m.ledger.accounts[participant]
 	return Exposure{a.ParticipantLimits, a.orders, a.open.Plus(0), a.traded.Plus(0)}
 }
 
-// Position is a participant's buys less its sells of the day as Net, and the quantity of its Open
-// orders by Side. Both are in the units of the instrument's Decimals.
+// Position is a participant's position in one instrument. Net is the quantity bought today minus
+// the quantity sold today. Open is the quantity of the open orders, indexed by Side. Both are in
+// the units of the instrument's Decimals.
 type Position risk.Position
 
-// Position returns that of a participant in an instrument.
+// Position returns a participant's position in an instrument.
 func (m *Market) Position(participant, instrument uint16) Position {
 	return Position(m.venue.of[instrument].positions.Get(participant).Position)
 }
 
-// openValue returns the value of an order in a ladder: at its limit, or else its stop price, or
-// else the valuation.
+// openValue returns the value of an open order's unfilled quantity, in the units of MoneyDecimals.
+// It uses the limit price, or else the stop price. A market order that waits for an auction uses
+// the instrument's valuation price. If keepValuation has stored a higher price, that price applies.
+// The order must be in a ladder.
 func (m *Market) openValue(o *order) int64 {
 	l := &m.ref.Instruments[o.Instrument]
 	price := o.Price * l.Tick
@@ -160,18 +182,21 @@ func (m *Market) openValue(o *order) int64 {
 	case m.orders.Level(o.Level).Ladder >= levels.AtMarket && !m.orders.queued(o):
 		price = m.venue.of[o.Instrument].valuation
 	default:
-		price = min(max(m.matching.heldAt(&m.orders, o), 0), l.MaxPrice) * l.Tick // a trail may lead out of the range
+		// A trailing stop may have moved outside the valid prices, so clamp the price.
+		price = min(max(m.matching.heldAt(&m.orders, o), 0), l.MaxPrice) * l.Tick
 	}
 	return m.ref.decimals(o.Instrument).money(max(price, m.orders.valued(o)) * int64(o.Open) * l.Lot)
 }
 
-// expose counts an order that has come into a ladder (sign 1), or is about to leave it (sign -1).
-// Each change of an open order's price or quantity lies between two such calls.
+// expose adds an order to the totals of open orders (sign 1), or removes it (sign -1). The totals
+// are its participant's open value, position and hold, and the instrument's counts of special
+// orders. Call expose after the order enters a ladder, and before it leaves. To change an open
+// order's price or quantity, remove the order from the totals first, and add it again afterwards.
 func (m *Market) expose(o *order, sign int64) {
 	l := &m.ref.Instruments[o.Instrument]
 	open := int64(o.Open) * l.Lot
 	value := o.Price * l.Tick * open
-	// For other orders openValue gives the same.
+	// The line above is a fast path for a plain limit order. openValue would return the same value.
 	if o.typ() != Limit || m.orders.valued(o) != 0 || m.ref.decimals(o.Instrument) != 0 {
 		value = m.openValue(o)
 	}
@@ -201,7 +226,8 @@ func (m *Market) expose(o *order, sign int64) {
 	}
 }
 
-// lowerOpen is levels.Store.Lower, with the order's exposure.
+// lowerOpen takes off lots from an order's open quantity, like levels.Store.Lower, and keeps the
+// totals of expose up to date. It returns by how much the displayed quantity fell.
 func (m *Market) lowerOpen(slot, off uint32, fill bool) (seen uint32) {
 	m.expose(m.order(slot), -1)
 	seen = m.orders.Lower(slot, off, fill, m.counters.index)
@@ -209,26 +235,29 @@ func (m *Market) lowerOpen(slot, off uint32, fill bool) (seen uint32) {
 	return seen
 }
 
-// likelyPrice returns the price in ticks at which a market order is valued: the reference price, or
-// else the best known price of the other side; 0: there is neither.
+// likelyPrice returns the price at which a market order is valued, in ticks. That is the reference
+// price, or else the best displayed price on the opposite side. It returns 0 if neither exists.
 func (m *Market) likelyPrice(instrument uint16, side Side) int64 {
 	return cmp.Or(m.ref.referencePrice(instrument), m.bestKnown(instrument, 1-side))
 }
 
-// proposal is an order as it would be after the command, in ticks and lots.
+// proposal describes an order as it would be if the command were accepted. Prices are in ticks, and
+// quantities in lots.
 type proposal struct {
 	levels.Kind
 	price, stop, total, open int64
-	// replaces is the slot of the order that is replaced; 0: the order is new.
+	// replaces is the slot of the order that is being replaced, or 0 for a new order.
 	replaces uint32
 }
 
-// ownPrice returns the order's limit, or else its stop price; 0: it has neither.
+// ownPrice returns the order's limit price, or else its stop price. It returns 0 if the order has
+// neither.
 func (p *proposal) ownPrice(ref *catalog) int64 {
 	return cmp.Or(p.price, min(max(p.stop, 0), ref.Instruments[p.Instrument].MaxPrice))
 }
 
-// values returns the value of the order's total and of its open quantity, in ticks times lots.
+// values returns the value of the order's total quantity and the value of its open quantity, both
+// in ticks times lots.
 func (p *proposal) values(m *Market) (whole, open int64) {
 	price, side := p.ownPrice(&m.ref), Side(p.Side)
 	if price == 0 {
@@ -250,23 +279,28 @@ func (p *proposal) values(m *Market) (whole, open int64) {
 	return max(price*p.total, m.order(p.replaces).Notional+price*p.open), price * p.open
 }
 
-// hasLimits reports whether limits or funds apply to a session's orders in an instrument.
+// hasLimits reports whether a session's orders in an instrument may need any check of limits,
+// minimum value or buying power.
 func (m *Market) hasLimits(session, instrument uint16) bool {
 	a := m.accountOf(session)
 	return m.venue.of[instrument].limited || a.limited() || a.funded || m.ledger.checksAll
 }
 
-// changeReason returns the first limit that an order would breach with new terms. A replacement
-// that only lowers the quantity passes all limits.
+// changeReason returns the reject reason if the order in slot would exceed a limit with a new
+// price, stop price and total quantity. A replacement that keeps both prices and does not raise the
+// quantity always passes.
 func (m *Market) changeReason(slot uint32, price, stop, total int64) Reason {
 	o := m.order(slot)
-	if !m.hasLimits(o.Session, o.Instrument) || price == o.Price && total <= int64(o.Qty) && stop == m.orders.present(slot).stop {
+	if !m.hasLimits(o.Session, o.Instrument) ||
+		price == o.Price && total <= int64(o.Qty) && stop == m.orders.present(slot).stop {
 		return NoReason
 	}
 	return m.limitReason(&proposal{o.Kind, price, stop, total, total - int64(o.cum()), slot})
 }
 
-// changeRateReason counts a replacement against the rate, unless it only lowers the quantity.
+// changeRateReason counts a replacement against the participant's order rate, and returns the
+// reject reason if the rate is exceeded. A replacement that only lowers the quantity is not
+// counted.
 func (m *Market) changeRateReason(o *order, total int64, sameTerms bool) Reason {
 	if !m.hasRate(o.Session) || sameTerms && total < int64(o.Qty) {
 		return NoReason
@@ -274,8 +308,9 @@ func (m *Market) changeRateReason(o *order, total int64, sameTerms bool) Reason 
 	return m.countRate(o.Session)
 }
 
-// countRate counts the command against its participant's rate. A request that has waited for its
-// turn was counted when it came.
+// countRate counts the command against its participant's order rate, and returns the reject reason
+// if the rate is exceeded. A request that has waited in a busy instrument was counted when it
+// arrived, so that earlier result is used.
 func (m *Market) countRate(session uint16) Reason {
 	switch a, r := m.accountOf(session), m.turn.request; {
 	case r == nil:
@@ -286,7 +321,9 @@ func (m *Market) countRate(session uint16) Reason {
 	return NoReason
 }
 
-// limitReason returns the first limit that an order would breach.
+// limitReason returns the reject reason for the first limit that an order would exceed, or
+// NoReason. It checks the instrument's limits, then the buying power, and then the participant's
+// limits.
 func (m *Market) limitReason(p *proposal) Reason {
 	v, l, side := m.venue.of[p.Instrument], &m.ref.Instruments[p.Instrument], Side(p.Side)
 	whole, open := p.values(m)
@@ -307,30 +344,33 @@ func (m *Market) limitReason(p *proposal) Reason {
 	return m.accountReason(p, m.ref.decimals(p.Instrument).money(open*l.Tick*l.Lot))
 }
 
-// accountReason returns the first limit of its participant that an order of a value would breach.
+// accountReason returns the reject reason if an order would exceed a limit of its participant.
+// value is the value of the order's open quantity, in the units of MoneyDecimals.
 func (m *Market) accountReason(p *proposal, value int64) Reason {
 	participant := m.sessions.All[p.Session].Participant
 	a := &m.ledger.accounts[participant]
 	if !a.limited() {
 		return NoReason
 	}
-	c, moreLots := claim{value: value, moreValue: value, moreOrders: 1, decimals: m.ref.decimals(p.Instrument)}, p.open
+	c := claim{value: value, moreValue: value, moreOrders: 1, decimals: m.ref.decimals(p.Instrument)}
+	moreLots := p.open
 	before := int64(0)
 	if o := m.order(p.replaces); p.replaces != 0 {
 		before = m.openValue(o)
 		c.moreValue, c.moreOrders, moreLots = value-before, 0, p.open-int64(o.Open)
 	} else if tif := TimeInForce(p.TIF); !mayWait(OrderType(p.Type), tif) && !m.venue.collects(p.Instrument, tif) &&
 		(!m.busy(p.Instrument) || m.rules.takesTurns()) {
-		c.moreValue, c.moreOrders = 0, 0 // it is never open
+		c.moreValue, c.moreOrders = 0, 0 // The order cannot rest, so it never counts as open.
 	}
 	if m.rules.countsOpenValueForDay() && !planted.Bug("open orders do not count for the day's value") {
 		c.value = a.open.Plus(value - before)
 	}
-	is := m.venue.of[p.Instrument].positions.Get(participant)
+	position := m.venue.of[p.Instrument].positions.Get(participant)
 	if Side(p.Side) == Sell {
-		is.Net = -is.Net
+		position.Net = -position.Net
 	}
-	c.position, c.raisesPosition = is.Net+is.Open[p.Side]+moreLots*m.ref.Instruments[p.Instrument].Lot, moreLots > 0
+	c.position = position.Net + position.Open[p.Side] + moreLots*m.ref.Instruments[p.Instrument].Lot
+	c.raisesPosition = moreLots > 0
 	why := m.venue.breach(a.limitReason(&c))
 	if why == NoReason && a.MaxOrdersPerSecond != 0 && !m.rules.countsRateFirst() {
 		return m.venue.breach(a.countRate(m.counters.time))
@@ -338,8 +378,8 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 	return why
 }
 
-// dayValueReason checks max_day_value again for an order that was queued: the orders before it have
-// traded since it was accepted.
+// dayValueReason checks max_day_value again for an order that has waited in a busy instrument's
+// queue. Other orders may have traded since this order was accepted.
 func (m *Market) dayValueReason(o *order) Reason {
 	a, l := m.accountOf(o.Session), &m.ref.Instruments[o.Instrument]
 	if a.MaxDayValue == 0 {
@@ -352,13 +392,15 @@ func (m *Market) dayValueReason(o *order) Reason {
 	return m.venue.breach(a.limitReason(&claim{value: m.ref.decimals(o.Instrument).money(sum * l.Tick * l.Lot)}))
 }
 
-// hasRate reports whether a session's orders count against a rate before all other limits. Before
-// IsolationBehaviour only those count that pass them.
+// hasRate reports whether a session's participant has a rate limit that is checked before all other
+// limits. Before cluster version 14 it is always false: accountReason then checks the rate last,
+// and counts only orders that pass the other limits.
 func (m *Market) hasRate(session uint16) bool {
 	return m.accountOf(session).MaxOrdersPerSecond != 0 && m.rules.countsRateFirst()
 }
 
-// breach notes the value of a limit for the event that has the reason.
+// breach remembers the value of the limit that an order exceeded, so that the order's reject or
+// cancel can report it. It returns why unchanged.
 func (ve *venue) breach(why Reason, limit int64) Reason {
 	if why != NoReason {
 		ve.breached = limit
@@ -366,15 +408,18 @@ func (ve *venue) breach(why Reason, limit int64) Reason {
 	return why
 }
 
-// IsLimit reports whether a reason is the breach of a limit, whose value Event.Limit gives.
+// IsLimit reports whether the reason says that an order violated a limit. Event.Limit then returns
+// the value of that limit.
 func (r Reason) IsLimit() bool {
 	return r >= OutsideCollar && r <= AboveMaxOrderRate || r == BelowMinValue
 }
 
-// because gives an event its reason, with the value of the limit if one was breached.
+// because sets an event's reason. If the reason is a limit, it also sets the limit's value, which
+// breach has stored.
 func (ve *venue) because(e *Event, why Reason) { e.setReason(why, ve.breached) }
 
-// LimitDecimals returns how many decimals Event.Limit has for a reason, in an instrument.
+// LimitDecimals returns the number of decimals of Event.Limit for this reason. d has the decimals
+// of the event's instrument.
 func (r Reason) LimitDecimals(d Decimals) int {
 	switch r {
 	case OutsideCollar:

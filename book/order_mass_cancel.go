@@ -2,8 +2,9 @@ package book
 
 import "exchange/book/internal/clientid"
 
-// massCancel ends all orders that the command means, instrument by instrument, and answers with
-// their number.
+// massCancel executes a MassCancel command. It checks the request, and starts a sweep that cancels
+// the selected orders in batches (order_sweep.go). When the sweep is done, the session gets an
+// answer with the count of cancelled orders.
 func (m *Market) massCancel() {
 	c := m.cmd
 	if c.Session == 0 {
@@ -30,7 +31,8 @@ func (m *Market) massCancel() {
 		why = TooManyMassCancels
 	}
 	kept := m.remember(request, 0)
-	s := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide,
+	s := sweep{whose: ofSession, of: c.Session, why: UserRequest,
+		instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide,
 		session: c.Session, code: c.Code, inSeq: c.InSeq, id: c.ClientID, details: m.requestDetails()}
 	if m.cmd.selectsAccount(m.rules) {
 		s.only, s.pattern = onlyAccount, textOnly(&c.OrigID)
@@ -48,16 +50,19 @@ func (m *Market) massCancel() {
 	m.sweep(s)
 }
 
-// exchangeCancels is a MassCancel of the exchange itself: of a participant's orders, or of
-// everybody's. It answers nobody.
+// exchangeCancels executes a MassCancel that comes from the exchange itself, and not from a
+// session. It cancels the orders of the participant that OrigID names, or of all participants if
+// OrigID is empty. No MassCancelled answer is sent.
 func (m *Market) exchangeCancels() {
 	c := m.cmd
 	participant, known := m.ParticipantByName(c.OrigID.Text())
 	everybody := c.OrigID == ClientID{}
-	if c.Code != CancelOfParticipant || c.Side > Sell || int(c.Instrument) >= len(m.ref.Instruments) || !known && !everybody {
+	if c.Code != CancelOfParticipant || c.Side > Sell || int(c.Instrument) >= len(m.ref.Instruments) ||
+		!known && !everybody {
 		return
 	}
-	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
+	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized,
+		instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
 	if m.rules.namesExchangeCancels() {
 		s.why = CancelledByExchange
 	}
@@ -67,16 +72,17 @@ func (m *Market) exchangeCancels() {
 	m.sweep(s)
 }
 
-// keepReport keeps the answer to a mass cancel, for when the request is sent again: among the
-// outcomes of orders, as one without a number.
+// keepReport stores the answer to a mass cancel, so that a resent request can get the same answer.
+// The answer is stored among the outcomes of orders, as an outcome whose Number is 0.
 func (m *Market) keepReport(e *Event) {
 	if m.rules.repeatsMassCancelReport() {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
 	}
 }
 
-// reportAgain answers a mass cancel that was sent again as it was answered before; one that is
-// under way is answered when it is done. It reports whether the id is that of a mass cancel.
+// reportAgain handles a resent mass cancel, and reports whether its client order id belongs to an
+// earlier mass cancel. If the earlier mass cancel has finished, reportAgain repeats its answer. If
+// it is still in progress, reportAgain sends nothing, because the answer follows when it finishes.
 func (m *Market) reportAgain() bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {

@@ -7,32 +7,36 @@ import (
 	"exchange/book/internal/session"
 )
 
-// openOrders has the open orders in their ladders. Its methods need no other part of the market.
+// openOrders holds all open orders. Each order has a slot, which is its index in the table, and is
+// in a ladder. A ladder is one of an instrument's lists of orders, such as the bids or the sell
+// stops (see package levels). The methods of openOrders do not need the Market.
 type openOrders struct{ levels.Store }
 
 func (orders *openOrders) order(slot uint32) *order { return (*order)(orders.At(slot)) }
 
-// waiting reports whether an order that lies in a ladder is a stop that was not reached.
+// waiting reports whether an order is a stop whose stop price has not been reached. The order must
+// be in a ladder.
 func (orders *openOrders) waiting(slot uint32) bool {
 	return levels.IsStopped(orders.Level(orders.order(slot).Level).Ladder)
 }
 
-// held reports whether an order that lies in a ladder waits outside the book, for an auction or for
-// its turn.
+// held reports whether an order waits outside the book: for an auction, or in a queue of a busy
+// instrument. The order must be in a ladder.
 func (orders *openOrders) held(slot uint32) bool {
 	return orders.Level(orders.order(slot).Level).Ladder >= levels.AtMarket
 }
 
-// queued reports whether an order that lies in a ladder waits for its turn.
+// queued reports whether an order waits in a queue of a busy instrument. The order must be in a
+// ladder.
 func (orders *openOrders) queued(o *order) bool { return orders.Level(o.Level).Ladder >= levels.Paused }
 
-// visible reports whether the feed knows a resting order.
+// visible reports whether an open order is displayed on the feed.
 func (orders *openOrders) visible(slot uint32) bool {
 	o := orders.order(slot)
 	return o.Marks&levels.Unseen == 0 && orders.Level(o.Level).Ladder < levels.Stopped
 }
 
-// present returns an order's present terms.
+// present returns an order's current prices, display size, time in force and expiry time.
 func (orders *openOrders) present(slot uint32) wanted {
 	o := orders.order(slot)
 	w := wanted{price: o.Price, tif: o.tif()}
@@ -43,7 +47,8 @@ func (orders *openOrders) present(slot uint32) wanted {
 	return w
 }
 
-// termsOf returns an order's terms, which are empty if it had none.
+// termsOf returns an order's Terms for writing. Terms hold the values that only some orders have,
+// such as a stop price. If the order has no Terms yet, it gets empty ones.
 func (orders *openOrders) termsOf(slot uint32) *levels.Terms {
 	o, t := orders.order(slot), orders.Terms(slot)
 	if o.Marks&levels.HasTerms == 0 {
@@ -52,7 +57,8 @@ func (orders *openOrders) termsOf(slot uint32) *levels.Terms {
 	return t
 }
 
-// valued returns the least price, in units, at which an order counts as open value.
+// valued returns the minimum price at which an order counts towards its participant's open value,
+// in the units of Decimals. It returns 0 if keepValuation has stored no such price.
 func (orders *openOrders) valued(o *order) int64 {
 	if o.Marks&levels.HasTerms == 0 {
 		return 0
@@ -60,7 +66,8 @@ func (orders *openOrders) valued(o *order) int64 {
 	return int64(orders.TermsOf((*levels.Order)(o)).Valued)
 }
 
-// preventedOf returns how many lots self-trade prevention has taken off an order's chain.
+// preventedOf returns how many lots self-trade prevention has removed from an OUCH order, including
+// before its replacements.
 func (orders *openOrders) preventedOf(slot uint32) int64 {
 	if orders.order(slot).Marks&levels.HasTerms == 0 {
 		return 0
@@ -68,7 +75,7 @@ func (orders *openOrders) preventedOf(slot uint32) int64 {
 	return int64(orders.Terms(slot).Prevented)
 }
 
-// retime gives an order another time in force.
+// retime changes an order's time in force and expiry time.
 func (orders *openOrders) retime(slot uint32, tif TimeInForce, expire int64) {
 	o := orders.order(slot)
 	o.TIF = uint8(tif)
@@ -80,7 +87,8 @@ func (orders *openOrders) retime(slot uint32, tif TimeInForce, expire int64) {
 	}
 }
 
-// show notes in an event for the feed how much of the order is shown, where that is not all of it.
+// show sets the displayed quantity in a feed event, if the order is an iceberg that displays only a
+// part of its open quantity.
 func (orders *openOrders) show(e *Event, slot uint32) {
 	if o := orders.order(slot); o.Marks&levels.HasTerms != 0 {
 		if t := orders.Terms(slot); t.Display != 0 && t.Shown != o.Open {
@@ -89,12 +97,14 @@ func (orders *openOrders) show(e *Event, slot uint32) {
 	}
 }
 
-// conceals reports whether a resting order is one that answers must not reveal.
+// conceals reports whether answers must not reveal a resting order, because it is hidden or
+// all-or-none.
 func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// unasked says in an event that nobody asked for whether the order was amended before: it still is.
+// unasked sets the flag Amended in an event if the order was ever replaced or reduced. It is for
+// events that do not answer a request, such as Triggered.
 func (orders *openOrders) unasked(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
@@ -110,12 +120,14 @@ func (orders *openOrders) hasOrders(instrument uint16) bool {
 	return false
 }
 
+// holdsOrders reports whether an instrument has orders that wait outside the book for an auction.
 func (orders *openOrders) holdsOrders(instrument uint16) bool {
 	l := orders.Of(instrument)
 	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
 }
 
-// firstHeld returns the first order in a pair of ladders, buys before sells; 0: both are empty.
+// firstHeld returns the slot of the first order in a pair of ladders, or 0 if both are empty. pair
+// is the buy ladder, which is searched first. The sell ladder is pair+1.
 func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	ladders := orders.Of(instrument)
 	if slot := orders.First(&ladders[pair]); slot != 0 {
@@ -124,7 +136,8 @@ func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	return orders.First(&ladders[pair+1])
 }
 
-// firstQueued returns the first order in an instrument's queues; 0: they are empty.
+// firstQueued returns the slot of the first order in a busy instrument's queues, or 0 if they are
+// empty.
 func (orders *openOrders) firstQueued(instrument uint16) uint32 {
 	for queue := levels.Paused; queue < levels.Ladders; queue++ {
 		if slot := orders.First(&orders.Of(instrument)[queue]); slot != 0 {
@@ -134,7 +147,8 @@ func (orders *openOrders) firstQueued(instrument uint16) uint32 {
 	return 0
 }
 
-// firstReached returns the first stop of a ladder that a price reaches, 0 if there is none.
+// firstReached returns the slot of the first stop in a ladder that a trade at price triggers. It
+// returns 0 if there is no such stop.
 func (orders *openOrders) firstReached(instrument uint16, ladder uint8, price int64) uint32 {
 	l := &orders.Of(instrument)[ladder]
 	if l.Best == 0 || levels.KeyOf(ladder, orders.Level(l.Best).Price) > levels.KeyOf(ladder, price) {
@@ -143,12 +157,13 @@ func (orders *openOrders) firstReached(instrument uint16, ladder uint8, price in
 	return orders.First(l)
 }
 
-// marketQty returns the quantity of a side's market orders in a call.
+// marketQty returns the total quantity of the market orders on one side that wait for an auction.
 func (orders *openOrders) marketQty(instrument uint16, side Side) int64 {
 	return orders.Level(orders.Of(instrument)[levels.AtMarket+side].Best).Qty
 }
 
-// crossesAny reports whether there is anything on the other side at a price that the order reaches.
+// crossesAny reports whether the opposite side has any order at a price that o may trade at. Hidden
+// and all-or-none orders count too.
 func (orders *openOrders) crossesAny(o *order) bool {
 	ladders := orders.Of(o.Instrument)
 	other := ^o.Side & 1
@@ -156,9 +171,12 @@ func (orders *openOrders) crossesAny(o *order) bool {
 	return best != 0 && o.crosses(orders.Level(best).Price) || whole != 0 && o.crosses(orders.Level(whole).Price)
 }
 
-// postPrice returns the price of an order that is only to rest, or why it cannot have one. What
-// waits as all-or-none does not count: that comes to it.
-func (orders *openOrders) postPrice(ref *catalog, instrument uint16, side Side, price int64, conditions Conditions) (int64, Reason) {
+// postPrice returns the price at which a post-only order rests. If the order would trade at its own
+// price, an order with PostOnlySlide gets the best price that does not trade, and any other order
+// gets the reason WouldTrade. Waiting all-or-none orders are ignored: if such an order trades with
+// the post-only order later, it is the taker.
+func (orders *openOrders) postPrice(ref *catalog, instrument uint16, side Side, price int64,
+	conditions Conditions) (int64, Reason) {
 	best := orders.Of(instrument)[1-side].Best
 	if best == 0 {
 		return price, NoReason
@@ -177,14 +195,14 @@ func (orders *openOrders) postPrice(ref *catalog, instrument uint16, side Side, 
 	return limit, NoReason
 }
 
-// overdue reports whether the time of an open order has come.
+// overdue reports whether any open order has reached its expiry time.
 func (orders *openOrders) overdue(now int64) bool {
 	slot, at := orders.NextDue()
 	return slot != 0 && at <= now
 }
 
-// ofParticipant lists the slots of the open orders of a session's participant in dst, the
-// oldest first.
+// ofParticipant returns the slots of all open orders of a participant, oldest first. of is any
+// session of that participant. The result reuses the memory of dst.
 func (orders *openOrders) ofParticipant(sessions *session.Table, of uint16, dst []uint32) []uint32 {
 	dst = slices.Grow(dst[:0], sessions.OpenOrders(of))
 	for _, session := range sessions.Siblings(of) {

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestOpenOrders: the list of a session's open orders is complete at any time, whether it was made
-// before or after the last order.
+// The list of a session's open orders equals that of the naive implementation after any command.
 func TestOpenOrders(t *testing.T) {
 	for seed := range uint64(8) {
 		o := newOracle(t, seed)

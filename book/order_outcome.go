@@ -5,8 +5,12 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// keepOutcome keeps what an order has come to, and why. Orders without a number, which are of OUCH,
-// leave nothing.
+// An outcome is the final state of an order that was filled, cancelled, expired or rejected. The
+// market stores outcomes with the client order ids, so that it can answer later requests about
+// those orders.
+
+// keepOutcome stores the outcome of an order that is ending, with the reason. It stores nothing if
+// the order's Number is 0, which is the case for most OUCH orders.
 func (m *Market) keepOutcome(slot uint32, why Reason) {
 	o := m.order(slot)
 	if m.ids.Uncarried() > 0 {
@@ -28,7 +32,7 @@ func (m *Market) keepOutcome(slot uint32, why Reason) {
 	m.ids.Ended()
 }
 
-// refusedOutcome returns the outcome of an Enter that is refused.
+// refusedOutcome returns the outcome to store for an Enter that is rejected.
 func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 	kind := c.kind()
 	kind.Marks |= levels.HasTerms
@@ -39,14 +43,18 @@ func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 	return r
 }
 
-// known returns what an id of the command's session leads to: the slot of an open order; or else
-// what became of the order, nil if there is none. An order that is to end anyway ends now: what is
-// asked of it comes too late.
+// known looks up a client order id of the command's session. It returns the slot if the order is
+// open, the outcome if the order has ended, and neither if the id is unknown.
+//
+// If the order has expired or a sweep has selected it, the lookup ends the order now and returns
+// its outcome. So a request cannot change such an order.
 func (m *Market) known(id *ClientID) (slot uint32, over *clientid.Outcome) {
 	return m.knownIn(m.cmd.Session, id)
 }
 
-// knownIn is known for an id of any session.
+// knownIn looks up a client order id of the given session. It returns the slot of the open order,
+// or the outcome of the ended order. An order that has expired, or that a sweep has selected, ends
+// first.
 func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	slot, over = m.leadsTo(session, id)
 	if slot != 0 {
@@ -61,7 +69,9 @@ func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clien
 	return slot, over
 }
 
-// endingNow is ending for an order in a ladder: one that may get an auction's fill ends later.
+// endingNow returns the reason if an open order must end now, because it has expired or a sweep has
+// selected it. It returns NoReason for an order that may still get a fill in an auction in
+// progress, because such an order ends after the fills.
 func (m *Market) endingNow(slot uint32) Reason {
 	if !m.sweeps.mayEnd(m.order(slot)) || m.venue.allocated(&m.orders, slot) {
 		return NoReason
@@ -69,14 +79,15 @@ func (m *Market) endingNow(slot uint32) Reason {
 	return m.ending(slot)
 }
 
-// leadsTo is known for an order that may be about to end.
+// leadsTo looks up a session's client order id, and returns the slot of the open order or the
+// outcome of the ended order. Unlike knownIn, it never ends an order.
 func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	slot = m.orders.Find(session, id.raw())
 	if slot != 0 || id[0] == 0 {
 		return slot, nil
 	}
 	slot, over = m.ids.Lead(session, id.raw())
-	if over != nil && over.Number == 0 { // of a mass cancel
+	if over != nil && over.Number == 0 { // The id belongs to a mass cancel, not to an order.
 		return 0, nil
 	}
 	if slot != 0 && m.order(slot).Session != session && m.rules.checksOwnerOfID() {
@@ -85,8 +96,9 @@ func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clien
 	return slot, m.rules.ownOutcome(session, over)
 }
 
-// ownOutcome returns an outcome only if it is the session's. Ids are known by a hash, and a client
-// can make up an id that has the hash of another session's.
+// ownOutcome returns over if that outcome belongs to the session, and otherwise nil. The check is
+// needed because client order ids are looked up by their hash, and a client could construct an id
+// with the same hash as another session's id.
 func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
 	if over != nil && levels.KindOf(over.Kind).Session != session && rules.checksOwnerOfID() {
 		return nil
@@ -94,7 +106,7 @@ func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *cl
 	return over
 }
 
-// aboutOver fills in an event what is known of an order that is over.
+// aboutOver fills an event with the outcome of an order that has ended.
 func (e *Event) aboutOver(r *clientid.Outcome) {
 	k, why := levels.KindOf(r.Kind), Reason(r.Why)
 	if why == NoReason && r.Open != 0 {
@@ -108,8 +120,9 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 	e.SetDetails(r.Details)
 }
 
-// differs reports whether the command names another order by its side, instrument or number than by
-// its id. Without an instrument it names no side either.
+// differs reports whether the instrument, side or order id in a request contradicts the order that
+// was found. k and id are that order's kind and order id. If the request has no instrument, its
+// side is not compared either.
 func (c *Command) differs(ref *catalog, k levels.Kind, id uint64) bool {
 	return c.Instrument != 0 && (c.Instrument != k.Instrument && !ref.Succeeds(c.Instrument, k.Instrument) ||
 		c.Side != Side(k.Side)) ||

@@ -7,20 +7,26 @@ import (
 	"exchange/internal/planted"
 )
 
-// Many orders end in pieces, so an order may still be open after its end was due. From
-// IsolationBehaviour on such an order is void, and never trades:
+// Expiries and sweeps (order_sweep.go) end many orders in batches, so an order may still be open
+// after it should have ended. From cluster version 14 on, such an order is called void, and never
+// trades:
 //
-//  1. An incoming order that meets it ends it, and goes on.
-//  2. An auction fixes its price only when all void orders have ended (the step purging).
+//  1. If an incoming order would trade with a void order, the void order ends at once, and matching
+//     continues.
+//  2. An auction fixes its price only after all void orders have ended (the step purging).
 //
-// Before TurnsBehaviour an order that only its owner's mass cancel means is not void.
+// Before cluster version 15, a client's own mass cancel does not make an order void.
+//
+// The second half of this file handles call phases whose end is overdue.
 
-// mayHaveVoid is false if no open order is void. It takes constant time.
+// mayHaveVoid reports whether any open order may be void. It takes constant time, so matching uses
+// it to skip isVoid.
 func (m *Market) mayHaveVoid() bool {
 	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.hasVoidOrders()
 }
 
-// isVoid reports whether an open order has expired, or a sweep means it.
+// isVoid reports whether an open order must not trade, because it has expired or a sweep in
+// progress has selected it.
 func (m *Market) isVoid(slot uint32) bool {
 	if planted.Bug("orders trade after their end") {
 		return false
@@ -40,8 +46,10 @@ func (m *Market) isVoid(slot uint32) bool {
 	return false
 }
 
-// purge ends the next expired order for an instrument whose auction is due. If the auction has to
-// wait for something else, waits is true. If neither is the case, the auction can begin.
+// purge does one step of the work that must precede the auction of instrument number. If an order
+// in any instrument has expired, purge ends it and returns ended. It returns waits if the auction
+// must wait for a sweep, or for the fills of another auction. If both results are false, the
+// auction can begin.
 func (m *Market) purge(number uint16) (ended, waits bool) {
 	if planted.Bug("an auction does not wait for expiries") {
 		return false, false
@@ -56,11 +64,14 @@ func (m *Market) purge(number uint16) (ended, waits bool) {
 	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool { return m.waitsFor(number, &s) })
 }
 
-// outage is what a leader needs to go on after the whole cluster was away.
+// outage is the state that a leader needs to give clients time to reconnect after the whole cluster
+// was down.
 type outage struct {
-	// heldUntil is the earliest time at which a call ends by itself, ns since the Unix epoch.
+	// heldUntil is the time until which auctions are delayed, in ns since the Unix epoch. An
+	// operator can still end a call phase earlier.
 	heldUntil int64
-	// leftAt has, by session, when its last connection ended; 0: not known.
+	// leftAt is indexed by session. It has the time at which the session's last connection ended,
+	// or 0 if that is unknown.
 	leftAt []int64
 }
 
@@ -78,21 +89,22 @@ func (o *outage) left(session uint16) int64 {
 	return o.leftAt[session]
 }
 
-// holdCall extends a call whose end is due while clients may still be returning from an outage,
-// and reports whether it did.
+// holdCall extends a call phase that is due to end while auctions are delayed after an outage. It
+// reports whether it extended the call phase.
 func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 	v := m.venue.of[number]
 	if m.counters.time >= m.outage.heldUntil || v.extended&forOperator != 0 {
 		return false
 	}
-	v.next, v.endsAt, v.extended = next, m.outage.heldUntil, v.extended|forOutage
+	v.next, v.endsAt = next, m.outage.heldUntil
+	v.extended |= forOutage
 	m.showCorridor(number, m.ref.referencePrice(number), m.venue.corridor(&m.ref, number))
 	return true
 }
 
-// finishClose ends a closing call that can be extended no longer, because the day ends or the
-// instrument opens again. There is no auction if clients have had no time to return from an outage,
-// or if its price would be outside the wide corridor.
+// finishClose ends a closing call phase that cannot be extended any longer, because the day ends or
+// the instrument opens again. It skips the auction if auctions are still delayed after an outage,
+// or if the auction price would be outside the wide price band.
 func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
 	if !m.rules.finishesExtendedClose() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {
@@ -106,7 +118,8 @@ func (m *Market) finishClose(number uint16) {
 	}
 }
 
-// finishCloses ends all closing calls, before market hours end.
+// finishCloses ends the closing call phases of all instruments. It is called before market hours
+// end.
 func (m *Market) finishCloses() {
 	for number := 1; number < len(m.venue.of); number++ {
 		if !m.ref.Instruments[number].Retired {

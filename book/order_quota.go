@@ -2,51 +2,59 @@ package book
 
 import "exchange/internal/planted"
 
-// No participant can fill the book for the others: its share of Limits.Orders is as many open
-// orders as there are places left. So one that enters all it can gets half of the places, two get a
-// third each, and what is left is always as much as the one with the most orders has. Whoever has
-// few notices nothing of that before the book is nearly full. From placesBehaviour on.
+// From cluster version 4 on, no participant can fill the table of open orders (Limits.Orders) and
+// so lock out the others. An order that can rest is accepted only while its participant has fewer
+// open orders than the table has free places. So a single participant gets at most half of the
+// table, and two that grow together get a third each. A participant with few orders is not affected
+// until the table is nearly full.
 
-// placesUsed reports whether the participant of a session has its share of open orders.
+// placesUsed reports whether a session's participant has used up its share of the table of open
+// orders.
 func (m *Market) placesUsed(session uint16) bool {
 	resting := int(m.counters.resting)
 	left := m.most - resting
 	return m.rules.sharesOpenOrders() && resting >= left && m.sessions.OpenOrders(session) >= left
 }
 
-// An auction's price takes time in proportion to the price levels that cross. So beyond mostLevels
-// on a side, only a participant with fewer than fewOrders in the instrument may add a level.
+// The time to compute an auction price grows with the number of price levels that cross. So once a
+// side has mostLevels levels, only a participant with fewer than fewOrders open orders in the
+// instrument may add a level.
 const (
 	mostLevels = 1 << 17
 	fewOrders  = 1 << 12
 )
 
-// levelsUsed reports whether an order that is to rest needs a level that its participant may not
-// add.
+// levelsUsed reports whether an order may not rest, because it needs a new price level or price
+// node and its participant has used up its share of those.
 func (m *Market) levelsUsed(o *order) bool {
 	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o) ||
 		m.orders.NodesLeft() < m.fewNodes && m.addsNode(o)
 }
 
-// The price nodes of all ladders are one table. An order far from all others takes up to six nodes,
-// and most orders take none. Once half of the table is used, a participant may add no node while
-// it has as many open orders as there are nodes left. So one firm leaves a seventh of the table.
+// Price nodes are the nodes of the radix trees that index the price levels, and all instruments
+// share one table of them. Most orders need no new node, but an order far from all other prices
+// needs up to six. Once half of the table is used, a participant may add a node only while it has
+// fewer open orders than the table has free nodes. So a single participant always leaves a seventh
+// of the table free.
 
-// nodesUsed reports whether the participant of a session has its share of the price nodes.
+// nodesUsed reports whether a session's participant has used up its share of the price nodes.
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
 		!planted.Bug("price nodes have no shares")
 }
 
-// addsNode reports whether an order that is to rest may need a node that its participant may not
-// add. Only displayed prices count as neighbours, so that the answer does not reveal the others.
+// addsNode reports whether an order may need a new price node although its participant has used up
+// its share. An existing node counts only if it has a displayed price, so that the answer does not
+// reveal hidden orders.
 func (m *Market) addsNode(o *order) bool {
 	return m.nodesUsed(o.Session) &&
 		(restingLadder(o) != o.Side || !m.orders.ShowsNear(o.Instrument, o.Side, o.Price))
 }
 
-// addsLevel takes a hidden level for a new one, so that the answer does not reveal it.
+// addsLevel reports whether an order would add a price level although its participant has at least
+// fewOrders open orders in the instrument. A level with only hidden orders counts as new, so that
+// the answer does not reveal those orders.
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
 	return m.rules.sharesLevels() && own >= fewOrders && restingLadder(o) == o.Side &&

@@ -7,19 +7,27 @@ import (
 	"exchange/internal/planted"
 )
 
-// A Replace says what an order is to be: a new total and price, and again or anew what else its
-// owner says of it. What is said again as it is is no change; what is left out stays. What cannot
-// be had refuses the request as a whole.
+// A Replace gives an order's new total quantity and price, and may state other terms too. A term
+// that is left out, or repeated with its current value, does not change. The steps are:
+//
+//  1. The new terms are computed and checked. If any of them is not allowed, the whole request is
+//     rejected and the order stays unchanged.
+//  2. If the new total is at most the filled quantity, the order ends as filled.
+//  3. If the prices and the display size stay the same and the quantity does not rise, the order
+//     keeps its time priority.
+//  4. Otherwise the order leaves the book and enters again like a new order (comeAgain).
+//
+// From cluster version 11 on, an OUCH Replace follows the rules in session_ouch_replace.go.
 
-// wanted is what an order is, or is to be, but for its quantity.
+// wanted holds the terms of an order that a Replace can change, except the quantity. It is used for
+// both the current and the requested terms.
 type wanted struct {
-	price, stop, trail, display int64 // ticks; lots
+	price, stop, trail, display int64 // display is in lots, and the others are in ticks
 	expire                      int64
 	tif                         TimeInForce
 }
 
-// replace gives an order another total quantity and price, and what else the command changes. It
-// keeps its place if no price moves and the quantity does not rise.
+// replace executes a Replace command, in the steps that the top of this file lists.
 func (m *Market) replace() {
 	slot, request := m.target()
 	if slot == 0 {
@@ -28,7 +36,7 @@ func (m *Market) replace() {
 	c, o := m.cmd, m.order(slot)
 	is := m.orders.present(slot)
 	w, why := m.wanted(slot, is)
-	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // nothing is to be left open
+	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // The new total leaves nothing open.
 	if !filled {
 		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
 		why = cmp.Or(why, m.changeRateReason(o, c.Qty, why == NoReason && sameTerms))
@@ -47,7 +55,8 @@ func (m *Market) replace() {
 		return
 	}
 	m.setTerms(slot, &w)
-	is.tif, is.expire = w.tif, w.expire // how long it lives is nothing to those behind it
+	// A new time in force or expiry time does not cost the order its time priority.
+	is.tif, is.expire = w.tif, w.expire
 	switch {
 	case (is == w || planted.Bug("replacement keeps its price")) && c.Qty <= int64(o.Qty) && c.Flags&Requeue == 0:
 		m.lower(slot, o.Qty-uint32(c.Qty), before)
@@ -57,7 +66,8 @@ func (m *Market) replace() {
 	}
 }
 
-// wanted returns what the command makes of an order that is so, or why it cannot.
+// wanted returns the terms that the order would have after the Replace, or the reject reason. is
+// has the order's current terms.
 func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	c, o := m.cmd, m.order(slot)
 	if why := m.restated(slot, is); why != NoReason {
@@ -88,15 +98,18 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 		}
 	}
 	switch {
-	case (moves || w.trail != is.trail) && !m.matching.untriggered(&m.orders, slot), w.trail != is.trail && !trailing.has(o.typ()), w.display != 0 && is.display == 0:
+	case (moves || w.trail != is.trail) && !m.matching.untriggered(&m.orders, slot),
+		w.trail != is.trail && !trailing.has(o.typ()),
+		w.display != 0 && is.display == 0:
 		return is, UnsupportedOrder
 	case moves && trailing.has(o.typ()) && nearer(o.side(), is.stop, w.stop) != w.stop:
-		return is, StopPriceOutOfRange // a trailing stop never moves away from the market
+		return is, StopPriceOutOfRange // A trailing stop never moves away from the market price.
 	}
 	return w, NoReason
 }
 
-// nearer returns the stop price that is reached first.
+// nearer returns whichever of two stop prices the market would reach first: the lower for a buy,
+// and the higher for a sell.
 func nearer(side Side, a, b int64) int64 {
 	if side == Buy {
 		return min(a, b)
@@ -104,18 +117,21 @@ func nearer(side Side, a, b int64) int64 {
 	return max(a, b)
 }
 
-// restated checks what the command says of an order that a Replace cannot change.
+// restated returns the reject reason if the Replace tries to change a term that cannot change, or
+// has an invalid time in force or expiry time.
 func (m *Market) restated(slot uint32, is wanted) Reason {
 	c, o := m.cmd, m.order(slot)
 	has := o.conditions()
 	switch {
-	// a stop that was reached, and what was to trade first, are limit orders
-	case c.Says(SaidType) && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.matching.untriggered(&m.orders, slot)),
+	// A triggered stop-limit order and a market-to-limit order may be restated as a limit order.
+	case c.Says(SaidType) && c.Type != o.typ() &&
+		(c.Type != Limit || unpriced.has(o.typ()) || m.matching.untriggered(&m.orders, slot)),
 		c.Says(SaidConditions) && c.Conditions.instructions() != has.instructions(),
-		c.Says(SaidDisplay) && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
+		c.Says(SaidDisplay) && c.Display == 0 && has&Hidden == 0, // A visible order cannot become hidden.
 		c.Says(SaidSelfTrade) && c.SelfTrade != o.selfTrade(),
 		c.Says(SaidMinQty) && c.MinQty != m.details.ofOrder(&m.orders, slot).MinQty,
-		c.Says(SaidTIF) && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
+		c.Says(SaidTIF) && c.TIF != is.tif &&
+			!(livesOn(c.TIF) && livesOn(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
 		c.Says(SaidTIF) && (c.TIF == GoodTillDate) != (c.Expire != 0),
 		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.rules.checksSlideOnReplace():
 		return UnsupportedOrder
@@ -125,8 +141,9 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 	return NoReason
 }
 
-// instructions returns what a client says of an order by its conditions. How it is shown is said
-// apart, and that a post-only order slides it need not say again.
+// instructions returns the conditions that a Replace must repeat unchanged: post-only and
+// all-or-none. Hidden is left out, because a Replace states it separately. PostOnlySlide counts as
+// PostOnly, because a Replace need not repeat the slide option.
 func (c Conditions) instructions() Conditions {
 	if c&PostOnlySlide != 0 {
 		c |= PostOnly
@@ -134,17 +151,18 @@ func (c Conditions) instructions() Conditions {
 	return c & (PostOnly | AllOrNone)
 }
 
-// livesOn reports whether an order may rest by its time in force.
+// livesOn reports whether a time in force allows an order to rest.
 func livesOn(tif TimeInForce) bool { return tif != ImmediateOrCancel && tif != FillOrKill }
 
-// replaceable checks the new terms and returns the price that the order will have. The order's own
-// place in the book is counted as free.
+// replaceable checks the new terms of a Replace. It returns the order's new limit price, which
+// differs from the requested price if a post-only order slides, or the reject reason. A full table
+// of open orders is no reason to reject, because the order already has a slot.
 func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	c, o := m.cmd, m.order(slot)
 	b := &m.ref.Instruments[o.Instrument]
 	typ := o.typ()
 	if typ == MarketToLimit && (o.Price != 0 || w.price != 0) {
-		typ = Limit // it has become one
+		typ = Limit // The order has a limit price, so it is checked as a limit order.
 	}
 	why = m.terms(b, typ, w.price, c.Qty, true)
 	if why == BookFull && m.orders.HasRoom() {
@@ -176,7 +194,7 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	return w.price, why
 }
 
-// setTerms gives an order what is wanted besides its price.
+// setTerms gives an order the terms in w, except the limit price, and updates its details.
 func (m *Market) setTerms(slot uint32, w *wanted) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	if is := m.orders.present(slot); w.tif != is.tif || w.expire != is.expire {
@@ -191,7 +209,8 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 	m.redescribe(slot)
 }
 
-// finish makes what was filled of an order its total: nothing is left open, and so it is filled.
+// finish ends an order whose Replace leaves nothing open. The total quantity becomes the filled
+// quantity, so the order counts as filled. before is the order's previous client order id.
 func (m *Market) finish(slot uint32, before ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
@@ -207,23 +226,27 @@ func (m *Market) finish(slot uint32, before ClientID) {
 	m.forget(slot, NoReason)
 }
 
-// requeued is an order that a Replace has taken out of its place.
+// requeued describes an order that a Replace has taken out of its ladder, and that will enter
+// again.
 type requeued struct {
-	visible, waiting bool // it was
-	// asNew: it comes in like a new order even if it meets nothing, and minimum lots must trade.
+	visible, waiting bool // whether the order was on the feed, and whether it was an untriggered stop
+	// asNew is true if the order must be processed like a new order even if it crosses no other
+	// order. minimum is the number of lots that it must then trade at once.
 	asNew   bool
 	minimum uint32
 }
 
-// leave takes an order out of its place, for comeAgain.
+// leave takes an order out of its ladder, and returns what comeAgain needs to enter the order
+// again.
 func (m *Market) leave(slot uint32) requeued {
-	r := requeued{visible: m.orders.visible(slot), waiting: m.matching.untriggered(&m.orders, slot), asNew: m.orders.held(slot),
-		minimum: m.matching.arrivalOf(m.order(slot)).minimum}
+	r := requeued{visible: m.orders.visible(slot), waiting: m.matching.untriggered(&m.orders, slot),
+		asNew: m.orders.held(slot), minimum: m.matching.arrivalOf(m.order(slot)).minimum}
 	m.withdraw(slot)
 	return r
 }
 
-// comeAgain changes an order's price and quantity, and lets it come in again as if it were new.
+// comeAgain gives an order its new price, quantity and order reference, and sends the Replaced
+// report. The order then enters again like a new order: it loses its time priority, and may trade.
 func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued) {
 	c, o := m.cmd, m.order(slot)
 	cum, old := o.cum(), o.Ref
@@ -264,8 +287,9 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	}
 }
 
-// meets reports whether an order would meet one of the other side. From IsolationBehaviour on, the
-// all-or-none orders that it passes over do not count: the feed would show that they are there.
+// meets reports whether an order must go through matching because it crosses an order on the
+// opposite side. From cluster version 14 on, all-or-none orders that it would skip do not count.
+// Otherwise the feed would show a delete and an add in place of a replace, and so reveal them.
 func (m *Market) meets(o *order) bool {
 	if !m.rules.hidesOrders() {
 		return m.orders.crossesAny(o)

@@ -7,29 +7,33 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// A request need not repeat what the market knows of its order. From secondDayBehaviour on, the
-// market finds the order first, and completes the request from it.
+// A request need not repeat the terms of its order. From cluster version 11 on, the market first
+// finds the order, and then fills in the missing terms from that order.
 
-// What a Cancel, Replace or Status leaves out, as bits of Command.Say beside SaidTIF and the like.
+// These bits for Command.Say mainly tell what a Cancel, Replace or Status leaves out. They share
+// one field with SaidTIF and the related bits.
 const (
-	// KeepsQty and KeepsPrice: the order's total or limit stays.
+	// KeepsQty and KeepsPrice say that the order keeps its total quantity or its limit price.
 	KeepsQty uint16 = 1 << (15 - iota)
 	KeepsPrice
-	// AnyInstrument: the instrument is the order's, and Side must still be the order's. A Replace
-	// then has its prices in 1/10,000 and its quantities in shares, unless they are fine.
+	// AnyInstrument says that the request names no instrument, so the market uses the order's
+	// instrument. Side must still match the order. A Replace then has its prices in 1/10,000 and
+	// its quantities in shares, unless FinePrices or FineQuantities is set.
 	AnyInstrument
-	// SaidSide: a Replace removes the order's SideField, unless it is described with one.
+	// SaidSide says that a Replace states the side. The order's SideField is then removed, unless
+	// the Replace brings a new SideField.
 	SaidSide
-	// FinePrices and FineQuantities, with AnyInstrument: they have the most decimals that an
-	// instrument may have. Both are from ReferenceBehaviour on.
+	// FinePrices and FineQuantities are used with AnyInstrument. They say that the prices have
+	// MaxPriceDecimals, or that the quantities have MaxQuantityDecimals. Both need cluster version
+	// 12.
 	FinePrices
 	FineQuantities
 
 	leftOut = KeepsQty | KeepsPrice | AnyInstrument
 )
 
-// Supports reports whether the rules in force know all that a request asks for. Older rules would
-// misread such a request, so it must be refused before it is proposed (Restrict).
+// Supports reports whether the rules in effect understand everything in a request. Older rules
+// would misread an unsupported request, so Restrict marks it as rejected before it is proposed.
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
 		return m.rules.convertsRequestDecimals()
@@ -40,10 +44,12 @@ func (m *Market) Supports(c *Command) bool {
 	return m.supportsOldRequest(c)
 }
 
-// namesByOrderID reports whether a request has no client id of its order, but the order's id.
+// namesByOrderID reports whether a request identifies its order only by the order id, without a
+// client order id.
 func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID() != 0 }
 
-// named returns the order that the command names: the slot of an open one, or what became of it.
+// named finds the order that the command refers to, by order id or by client order id. It returns
+// the slot if the order is open, or the outcome if the order has ended.
 func (m *Market) named() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.rules.findsByOrderID() {
 		return m.knownByOrderID(c.Session, c.OrderID())
@@ -51,7 +57,8 @@ func (m *Market) named() (slot uint32, over *clientid.Outcome) {
 	return m.known(&m.cmd.OrigID)
 }
 
-// knownByOrderID is known for a session's order with an id. It also finds those of earlier days.
+// knownByOrderID is like knownIn, but finds a session's order by its order id. It also finds orders
+// that ended on earlier days.
 func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *clientid.Outcome) {
 	slot = m.orders.FindID(session, id)
 	if slot != 0 {
@@ -68,7 +75,8 @@ func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *c
 	return 0, over
 }
 
-// complete puts a copy in the command's place that has what the command has left out of its order.
+// complete fills in the terms that a request has left out, from the open order in slot or from the
+// outcome over. It does not change the original command, but replaces m.cmd with a completed copy.
 func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
@@ -100,7 +108,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	if c.Says(KeepsPrice) {
 		c.Price = o.Price
 		if c.Type == TrailingStop && o.typ() == TrailingStopLimit {
-			c.Type = TrailingStopLimit // only the price tells them apart
+			c.Type = TrailingStopLimit // Without a price, the gateway could not tell the two order types apart.
 		}
 	}
 	if keepsExpiry {
@@ -108,7 +116,8 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	}
 }
 
-// toDecimals converts the prices and quantities of a command, or gives it the reason why not.
+// toDecimals converts a command's prices and quantities to the given decimals. If a value cannot be
+// converted exactly, it sets the command's Reason.
 func (c *Command) toDecimals(to Decimals) {
 	if c.Decimals() == to.WithFee(0) {
 		return
@@ -120,7 +129,8 @@ func (c *Command) toDecimals(to Decimals) {
 	c.Reason = cmp.Or(c.Reason, v.why)
 }
 
-// toTicksAndLots converts the prices and quantities of a command, or gives it the reason why not.
+// toTicksAndLots converts a command's prices to ticks and its quantities to lots. If a value is not
+// a multiple of the tick or lot size, it sets the command's Reason.
 func (c *Command) toTicksAndLots(in Instrument) {
 	convert := func(unit int64, why Reason, values ...*int64) {
 		for _, v := range values {

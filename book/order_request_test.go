@@ -2,7 +2,8 @@ package book
 
 import "testing"
 
-// An order is found by its id wherever the market has it, and a restored market finds the same.
+// A status request finds an order by its order id, whether the order is open or has ended. A
+// restored market finds the same orders.
 func TestOrdersAreFoundByTheirIDs(t *testing.T) {
 	s, play := afterResets(t, 2)
 	play("A enter a buy 3@1000 gtc; A enter b buy 5@1000 ioc; B enter c buy 7@1000 gtc; B enter d buy 9@1000 ioc")
@@ -39,7 +40,7 @@ func TestOrdersAreFoundByTheirIDs(t *testing.T) {
 	check("on the next day", 5, UnknownOrder)
 }
 
-// A mass cancel of one account that is under way keeps its filter and its details in a snapshot.
+// A snapshot keeps the account filter and the details of a mass cancel that is in progress.
 func TestASweepKeepsItsAccount(t *testing.T) {
 	s, play := afterResets(t, 2)
 	described := func(fields string, words ...string) []Event {

@@ -7,7 +7,9 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// status tells of a session's orders, open or over.
+// status executes a Status command, which asks about one order or about all open orders of a
+// session. Each answer is a Told event. A drop-copy session asks about the orders of its whole
+// participant.
 func (m *Market) status() {
 	c := m.cmd
 	if !m.accept() {
@@ -36,7 +38,7 @@ func (m *Market) status() {
 		m.tellOfNone(max(c.Reason, UnknownOrder))
 		return
 	}
-	m.out = slices.Grow(m.out, len(m.statusSlots)) // once: each growth copies into fresh memory
+	m.out = slices.Grow(m.out, len(m.statusSlots)) // Grow the slice only once, because each growth copies all events.
 	for i, slot := range m.statusSlots {
 		e := m.about(Told, slot)
 		m.tellOf(e, StatusOfAll)
@@ -44,7 +46,7 @@ func (m *Market) status() {
 	}
 }
 
-// statusOfOne answers the Status of one order.
+// statusOfOne answers a Status command that asks about a single order.
 func (m *Market) statusOfOne() {
 	var slot uint32
 	var over *clientid.Outcome
@@ -64,8 +66,8 @@ func (m *Market) statusOfOne() {
 	m.tellAbout(&m.cmd.OrigID, slot, over)
 }
 
-// tell answers with the state of the session's order that the id leads to, or with what became of
-// it.
+// tell sends the status of the session's order with the given client order id. The order may be
+// open, or may have ended.
 func (m *Market) tell(id *ClientID) {
 	slot, over := m.known(id)
 	if slot == 0 && over == nil {
@@ -74,15 +76,20 @@ func (m *Market) tell(id *ClientID) {
 	m.tellAbout(id, slot, over)
 }
 
-// tellAbout answers under an id about an open order, or one that is over, or none.
+// tellAbout sends the status of an order under the client order id in id. If the order is open,
+// slot is not 0. If the order has ended, over is its outcome. If neither is set, the answer says
+// that no order was found.
 func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 	checked := m.cmd.Kind == Status
 	switch {
-	case slot != 0 && checked && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID), over != nil && checked && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && checked && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID),
+		over != nil && checked && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		m.tellOfNone(OrderDiffers)
 	case slot != 0:
 		e := m.about(Told, slot)
-		if e.ClientID[0] != NumberedID || !m.asksForParticipant(m.cmd.Session) { // its id has its side
+		// A drop-copy session gets an OUCH order's own id, because that id also holds the order's
+		// side.
+		if e.ClientID[0] != NumberedID || !m.asksForParticipant(m.cmd.Session) {
 			e.ClientID = *id
 		}
 		m.tellOf(e, StatusOfOrder)
@@ -96,8 +103,9 @@ func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 	}
 }
 
-// pastOutcome returns what became of the order that had an id on an earlier day, if the command
-// asks about those; nil: that is not known.
+// pastOutcome returns the outcome of the order that had this client order id on an earlier day. It
+// returns nil if no such order is known, or if the command is of a kind that does not search
+// earlier days (PastIDToRecall).
 func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	if m.cmd.PastIDToRecall() == nil {
 		return nil
@@ -105,8 +113,9 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	return m.rules.ownOutcome(m.cmd.Session, m.past.Outcome(m.cmd.Session, id.raw()))
 }
 
-// repeatsPastOrder reports whether an Enter with PossResend was accepted on an earlier day. Its id
-// may have been used again since, so its terms must fit too.
+// repeatsPastOrder reports whether an Enter with PossResend repeats an order that was accepted on
+// an earlier day. A client may reuse its ids on a new day, so the instrument and side must match
+// too. So must the quantity and the limit price, unless the earlier order was amended.
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
 	if r == nil || r.ID == 0 {
@@ -118,7 +127,8 @@ func (m *Market) repeatsPastOrder() bool {
 	}
 	was, is := m.Instrument(k.Instrument), m.Instrument(c.Instrument)
 	old, now := commonUnits(m.ref.decimals(k.Instrument), m.ref.decimals(c.Instrument))
-	// The gateway gives 0 for a value that is off the present tick or lot, and a Reason.
+	// If a value is not a multiple of the current tick or lot size, the gateway sends 0 and sets
+	// Reason.
 	same := func(past, present, unit int64) bool {
 		return past == present*unit || present == 0 && c.Reason != NoReason && past%unit != 0
 	}
@@ -127,7 +137,8 @@ func (m *Market) repeatsPastOrder() bool {
 	return amendedFlag(r.Number) != 0 || same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) && samePrice
 }
 
-// tellOf gives the event what the request has, and sends it.
+// tellOf completes a Told event with the request's sequence number and id, and sends it to the
+// session that asked.
 func (m *Market) tellOf(e *Event, code byte) {
 	c := m.cmd
 	e.Code, e.InSeq, e.OrigID = code, c.InSeq, ClientID{}
@@ -137,7 +148,7 @@ func (m *Market) tellOf(e *Event, code byte) {
 	m.send(e, c.Session)
 }
 
-// tellOfNone answers that there is no such order.
+// tellOfNone sends a Told event without an order, which has the reason why no order is reported.
 func (m *Market) tellOfNone(why Reason) {
 	c := m.cmd
 	e := m.event(Told)

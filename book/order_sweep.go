@@ -9,50 +9,59 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A sweep ends many orders: those that a mass cancel means, those of a session that stayed away, or
-// those of a day that is over. Looking at all orders there are may take a second, and nobody is to
-// wait for that. So the market is gone through in pieces:
+// A sweep ends many orders, for example for a mass cancel, a cancel on disconnect or the end of the
+// day. Looking at all open orders can take a second, and other clients must not wait that long. So
+// a sweep works in batches, which the code calls pieces:
 //
-//  1. The command that asks for a sweep notes it, and does the first piece: that is all of it where
-//     few orders rest.
-//  2. Each Tick does another piece. The leader proposes Ticks while Unfinished says so; other
-//     commands come between them.
-//  3. When every order has been looked at, whoever asked is answered, with the number of those that
-//     ended by it.
+//  1. The command that requests the sweep registers it. If a pass is free, the command also does
+//     the first piece, which is the whole sweep in a small market. A pass is a cursor that visits
+//     the open orders ladder by ladder. A ladder is one of an instrument's lists of orders, such as
+//     the bids.
+//  2. Each Tick does another piece. The leader proposes Ticks as long as Unfinished is not 0, and
+//     other commands run between the Ticks.
+//  3. When the pass has visited all orders, the requester gets an answer with the count of orders
+//     that the sweep has ended.
 //
-// What is left to be done is part of the state, so a new leader, or a restored market, goes on with
-// the next order.
+// Sweeps and passes are part of the replicated state. So a new leader, or a restored market,
+// continues with the next order.
 //
-// An order that a sweep means is void, and does not trade (order_overdue.go). A request about it ends it
-// and comes too late. A stop does not come in, and does not trail. So none ever moves to where the
-// sweep has been. Orders that are entered later are not meant.
+// An order that a sweep has selected is void, and does not trade (order_overdue.go). A request
+// about such an order ends it at once, and is rejected as too late. A selected stop neither
+// triggers nor trails. So no selected order can move to a position that the pass has already
+// visited. A sweep never selects orders that were entered after it began.
 //
-// Under the rules before piecesBehaviour the first piece is always all of it.
+// Before cluster version 4, the first piece is always the whole sweep.
 
-// sweep is one request to end orders.
+// sweep is one request to end many orders. It has the criteria that select the orders, and says who
+// gets the answer.
 type sweep struct {
-	// last is the number of the newest order that it may mean.
+	// last is the highest order id when the sweep began. Newer orders are not selected.
 	last  uint64
-	count int64 // of those that it ended
-	// pattern is what an order's id has wherever the pattern is not 0.
+	count int64 // how many orders the sweep has ended so far
+	// pattern selects orders by client order id. An id must equal the pattern in each byte where
+	// the pattern is not 0. With onlyAccount, pattern holds the account instead.
 	pattern ClientID
-	// whose tells what it means: the orders of the session or participant of, or all of them.
+	// whose says which orders are selected. For ofSession and ofParticipant, the field named of has
+	// the session or participant number.
 	whose sweepScope
 	why   Reason
-	pass  uint8 // that looks for its orders, from 1; 0: it waits for one
-	// instrument and, with OneSide in flags, side are those of the orders; instrument 0: all.
+	pass  uint8 // 1 + the index of the sweep's pass, or 0 while the sweep waits for a pass
+	// If flags has OneSide, only orders on the given side are selected. If instrument is not 0,
+	// only orders in that instrument are selected.
 	flags      uint8
 	side       Side
 	of         uint16
 	instrument uint16
-	// The answer goes to session, 0: to nobody.
+	// session gets the answer, or is 0 if no session does. The answer repeats code, inSeq and id
+	// from the request.
 	session uint16
 	code    byte
 	inSeq   uint64
 	id      ClientID
-	// action is the number of the operator's action, 0: it is none.
+	// action is the audit log number of the operator's action that started the sweep, or 0.
 	action uint64
-	// From secondDayBehaviour on: only narrows the orders further, and the answer has details.
+	// only is a further filter for the orders, and details is the details number for the answer.
+	// Both are used from cluster version 11 on.
 	only    sweepFilter
 	details uint32
 }
@@ -60,8 +69,8 @@ type sweep struct {
 type sweepFilter uint8
 
 const (
-	onlyAccount   sweepFilter = 1 + iota // pattern is the account, and says nothing of the ids
-	onlyDayOrders                        // those that do not outlive the day
+	onlyAccount   sweepFilter = 1 + iota // orders of the account in sweep.pattern
+	onlyDayOrders                        // orders that end with the trading day
 )
 
 type sweepScope uint8
@@ -70,72 +79,77 @@ const (
 	ofSession sweepScope = iota
 	ofParticipant
 	ofAll
-	ofDay // those that do not outlive it
+	ofDay // orders that end with the trading day
 	ofPostOnly
-	ofAuction // the on-open orders, and the on-close orders that have joined a call
-	ofClose   // all on-open and on-close orders
-	ofTIF     // those whose time in force is the sweep's code
+	ofAuction // auction-only orders, except on-close orders that still wait outside the book
+	ofClose   // all auction-only orders: on-open, on-reopen and on-close
+	ofTIF     // orders whose time in force equals sweep.code
 	sweepScopes
 )
 
 const (
-	// passes is how many sweeps look through the market at a time, each from its beginning, in
-	// turn: a short one does not wait for a long one. Those that come when all are in use wait, and
-	// share the next one that is free.
+	// passes is how many passes can be in progress at once. Each pass starts at the beginning of
+	// the market, and the passes get pieces in turn, so a short sweep does not wait for a long
+	// sweep. If all passes are in use, new sweeps wait, and then share the next pass that becomes
+	// free.
 	passes = 8
-	// A piece takes pieceSteps steps: one for each order that is looked at, endSteps for one that
-	// ends, which also costs its messages. That keeps a piece far below a millisecond.
+	// pieceSteps is the work of one piece. Looking at an order costs one step. Ending an order
+	// costs endSteps, because it also produces messages. This keeps a piece far below a
+	// millisecond.
 	pieceSteps = 2048
 	endSteps   = 16
-	// sweepsPerSession is how many mass cancels of a session may be under way.
+	// sweepsPerSession is how many mass cancels one session may have in progress.
 	sweepsPerSession = 16
 )
 
-// sweeps are those that are not finished.
+// sweeps holds the sweeps in progress and their passes.
 type sweeps struct {
-	asked  []sweep // in the order in which they came
+	asked  []sweep // oldest first
 	passes [passes]pass
-	// of is by session which passes may mean its orders, as bits.
+	// of is indexed by session. Bit k is set if pass k may have to end orders of that session.
 	of []uint8
-	// turn is the pass that went on last, pieces how many pieces Ticks have done.
+	// turn is the index of the pass that did the last piece. pieces counts the pieces that Ticks
+	// have done.
 	turn   uint8
 	pieces uint64
 	sizes
-	firms []uint16 // memory for startPass
+	firms []uint16 // scratch buffer for startPass
 }
 
-// sizes are the steps that a piece may take, and that an order takes which is looked at or ended.
-// Tests make pieces smaller.
+// sizes has the number of steps in a piece, and the cost in steps of looking at an order and of
+// ending an order. Tests use smaller pieces.
 type sizes struct{ piece, look, end int }
 
-// pass is a way through the ladders of all instruments, or of only one: each from the best price to
-// the worst.
+// pass is a cursor over the open orders. It visits each ladder of each instrument, from the best
+// price to the worst. If only is not 0, it visits only that instrument.
 type pass struct {
 	busy             bool
 	ladder           uint8
 	instrument, only uint16
-	next             uint32 // the order that is looked at next, 0: the ladder is done
-	nextID           uint64 // that order's id, while a snapshot is read
+	next             uint32 // the slot of the next order to visit, or 0 at the end of the ladder
+	nextID           uint64 // the order id of that order, used only while a snapshot is read
 }
 
-// beforeFirst is the ladder of a pass that begins behind an instrument.
+// beforeFirst is the initial value of pass.ladder. From there, nextLadder advances to the first
+// ladder of the instrument after pass.instrument.
 const beforeFirst = levels.AtMarket - 1
 
 func newSweeps(l *Limits) sweeps {
 	return sweeps{of: make([]uint8, l.Sessions+1), sizes: sizes{l.EndAtOnce * endSteps, 1, endSteps}}
 }
 
-// Unfinished is not 0 while the market has work left that only a Tick continues, and differs after
-// each piece of it. The leader proposes a Tick for each.
+// Unfinished returns 0 if the market has no work left that needs a Tick. Otherwise it returns a
+// value that changes after each piece of that work. The leader proposes one Tick for each new
+// value.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.orders.overdue(m.counters.time) && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 &&
-		len(m.matching.busy) == 0 {
+	if len(m.sweeps.asked) == 0 && !m.orders.overdue(m.counters.time) && !m.opening.busy &&
+		m.ids.Uncarried() == 0 && len(m.venue.working) == 0 && len(m.matching.busy) == 0 {
 		return 0
 	}
 	return m.sweeps.pieces + 1
 }
 
-// sweep notes a request and does the first piece of it.
+// sweep starts a sweep. If a pass is free, it also does the first piece of the work.
 func (m *Market) sweep(s sweep) {
 	if m.waiting.len != 0 {
 		m.acceptSwept(&s)
@@ -152,11 +166,12 @@ func (m *Market) sweep(s sweep) {
 	}
 }
 
-// sweepOn does the next piece of all unfinished work.
+// sweepOn does the next piece of all unfinished work, including continuous matching.
 func (m *Market) sweepOn() { m.pieceOfAll(true) }
 
-// pieceOfAll does the next piece of the pass whose turn it is, of an auction, and of a backlog.
-// Unless mayTrade, continuous matching is left out.
+// pieceOfAll does one piece each of the next sweep, of an auction, and of a busy instrument's
+// backlog. If mayTrade is false, it skips continuous matching. While a new day is opening, it does
+// only a piece of that work.
 func (m *Market) pieceOfAll(mayTrade bool) {
 	t := &m.sweeps
 	if m.Unfinished() == 0 {
@@ -178,7 +193,8 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 	m.matchingOn(mayTrade)
 }
 
-// atOnce lets a piece do all that is left: for a point of the day that nothing may come behind.
+// atOnce calls piece without a limit on the size of a piece, so that the work is not spread over
+// later commands. It is for work that must be complete before the market continues.
 func (m *Market) atOnce(piece func()) {
 	steps, c := m.sweeps.piece, m.cmd
 	m.sweeps.piece = math.MaxInt
@@ -186,8 +202,9 @@ func (m *Market) atOnce(piece func()) {
 	m.sweeps.piece, m.cmd = steps, c
 }
 
-// startPass begins a pass for the sweeps that wait, and reports whether there were any. A firm's
-// mass cancels use one pass at a time, so that the others are free for other firms.
+// startPass starts pass k for the sweeps that wait for a pass, and reports whether it took any
+// sweep. The mass cancels of one participant use only one pass at a time, so that the other passes
+// stay free for other participants.
 func (m *Market) startPass(k int) bool {
 	t := &m.sweeps
 	p, first := &t.passes[k], true
@@ -215,7 +232,7 @@ func (m *Market) startPass(k int) bool {
 		}
 	}
 	if p.only != 0 {
-		p.instrument = p.only - 1 // whose last ladder is behind it
+		p.instrument = p.only - 1 // Start at the end of the previous instrument.
 	}
 	if first {
 		*p = pass{}
@@ -223,10 +240,12 @@ func (m *Market) startPass(k int) bool {
 	return !first
 }
 
-// note marks the sessions whose orders a sweep may mean.
+// note sets the bit of the sweep's pass in t.of, for each session whose orders the sweep may
+// select.
 func (t *sweeps) note(sessions *session.Table, s *sweep) {
 	for number := range sessions.All {
-		if s.whose >= ofAll || s.whose == ofSession && uint16(number) == s.of || s.whose == ofParticipant && sessions.All[number].Participant == s.of {
+		if s.whose >= ofAll || s.whose == ofSession && uint16(number) == s.of ||
+			s.whose == ofParticipant && sessions.All[number].Participant == s.of {
 			t.of[number] |= 1 << (s.pass - 1)
 		}
 	}
@@ -240,7 +259,7 @@ func (t *sweeps) pieceNow(rules rulesVersion) int {
 	return t.piece
 }
 
-// goOn does a piece of a pass, and answers if it was the last one.
+// goOn does one piece of pass k. If the pass reaches its end, its sweeps are answered.
 func (m *Market) goOn(k int) {
 	t := &m.sweeps
 	p, bit, mayBeDone := &t.passes[k], uint8(1)<<k, true
@@ -264,11 +283,11 @@ func (m *Market) goOn(k int) {
 		if o := m.order(slot); t.of[o.Session]&bit != 0 {
 			if s := m.sweepOf(slot, uint8(k+1)); s != nil {
 				if m.venue.allocated(&m.orders, slot) {
-					return // the pass goes on after the auction's fills
+					return // The order may get an auction fill, so the pass waits until the fills are done.
 				}
 				s.count++
 				left -= t.end - t.look
-				m.end(slot, s.why, nil) // which takes the pass to the next order
+				m.end(slot, s.why, nil) // This also moves the pass to the next order (passBy).
 				mayBeDone = true
 				continue
 			}
@@ -277,9 +296,11 @@ func (m *Market) goOn(k int) {
 	}
 }
 
-// nextLadder takes a pass to the first order of the next ladder; false: there is none.
+// nextLadder moves a pass to the first order of the next ladder. It returns false if no ladder is
+// left.
 func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
-	// Empty ladders of held orders take no step, so a piece ends where it did before they existed.
+	// The ladders from AtMarket on cost no step if they are empty. Older rules did not have these
+	// ladders, and a replay of their journals must end each piece at the same order.
 	for p.ladder++; p.ladder >= levels.AtMarket && p.ladder < levels.Ladders; p.ladder++ {
 		if int(p.instrument) < len(ref.Instruments) && orders.Of(p.instrument)[p.ladder].Best != 0 {
 			break
@@ -299,7 +320,8 @@ func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 	return true
 }
 
-// endPass answers those whose orders the pass has looked for. Those that wait get it next.
+// endPass finishes and answers the sweeps of pass k. If other sweeps are waiting, it starts the
+// pass again for them.
 func (m *Market) endPass(k int) {
 	t := &m.sweeps
 	t.passes[k] = pass{}
@@ -310,7 +332,8 @@ func (m *Market) endPass(k int) {
 	for i := range t.asked {
 		s := t.asked[i]
 		if s.pass != uint8(k+1) {
-			left, waiting = append(left, s), waiting || s.pass == 0
+			left = append(left, s)
+			waiting = waiting || s.pass == 0
 			continue
 		}
 		m.finishSweep(&s)
@@ -329,8 +352,9 @@ func (m *Market) finishSweep(s *sweep) {
 	}
 }
 
-// answerSweep tells whoever asked for a sweep how many orders it has ended, or why it was refused.
-// It returns the report, nil if nobody gets one.
+// answerSweep reports the result of a sweep to the operator or session that requested it: the count
+// of ended orders, or the reject reason. It also closes the sessions that the sweep has retired. It
+// returns the MassCancelled event, or nil if no session gets an answer.
 func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
 		m.acted(s.action, s.count)
@@ -341,20 +365,28 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	}
 	e := m.event(MassCancelled)
 	e.InSeq, e.ClientID = s.inSeq, s.id
-	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags, why: why, orders: s.count})
+	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags,
+		why: why, orders: s.count})
 	e.SetDetails(s.details)
 	m.send(e, s.session)
 	return e
 }
 
-// refusesMassCancel reports whether a session has too many mass cancels under way. The end of a day
-// waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
+// refusesMassCancel reports whether a session's new mass cancel must be rejected. There are three
+// cases:
+//   - The session has too many mass cancels in progress.
+//   - Its participant has already delayed an auction with too many mass cancels.
+//   - The day is ending in a large market. The end of the day waits for all sweeps, so a
+//     participant could otherwise delay it for ever.
 func (m *Market) refusesMassCancel(session uint16) bool {
 	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
-		m.rules.refusesMassCancelAtDayEnd() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
+		m.rules.refusesMassCancelAtDayEnd() &&
+			(m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) &&
+			m.Resting() > pieceSteps
 }
 
-// countOf returns how many sweeps that a session asked for are under way.
+// countOf returns how many sweeps in progress were requested by the session, or end only that
+// session's orders.
 func (t *sweeps) countOf(session uint16) (n int) {
 	for i := range t.asked {
 		if s := &t.asked[i]; s.session == session || s.whose == ofSession && s.of == session {
@@ -364,7 +396,8 @@ func (t *sweeps) countOf(session uint16) (n int) {
 	return n
 }
 
-// passBy takes the passes that look at an order next to the one behind it: it leaves its place.
+// passBy must be called before an order leaves its ladder. It moves each pass that would visit this
+// order next to the following order.
 func (m *Market) passBy(slot uint32) {
 	for k := range m.sweeps.passes {
 		if p := &m.sweeps.passes[k]; p.next == slot {
@@ -376,8 +409,9 @@ func (m *Market) passBy(slot uint32) {
 	}
 }
 
-// moved has the passes that look at an order next look at the one that stood behind it: the order
-// went further back at its price, where they will come to it.
+// moved is called when the order in slot has moved further back in its price level. A pass that
+// would visit this order next continues with behind, the order that followed it. The pass reaches
+// the moved order later.
 func (t *sweeps) moved(slot, behind uint32) {
 	for k := range t.passes {
 		if t.passes[k].next == slot {
@@ -386,8 +420,9 @@ func (t *sweeps) moved(slot, behind uint32) {
 	}
 }
 
-// ending returns why an open order has to end now, since more is asked of it than to trade: a sweep
-// means it, or its time has come. NoReason: it goes on.
+// ending returns the reason why an open order must end now: it has expired, or a sweep has selected
+// it. Otherwise it returns NoReason. It counts the order for that sweep, so the caller must end the
+// order.
 func (m *Market) ending(slot uint32) Reason {
 	o := m.order(slot)
 	if o.Marks&levels.HasTerms != 0 {
@@ -402,11 +437,12 @@ func (m *Market) ending(slot uint32) Reason {
 	return NoReason
 }
 
-// mayEnd reports whether Market.ending has anything to look at.
+// mayEnd reports whether an order could have expired, or be selected by a sweep. It is a cheap
+// check that saves the full check for most orders.
 func (t *sweeps) mayEnd(o *order) bool { return len(t.asked) > 0 || o.Marks&levels.HasTerms != 0 }
 
-// codeSweeps is the section of what is left to be done with many orders: the pieces done and the
-// pass that went on last, the sweeps, their passes, and the day that follows.
+// codeSweeps writes or reads the snapshot section for work that is done in pieces. The section has
+// the counters, the sweeps, their passes, and the state of a change of day.
 func (m *Market) codeSweeps(c *state.Codec) {
 	t := &m.sweeps
 	c.Values(&t.pieces, &t.turn)
@@ -417,7 +453,8 @@ func (m *Market) codeSweeps(c *state.Codec) {
 		if m.rules.storesSweepDetails() {
 			c.Values(&s.only, &s.details)
 		}
-		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) || int(s.session) >= len(m.sessions.All) {
+		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) ||
+			int(s.session) >= len(m.sessions.All) {
 			c.Fail("sweep %d", i)
 		} else if c.Reading && s.pass != 0 {
 			m.sweeps.note(&m.sessions, s)
@@ -432,7 +469,8 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&m.opening.kept)
 }
 
-// codePass has the id of the order that the pass looks at next, 0: none. relink finds its slot.
+// codePass writes or reads a pass. Slots differ after a restore, so the snapshot has the order id
+// of the next order to visit, or 0. After reading, relink finds that order's slot.
 func (orders *openOrders) codePass(c *state.Codec, p *pass) {
 	id := orders.order(p.next).ID
 	c.Values(&p.busy, &p.ladder, &p.instrument, &p.only, &id)

@@ -2,9 +2,10 @@ package book
 
 import "exchange/book/internal/levels"
 
-// This file says which orders a sweep means, and where its pass has to look for them.
+// This file decides which orders a sweep selects, and which parts of the market its pass can skip.
+// order_sweep.go explains sweeps and passes.
 
-// means reports whether a sweep means an open order.
+// means reports whether a sweep has to end the open order in slot.
 func (m *Market) means(s *sweep, slot uint32) bool {
 	o := m.order(slot)
 	if o.ID > s.last || !m.selects(s, o) {
@@ -16,7 +17,8 @@ func (m *Market) means(s *sweep, slot uint32) bool {
 	return s.whose != ofAuction || o.tif() != OnClose || !m.orders.held(slot)
 }
 
-// selects reports whether an order has the owner, the id and the kind that a sweep asks for.
+// selects reports whether an order matches a sweep's instrument, side, owner, id pattern and kind
+// of order. The caller checks the remaining criteria, such as the account.
 func (m *Market) selects(s *sweep, o *order) bool {
 	if s.instrument != 0 && o.Instrument != s.instrument || s.flags&OneSide != 0 && o.side() != s.side ||
 		s.only == onlyDayOrders && !o.endsWithDay() {
@@ -41,7 +43,8 @@ func (m *Market) selects(s *sweep, o *order) bool {
 	return true
 }
 
-// firmOf returns the participant whose orders a sweep means; 0: it means those of all.
+// firmOf returns the participant whose orders a sweep selects. It returns 0 if the sweep is not
+// limited to one participant.
 func (m *Market) firmOf(s *sweep) uint16 {
 	switch s.whose {
 	case ofSession:
@@ -52,8 +55,9 @@ func (m *Market) firmOf(s *sweep) uint16 {
 	return 0
 }
 
-// mayFind is false if the firm of a sweep has no order that the sweep could mean in an instrument,
-// or with instrument 0 anywhere. It looks only at counts.
+// mayFind reports whether a sweep may have orders to end in an instrument, or in any instrument if
+// instrument is 0. It looks only at counts of open orders, so a true result does not prove that
+// such an order exists.
 func (m *Market) mayFind(s *sweep, instrument uint16) bool {
 	return m.mayFindOn(s, instrument, Buy) || m.mayFindOn(s, instrument, Sell)
 }
@@ -72,8 +76,8 @@ func (m *Market) mayFindOn(s *sweep, instrument uint16, side Side) bool {
 	}
 }
 
-// skipOthers takes a pass to the end of its ladder if that has only other firms' orders left. It
-// returns false if the pass has nothing left to find at all.
+// skipOthers moves pass k to the end of its current ladder if none of its sweeps can have an order
+// there. It returns false if those sweeps have no orders left anywhere, so that the pass can end.
 func (m *Market) skipOthers(k int) (goesOn bool) {
 	p := &m.sweeps.passes[k]
 	for i := range m.sweeps.asked {
@@ -90,8 +94,8 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 	return goesOn
 }
 
-// sweepOf returns the first sweep of a pass that means an order, nil if none does; of pass 0: of
-// all.
+// sweepOf returns the oldest sweep that selects an order, or nil. If pass is not 0, it considers
+// only the sweeps of that pass.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.means(s, slot) {

@@ -7,16 +7,18 @@ import (
 	"exchange/internal/planted"
 )
 
-// A sell can trade above its limit, and an order without a limit at any price. So from
-// IsolationBehaviour on the limits on values are applied twice:
+// A sell can trade above its limit price, and an order without a limit price can trade at any
+// price. So the fills can be worth more than the order was on entry. From cluster version 14 on,
+// max_value and max_day_value are therefore checked twice:
 //
-//  1. At entry an order is valued at the price that it is likely to get (valuedAt). The day's value
-//     counts with all open orders, so a resting order can always trade at its limit.
-//  2. A fill at a higher price needs headroom in max_value and max_day_value. The order trades as
-//     far as that goes, and its remainder is cancelled.
+//  1. On entry, the order is valued at the price at which it is likely to trade (valuedAt). The
+//     day's value includes all open orders, so a resting order can always trade at its limit price.
+//  2. A fill at a higher price must fit into what is left of both limits (headroom). The order
+//     trades as much as fits, and its remainder is cancelled.
 
-// valuedAt returns the price in ticks at which an order counts. price is its limit, or else its
-// stop price, or else the likely price. waits: it is a stop that has not been triggered.
+// valuedAt returns the price at which the limits value an order, in ticks. The result is never
+// below price, which is the order's limit price, or else its stop price, or else likelyPrice. waits
+// is true for a stop that has not been triggered.
 func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	reference, side := m.ref.referencePrice(p.Instrument), Side(p.Side)
 	switch {
@@ -36,12 +38,15 @@ func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	return price
 }
 
-// keepValuation lets an order that will wait for a trigger or an auction count as open value at
-// the price of its entry check. The order is in no ladder.
+// keepValuation is for an order that will wait for a trigger or an auction. If the entry check
+// valued the order above its own price, keepValuation stores the higher price, so that the order
+// counts towards the open value at that price. The order must not be in a ladder, because its value
+// may change.
 func (m *Market) keepValuation(slot uint32, waits bool) {
 	o, valued := m.order(slot), int64(0)
 	a := m.accountOf(o.Session)
-	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.valuesAtLikelyPrice() && (waits || m.venue.collects(o.Instrument, o.tif())) {
+	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.valuesAtLikelyPrice() &&
+		(waits || m.venue.collects(o.Instrument, o.tif())) {
 		p := proposal{Kind: o.Kind, price: o.Price, stop: m.orders.present(slot).stop}
 		own := p.ownPrice(&m.ref)
 		if price := m.valuedAt(&p, own, waits); price > own {
@@ -49,21 +54,25 @@ func (m *Market) keepValuation(slot uint32, waits bool) {
 		}
 	}
 	if valued != m.orders.valued(o) {
-		m.orders.termsOf(slot).Valued = uint32(valued) // at most MaxFeedPrice
+		m.orders.termsOf(slot).Valued = uint32(valued) // The price fits, because it is at most MaxFeedPrice.
 	}
 }
 
-// headroom is by how much an order's fills may exceed the price bound, within max_value (order) and
-// max_day_value (day). The unit is a tick times a lot. A negative headroom is passed already.
+// headroom says how much more an order's fills may be worth than they would be at the price bound.
+// bound is the order's limit price if the order can rest, and otherwise 0. order is the room left
+// in max_value, and day is the room left in max_day_value, both in ticks times lots. A negative
+// value means that the limit is already exceeded.
 type headroom struct{ bound, order, day int64 }
 
-// hasValueLimits reports whether an order's fills need headroom.
+// hasValueLimits reports whether each fill of an order must be checked against max_value or
+// max_day_value.
 func (m *Market) hasValueLimits(o *order) bool {
 	return m.venue.of[o.Instrument].MaxValue|m.accountOf(o.Session).MaxDayValue != 0 && m.rules.limitsEachFill() &&
 		!planted.Bug("orders count at their own prices")
 }
 
-// headroomOf returns that of an order. placed: the order is in a ladder, and counts as open.
+// headroomOf returns an order's headroom. placed is true if the order is in a ladder, so that its
+// participant's open value already includes it.
 func (m *Market) headroomOf(o *order, placed bool) headroom {
 	h, u := headroom{order: math.MaxInt64, day: math.MaxInt64}, m.ref.units(o.Instrument)
 	if rests(o.typ(), o.tif()) {
@@ -93,7 +102,8 @@ func (h headroom) lots(price int64, qty uint32) uint32 {
 	return uint32(min(int64(qty), max(min(h.order, h.day), 0)/(price-h.bound)))
 }
 
-// reason returns the limit that fills would pass which exceed the bound by a sum.
+// reason returns the reject reason if excess does not fit into the headroom. excess is how much
+// more the fills are worth than at the price bound, in ticks times lots.
 func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 	switch {
 	case excess > h.order:
@@ -104,7 +114,8 @@ func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 	return NoReason
 }
 
-// fillsReason returns the limit that an order would pass with fills of so many lots for a sum.
+// fillsReason returns the reject reason if an order would exceed max_value or max_day_value by
+// trading lots for a total of sum, in ticks times lots.
 func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reason {
 	if !m.hasValueLimits(o) {
 		return NoReason
@@ -116,8 +127,9 @@ func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reas
 	return NoReason
 }
 
-// newLimitReason checks the values of an order that is in no ladder, and whose limit may not be
-// that of its entry: a triggered stop, or a market-to-limit order after an auction.
+// newLimitReason checks max_value and max_day_value again for an order whose limit price may have
+// changed since its entry: a triggered stop, or a market-to-limit order after an auction. The order
+// must not be in a ladder.
 func (m *Market) newLimitReason(o *order) Reason {
 	if !m.hasValueLimits(o) || !rests(o.typ(), o.tif()) {
 		return NoReason
@@ -125,8 +137,9 @@ func (m *Market) newLimitReason(o *order) Reason {
 	return m.headroomOf(o, false).reason(m, o, 0)
 }
 
-// lotsInAuction returns how many of qty lots two orders may trade at an auction's price. If that is
-// none, it has ended the order that is at its limit.
+// lotsInAuction returns how many of qty lots a buy and a sell may trade at the auction price,
+// within their value limits. If the result is 0, lotsInAuction has cancelled the order that reached
+// its limit.
 func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 	for _, slot := range pair {
 		o := m.order(slot)
@@ -135,7 +148,7 @@ func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 		}
 		h := m.headroomOf(o, true)
 		if m.accountOf(m.order(pair[Buy]).Session) == m.accountOf(m.order(pair[Sell]).Session) {
-			h.day /= 2 // both orders draw on it
+			h.day /= 2 // Both orders belong to one participant, so the fill counts twice.
 		}
 		qty = h.lots(price, qty)
 		if qty == 0 {
@@ -146,9 +159,10 @@ func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 	return qty
 }
 
-// endInAuction ends an order between the fills of its auction.
+// endInAuction cancels an order while the fills of its auction are in progress.
 func (m *Market) endInAuction(slot uint32, why Reason) {
-	if o := m.order(slot); m.venue.peakSpent(&m.orders, slot) { // the feed has nothing left of it
+	// The order is an iceberg whose displayed part is filled, so the feed needs no delete message.
+	if o := m.order(slot); m.venue.peakSpent(&m.orders, slot) {
 		m.venue.of[o.Instrument].spent[o.Side] = 0
 		m.withdraw(slot)
 		m.drop(slot, why)

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// A large day keeps its table, and only small days after it keep the day.
+// A day with many client order ids keeps its whole table of ids. Its orders can be found as long as
+// only small days follow it. The next large day makes the market forget all earlier days.
 func TestLargeDaysTakeTurnsWithTheirTables(t *testing.T) {
 	const large = 70_000
 	s, play := afterResets(t, 2)
@@ -90,8 +91,8 @@ func TestOlderDetailsAreBounded(t *testing.T) {
 	}
 }
 
-// The stored snapshot has a stream that waits, undelivered reports and a past day. KEEP_RESETS=1
-// writes it anew.
+// The stored snapshot has a session that waits for its first Logon after a reset, undelivered
+// reports, and the ids of a past day. Run the test with KEEP_RESETS=1 to write the file again.
 func TestReadsStoredResets(t *testing.T) {
 	const file = "testdata/v11/resets"
 	s, play := afterResets(t, 2)
@@ -123,7 +124,8 @@ func TestReadsStoredResets(t *testing.T) {
 	}
 }
 
-// A client that repeats yesterday's order must not hear that it was rejected, or get it twice.
+// A client that resends yesterday's order must get that order's status, even if the tick size, lot
+// size or decimals have changed. The order must not be rejected or entered a second time.
 func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	change := func(op Op, d Decimals, tick, lot int64) InstrumentChange {
 		return InstrumentChange{InstrumentSpec{Name: "ABC", Decimals: d, Tick: tick, Lot: lot}, op}
@@ -131,7 +133,7 @@ func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	relisted := []InstrumentChange{change(OpRemove, 0, 0, 0), change(OpPut, MakeDecimals(2, 1), 1, 1)}
 	for i, c := range []struct {
 		changes    []InstrumentChange
-		qty, price int64 // as the gateway reads 7 at 10.02, or another order
+		qty, price int64 // the gateway's values for 7 at 10.02, or for a different order
 		reason     Reason
 		want       EventKind
 	}{

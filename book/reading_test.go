@@ -7,7 +7,8 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Those who read the market until somebody needs it get what the others get, or nothing.
+// HashUnless returns the same hashes as Hash and BookHash. It asks its stop function regularly, and
+// gives up as soon as that returns true.
 func TestHashUnless(t *testing.T) {
 	m := tradedMarket(t)
 	asked := 0
@@ -78,7 +79,7 @@ func TestEachResting(t *testing.T) {
 	}
 }
 
-// tradedMarket has been through a flow of commands.
+// tradedMarket returns a market that has applied a flow of 30,000 commands.
 func tradedMarket(t *testing.T) *Market {
 	m, commands := recorded(t, 3, 30_000, 0)
 	var events []Event

@@ -7,14 +7,18 @@ import (
 	"exchange/book/internal/state"
 )
 
-// From ReferenceBehaviour on, records add, change and remove the reference data: instruments
-// (reference_instruments.go), participants and sessions (reference_participants.go), and operators.
+// From cluster version 12 on, change records add, change and remove the reference data: instruments
+// (reference_instruments.go), participants and sessions (reference_participants.go), and operators
+// (this file).
 //
-// What a number means never changes, because reports, outcomes and commands that are under way
-// name it. So an instrument with a new tick or lot, and a session of another participant, get a new
-// number. The old number is retired, as is that of a removed entry, and stays known.
+// The market identifies each instrument, participant and session by a number. Stored reports,
+// outcomes of orders and commands in flight contain these numbers, so a number must keep its
+// meaning. An instrument therefore gets a new number with a new tick or lot size, and so does a
+// session that moves to another participant. The old number, like the number of a removed entry, is
+// retired: it is out of use, but can still be looked up.
 
-// Op is what a record does with its entry. But for OpRemove, the record has the whole entry.
+// Op says whether a record adds, changes or removes an entry of the reference data. Except with
+// OpRemove, the record must contain the whole entry.
 type Op string
 
 const (
@@ -25,8 +29,8 @@ const (
 	OpRemove Op = "remove"
 )
 
-// rejectReason returns the reject reason if it cannot be done with an entry that exists, or does
-// not.
+// rejectReason returns the reject reason if the operation is unknown, adds an entry that exists, or
+// changes or removes an entry that does not exist.
 func (op Op) rejectReason(exists bool) Reason {
 	switch {
 	case op != OpPut && op != OpAdd && op != OpChange && op != OpRemove:
@@ -39,11 +43,11 @@ func (op Op) rejectReason(exists bool) Reason {
 	return NoReason
 }
 
-// Bounds of the reference data. Lengths are in bytes.
+// These are the limits of the reference data. Lengths are in bytes.
 const (
-	// MaxName is the longest name of an instrument, of a currency and of a group.
+	// MaxName is the maximum length of the name of an instrument, a currency or a group.
 	MaxName = 20
-	// MaxSettings is the longest Settings of a session or an operator.
+	// MaxSettings is the maximum length of the Settings of a session or an operator.
 	MaxSettings  = 3584
 	MaxOperators = 1024
 	MaxNotes     = 1 << 17
@@ -51,7 +55,7 @@ const (
 	maxNoteText  = 512
 )
 
-// The Codes of ReferenceChanged.
+// These are the Codes of a ReferenceChanged event. They say which kind of entry has changed.
 const (
 	OfInstrument  byte = 'I'
 	OfParticipant byte = 'P'
@@ -60,36 +64,40 @@ const (
 	OfCalendar    byte = 'C'
 )
 
-// reference is what ReferenceBehaviour adds to the state, besides refdata's entries.
+// reference holds the reference data that is not in package refdata. It is used from cluster
+// version 12 on.
 type reference struct {
-	// changes counts the changes, days the new days.
+	// changes counts the changes of reference data, and days counts the changes of the trading day.
 	changes, days uint64
 	halted        bool
-	sessions      []sessionEntry // by number
+	sessions      []sessionEntry // indexed by session number
 	operators     refdata.Texts
 	notes         refdata.Texts
-	// named has the newest number of each session's name, accounts that of each OUCH name in upper
-	// case. Both are derived.
+	// named maps a session name to its newest session number. accounts maps the upper-case name of
+	// each OUCH account that is not retired to its session number. Both are rebuilt after a
+	// restore.
 	named, accounts map[string]uint16
 }
 
-// Preview is what a record would do.
+// Preview describes what a record would do if it were applied now.
 type Preview struct {
-	// Reason is why it would be refused.
+	// Reason says why the record would be refused, or is NoReason.
 	Reason Reason
-	// Orders would end at once. Pending: the tick or lot would hold from the next day, and then
-	// OrdersNextDay of the orders that are open now would not fit.
+	// Orders is how many open orders the record would cancel at once. Pending is true if a new tick
+	// or lot size would take effect only on the next day. OrdersNextDay is then how many of the
+	// open orders would be cancelled because they do not fit.
 	Orders, OrdersNextDay int
 	Pending               bool
 }
 
-// checkedRecord is a Record that is applied only if check has no Reason.
+// checkedRecord is a Record with a separate check. The record is applied only if check returns no
+// Reason.
 type checkedRecord interface {
 	check(m *Market) Preview
 }
 
-// Preview returns what a record that changes an instrument, participant, session or operator would
-// do now. It takes time in proportion to the orders of that entry.
+// Preview returns what a record would do now, without applying it. It takes time in proportion to
+// the open orders of the instrument, participant or session that the record changes.
 func (m *Market) Preview(r Record) (p Preview) {
 	if !m.rules.changesReferenceData() {
 		return Preview{Reason: UnknownRecord}
@@ -103,34 +111,39 @@ func (m *Market) Preview(r Record) (p Preview) {
 	return p
 }
 
-// ReferenceRevision rises with each change of the reference data, the schedule or a Note.
+// ReferenceRevision returns a counter that rises with each change of the reference data, the
+// schedule or a Note.
 func (m *Market) ReferenceRevision() uint64 {
 	return m.reference.changes + uint64(m.Behaviour()+m.NumInstruments()+m.NumParticipants()+m.NumSessions())
 }
 
-// countChange counts a change. Older rules have no place for the count.
+// countChange counts a change of the reference data. It does nothing before cluster version 12,
+// because older snapshots cannot store the count.
 func (r *reference) countChange(rules rulesVersion) {
 	r.changes += state.Flag(rules.countsReferenceChanges())
 }
 
-// changed counts a change, and tells the gateways.
+// changed counts a change of an entry, and emits a ReferenceChanged event so that the gateways
+// learn of it.
 func (m *Market) changed(of byte, number uint16, name string) {
 	m.reference.countChange(m.rules)
 	e := m.event(ReferenceChanged)
 	e.Code, e.Qty, e.ClientID = of, int64(number), MakeClientID(name)
 }
 
-// isWord reports whether a text has at most so many printable ASCII characters, and no blank.
+// isWord reports whether text consists only of printable ASCII characters other than the space, and
+// is no longer than most bytes. An empty text is a word.
 func isWord(text string, most int) bool {
 	return len(text) <= most && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// isName reports whether a text can name a participant, a session or an operator.
+// isName reports whether text is a valid name for a participant, a session or an operator.
 func isName(text string) bool {
 	return text != "" && len(text) <= ClientIDLen && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' })
 }
 
-// OperatorSpec is an operator. The market does not interpret its Settings, which must not be empty.
+// OperatorSpec describes an operator. Settings must not be empty, but the market does not interpret
+// it.
 type OperatorSpec struct {
 	Name     string `record:"name"`
 	Settings string `record:"settings"`
@@ -167,13 +180,13 @@ func (r OperatorChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// Operator finds an operator.
+// Operator returns the operator with a name, and reports whether that operator exists.
 func (m *Market) Operator(name string) (OperatorSpec, bool) {
 	settings := m.reference.operators.Get(name)
 	return OperatorSpec{name, settings}, settings != ""
 }
 
-// Operators lists all operators by name.
+// Operators returns all operators, sorted by name.
 func (m *Market) Operators() (all []OperatorSpec) {
 	for _, t := range m.reference.operators.All {
 		all = append(all, OperatorSpec{t.Name, t.Text})
@@ -181,9 +194,9 @@ func (m *Market) Operators() (all []OperatorSpec) {
 	return all
 }
 
-// Note is the Record that keeps a Text of up to 512 bytes under a Name of up to 64. An empty Text
-// deletes the note. The market does not interpret notes: with them the replicas remember which
-// entries of a configuration file have been removed or replaced.
+// Note is the Record that stores a Text of up to 512 bytes under a Name of up to 64 bytes. An empty
+// Text deletes the note. The market does not interpret notes. The replicas use them to remember
+// which entries of a configuration file have been removed or replaced.
 type Note struct {
 	Name string `record:"name"`
 	Text string `record:"text"`
@@ -201,10 +214,10 @@ func (r Note) apply(m *Market) Reason {
 	return NoReason
 }
 
-// Note returns the text of a note; empty: there is none.
+// Note returns the text of a note, or "" if there is no note with that name.
 func (m *Market) Note(name string) string { return m.reference.notes.Get(name) }
 
-// codeReference is the section of the reference data.
+// codeReference writes or reads the snapshot section of the reference data.
 func (m *Market) codeReference(c *state.Codec) {
 	r := &m.reference
 	c.Values(&r.changes, &r.days, &r.halted)
@@ -217,7 +230,8 @@ func (m *Market) codeReference(c *state.Codec) {
 	m.operations.codeActions(c)
 }
 
-// hashReference takes that section into a rolling hash; ok is false if stop said so.
+// hashReference adds the reference data and the audit log to the hash h. It calls stop from time to
+// time, and gives up with ok false if stop returns true.
 func (m *Market) hashReference(h uint64, stop func() bool) (_ uint64, ok bool) {
 	r := &m.reference
 	h = state.HashWords(h, r.changes, r.days, state.Flag(r.halted), r.operators.Sum, r.notes.Sum)

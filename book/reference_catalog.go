@@ -8,7 +8,7 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// catalog has the instruments and the participants. Its methods need no other part of the market.
+// catalog holds the instruments and the participants. Its methods do not need the Market.
 type catalog struct{ refdata.Data }
 
 func (ref *catalog) numInstruments() int { return len(ref.Instruments) - 1 }
@@ -31,8 +31,8 @@ func (ref *catalog) entry(number uint16) InstrumentEntry {
 	}
 }
 
-// referencePrice returns an instrument's last price, or else that of its listing, on the nearest
-// tick; 0: it has neither.
+// referencePrice returns an instrument's last price, or else the ReferencePrice of its listing,
+// rounded to the nearest tick. The result is in ticks, and is 0 if neither price exists.
 func (ref *catalog) referencePrice(number uint16) int64 {
 	if last := ref.lastInTicks(number); last != 0 {
 		return last
@@ -40,7 +40,8 @@ func (ref *catalog) referencePrice(number uint16) int64 {
 	return ref.nearestTick(number, ref.LastPrice(number))
 }
 
-// nearestTick converts a price in units, or the price of the listing in place of 0.
+// nearestTick converts a price in the units of Decimals to the nearest valid price in ticks. If
+// price is 0, it converts the ReferencePrice of the listing instead. It returns 0 if that is 0 too.
 func (ref *catalog) nearestTick(number uint16, price int64) int64 {
 	l := &ref.Instruments[number]
 	price = cmp.Or(price, ref.Entries[number].ReferencePrice)
@@ -50,15 +51,20 @@ func (ref *catalog) nearestTick(number uint16, price int64) int64 {
 	return min(max((price+l.Tick/2)/l.Tick, 1), l.MaxPrice)
 }
 
-// lotsLeft converts the shares that are to be left of an order to lots: a part of a lot is not
-// taken off.
+// lotsLeft converts the number of shares that a reduction leaves of an order to lots. It rounds up,
+// so that the reduction never removes more than was requested.
 func (ref *catalog) lotsLeft(o *order, shares int64) int64 {
 	lot := ref.Instruments[o.Instrument].Lot
 	return shares/lot + (shares%lot+lot-1)/lot
 }
 
-// symbolFor returns the symbol that a name had when it was removed, or one that no other name has
-// had: the name, or its first letters and digits, perhaps with a number at the end.
+// symbolFor chooses the feed symbol for an instrument that is listed without a symbol. It uses the
+// first of these that is possible:
+//
+//  1. The symbol that the name had before it was removed, if that symbol is free.
+//  2. The name itself, if it is short enough.
+//  3. The first letters and digits of the name. If any instrument has used that symbol, it ends in
+//     a number that makes it unique.
 func (ref *catalog) symbolFor(name string) string {
 	if old := ref.LastNamed(name); old != 0 {
 		if _, taken := ref.BySymbol(ref.Instruments[old].Symbol); !taken {
@@ -75,7 +81,8 @@ func (ref *catalog) symbolFor(name string) string {
 		return -1
 	}, name)
 	symbol := letters[:min(len(letters), MaxSymbol)]
-	// Counting from the next number finds a free symbol at once, however many names begin alike.
+	// The suffix starts at the next instrument number. So the first try is almost always free, even
+	// if many names begin with the same letters.
 	for n := len(ref.Instruments); symbol == "" || ref.LastWithSymbol(symbol)|ref.LastNamed(symbol) != 0; n++ {
 		digits := strconv.Itoa(n)
 		symbol = letters[:min(len(letters), MaxSymbol-len(digits))] + digits
@@ -102,10 +109,12 @@ func (ref *catalog) listingReason(most int, s InstrumentSpec) Reason {
 	return NoReason
 }
 
-// startTrading gives an instrument that is being listed the state of the market.
+// startTrading sets the trading state of an instrument that is being listed. The instrument is
+// halted if the whole market is halted, and trades otherwise.
 func (ref *catalog) startTrading(halted bool, number uint16) {
 	l := &ref.Instruments[number]
-	l.State, ref.Entries[number].HaltedWithMarket = StateTrading, halted
+	ref.Entries[number].HaltedWithMarket = halted
+	l.State = StateTrading
 	if halted {
 		l.State = StateHalted
 	}

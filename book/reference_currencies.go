@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
-// Funds follow these patterns, so a change needs a new version of the rules.
+// These patterns decide which balances a trade moves. So changing them needs a new cluster version.
 var (
-	// A short second part, as in BRK-B, is a class of shares.
+	// The second part must have at least three letters. A shorter part, as in BRK-B, is a class of
+	// shares.
 	pairName    = regexp.MustCompile(`^([A-Za-z0-9._]+)[-/]([A-Za-z]{3,5})$`)
 	commonQuote = regexp.MustCompile(`-(USD[TC]?|EUR|GBP|JPY|CHF|CAD|AUD|NZD|CNY|HKD|SGD|SEK|NOK|DKK|` +
 		`PLN|TRY|BRL|MXN|INR|KRW|ZAR|BTC|ETH)$`)
 )
 
-// SplitPair returns the halves of a name like EUR/USD or DOGE-USDT; empty: it has none. A name with
-// a dash may also be that of a share, like BAC-PRA. certain: it has a slash, or a common quote.
+// SplitPair splits the name of a currency pair, such as EUR/USD or DOGE-USDT, into its base and
+// quote. Both are empty if the name does not look like a pair. A name with a dash may also be a
+// share, such as BAC-PRA. So certain is true only if the name has a slash, or ends in a common
+// quote currency.
 func SplitPair(name string) (base, quote string, certain bool) {
 	if !strings.ContainsAny(name, "-/") {
 		return "", "", false
@@ -27,16 +30,21 @@ func SplitPair(name string) (base, quote string, certain bool) {
 	return halves[1], halves[2], strings.Contains(name, "/") || commonQuote.MatchString(name)
 }
 
-// Currencies names what an instrument's trades move: what is traded, and what is paid. quote is
-// empty if that is the market's currency, and no participant has funds.
+// Currencies returns an instrument's base currency, which the seller delivers, and its quote
+// currency, which the buyer pays. If the instrument uses the market's currency, quote is empty
+// while no participant is pre-funded.
 func (m *Market) Currencies(instrument uint16) (base, quote string) {
 	s := m.InstrumentEntry(instrument).InstrumentSpec
 	return m.ledger.currenciesOf(&s)
 }
 
-// Moves names what the trades of an instrument move in a market with a currency: the listed
-// currencies, or else the halves of the name, or else the name and the market's currency. A base
-// has no dash or slash where the product id on REST has none.
+// Moves returns the base and quote currencies that the instrument's trades move. It uses the first
+// of these that exists:
+//
+//  1. The instrument's Base and Quote.
+//  2. The two halves of its name, if the name is a currency pair.
+//  3. Its name as the base, and marketCurrency as the quote. Dashes and slashes in the name become
+//     underscores, as in the product id on REST, unless the instrument is listed like a share.
 func (s *InstrumentSpec) Moves(marketCurrency string) (base, quote string) {
 	base, quote, certain := SplitPair(s.Name)
 	likeShare := s.Decimals.WithFee(0) == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""

@@ -1,24 +1,28 @@
 package book
 
-// Decimals says where the decimal point stands in an instrument's prices and quantities. The book,
-// ITCH and OUCH count whole units: 10^-Price() of the currency, and 10^-Quantity() of a share. The
-// zero value is that of shares: prices with 4 decimals, and whole quantities. From
-// IsolationBehaviour on decimals may be negative: with -3 a unit is 1,000.
+// Decimals holds the number of decimals of an instrument's prices and quantities. The book, ITCH
+// and OUCH use integers: a price counts units of 10^-Price() of the currency, and a quantity counts
+// units of 10^-Quantity() of a share.
+//
+// The zero value is the usual setting for shares: prices with 4 decimals, and whole quantities.
+// From cluster version 14 on, decimals may be negative. For example, with -3 one unit is 1,000.
 type Decimals int64
 
-// The most decimals that an instrument may have. Together they fit an int64, for sums of money.
+// These are the most decimals that an instrument may have. They add up to 18, so that the scale of
+// a price times a quantity fits into an int64.
 const (
 	MaxPriceDecimals    = 10
 	MaxQuantityDecimals = 8
 )
 
-// MinDecimals is the fewest decimals of prices and of quantities.
+// MinDecimals is the lowest number of decimals, for both prices and quantities.
 const MinDecimals = -6
 
-// sharePriceDecimals is Price of the zero value.
+// sharePriceDecimals is the number of price decimals in the zero value of Decimals.
 const sharePriceDecimals = 4
 
-// MakeDecimals takes numbers from MinDecimals to MaxPriceDecimals and to MaxQuantityDecimals.
+// MakeDecimals returns the Decimals with the given decimals for prices and quantities. Both must be
+// at least MinDecimals, and at most MaxPriceDecimals and MaxQuantityDecimals respectively.
 func MakeDecimals(price, quantity int) Decimals {
 	return Decimals(uint8(price^sharePriceDecimals))<<8 | Decimals(uint8(quantity))
 }
@@ -35,15 +39,18 @@ func (d Decimals) Value() int { return d.Price() + d.Quantity() }
 // Fee returns the number of decimals of a fee, and of an instrument's MinValue.
 func (d Decimals) Fee() int { return max(d.Value(), MoneyDecimals, int(d>>feeShift)) }
 
-// The bits from feeShift on have the argument of WithFee, which is at most maxFeeDecimals.
+// In a Decimals, the bits from feeShift upwards hold the fee decimals that WithFee has set. That
+// value is at most maxFeeDecimals.
 const (
 	feeShift       = 16
 	maxFeeDecimals = 8
 )
 
-// WithFee returns the same decimals of prices and quantities, with fees that have at least so many
-// decimals, up to 8. With 0 it returns a result of MakeDecimals. Any other result needs
-// TurnsBehaviour. The feed and Event.Decimals have only the decimals of prices and quantities.
+// WithFee returns d with fees that have at least places decimals. places must not exceed 8. The
+// decimals of prices and quantities stay the same.
+//
+// WithFee(0) removes the setting, and so returns a value as MakeDecimals makes it. Any other value
+// needs cluster version 15. The feed and Event.Decimals never include the setting.
 func (d Decimals) WithFee(places int) Decimals {
 	d = Decimals(uint16(d))
 	if places <= d.Fee() {
@@ -52,7 +59,8 @@ func (d Decimals) WithFee(places int) Decimals {
 	return d | Decimals(places)<<feeShift
 }
 
-// Negative reports whether the unit of prices or that of quantities is above 1.
+// Negative reports whether prices or quantities have negative decimals, so that their unit is above
+// 1.
 func (d Decimals) Negative() bool { return min(d.Price(), d.Quantity()) < 0 }
 
 // Valid reports whether an instrument may have these decimals.
@@ -62,8 +70,8 @@ func (d Decimals) Valid() bool {
 		min(d.Price(), d.Quantity()) >= MinDecimals
 }
 
-// commonUnits returns one unit of price and of quantity under two decimals, as Tick and Lot. They
-// are counted in the smaller unit of the two.
+// commonUnits makes values with the decimals a and b comparable. Multiplying a price by the Tick of
+// ofA or ofB converts it to the finer of the two price units. Lot does the same for a quantity.
 func commonUnits(a, b Decimals) (ofA, ofB Instrument) {
 	scale := func(places, others int) int64 {
 		unit := int64(1)

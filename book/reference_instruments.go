@@ -7,49 +7,56 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// InstrumentSpec is an instrument as a record gives it.
+// InstrumentSpec has the settings of an instrument, as an InstrumentChange record carries them.
 type InstrumentSpec struct {
-	// Name is what FIX and the web call the instrument, like "EUR/USD". Symbol is what ITCH and
-	// OUCH call it. If a record leaves Symbol empty, it stays, or the market derives it from Name.
-	// Neither changes while the instrument is listed, nor do its Decimals.
+	// Name is the instrument's name in FIX, REST and WebSocket, such as "EUR/USD". Symbol is its
+	// name in ITCH and OUCH. If a record leaves Symbol empty, a listed instrument keeps its symbol,
+	// and a new instrument gets a symbol that is derived from Name. Name, Symbol and Decimals
+	// cannot change while the instrument is listed.
 	Name     string   `record:"name"`
 	Symbol   string   `record:"symbol"`
 	Decimals Decimals `record:"decimals"`
-	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice stands in for the
-	// last price in auctions, collars and corridors until the next trade; 0: there is none.
+	// Tick, Lot and ReferencePrice are in the units of Decimals. Auctions, collars and price bands
+	// use ReferencePrice in place of the last price, until the next trade. It is 0 if it is not
+	// set.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
 	ReferencePrice int64 `record:"reference_price"`
-	// Base and Quote are its currencies; they may be empty.
+	// Base and Quote are the instrument's currencies. If they are empty, Moves derives them.
 	Base  string `record:"base"`
 	Quote string `record:"quote"`
-	// MinValue is the least value of an order, in the units of Decimals.Fee; 0: there is none. It
-	// needs IsolationBehaviour.
+	// MinValue is the minimum value of an order in the units of Decimals.Fee, or 0 for no minimum.
+	// It needs cluster version 14.
 	MinValue int64 `record:"min_value"`
 }
 
-// InstrumentEntry is all that the market knows of an instrument's number.
+// InstrumentEntry has the reference data that the market stores under one instrument number.
 type InstrumentEntry struct {
 	InstrumentSpec
-	// Locate is its stock locate on the feed, the number of its first revision.
+	// Locate is the instrument's stock locate on the feed. It is the instrument number of the first
+	// revision.
 	Locate uint16
-	// Revision counts its ticks and lots from 1. Each has a number of its own.
+	// Revision starts at 1, and rises with each change of the tick or lot size. Each revision has
+	// its own instrument number.
 	Revision int
-	// PendingTick and PendingLot hold from the next day; 0: nothing changes then.
+	// PendingTick and PendingLot take effect on the next day. They are 0 if no change is pending.
 	PendingTick, PendingLot int64
-	// Retired: the instrument was removed, or has a later revision.
+	// Retired is true if the instrument was removed, or has a later revision.
 	Retired bool
-	// Complete: an InstrumentChange has set it, and not only a Listing or a ListInstrument.
+	// Complete is true if an InstrumentChange has set the entry, and false if only a Listing or a
+	// ListInstrument has.
 	Complete bool
 }
 
-// InstrumentEntry returns the entry of a number from 1 to NumInstruments.
+// InstrumentEntry returns the entry for an instrument number, which must be from 1 to
+// NumInstruments.
 func (m *Market) InstrumentEntry(number uint16) InstrumentEntry { return m.ref.entry(number) }
 
-// Current returns the number of an instrument's last revision.
+// Current returns the instrument number of an instrument's newest revision.
 func (m *Market) Current(instrument uint16) uint16 { return m.ref.Current(instrument) }
 
-// OpenOrders returns how many orders an instrument has. It takes time in proportion to its prices.
+// OpenOrders returns how many open orders an instrument has. It takes time in proportion to the
+// instrument's price levels.
 func (m *Market) OpenOrders(instrument uint16) (open int) {
 	for _, ladder := range m.orders.Of(instrument) {
 		for level := ladder.Best; level != 0; level = m.orders.Level(level).Worse {
@@ -60,14 +67,15 @@ func (m *Market) OpenOrders(instrument uint16) (open int) {
 }
 
 // InstrumentChange is the Record that lists, changes or removes an instrument. With OpChange and
-// OpRemove, Name may be the instrument's Symbol. A new tick or lot holds at once if the instrument
-// has no orders, and otherwise from the next day (reference_revision.go).
+// OpRemove, Name may also be the instrument's Symbol. A new tick or lot size takes effect at once
+// if the instrument has no open orders, and otherwise on the next day (reference_revision.go).
 type InstrumentChange struct {
 	InstrumentSpec
 	Op Op `record:"op"`
 }
 
-// listed returns the number of the record's instrument; 0: it is not listed.
+// listed returns the number of the instrument that the record names, or 0 if that instrument is not
+// listed.
 func (r *InstrumentChange) listed(m *Market) uint16 {
 	number, _ := m.ref.BySymbol(r.Name)
 	if r.Op != OpChange && r.Op != OpRemove && m.ref.Entries[number].Name != r.Name {
@@ -105,7 +113,8 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 	return p
 }
 
-// rejectReason returns why no instrument can have these values.
+// rejectReason returns the reject reason if a value in s is out of range, or needs a newer cluster
+// version.
 func (s *InstrumentSpec) rejectReason(rules rulesVersion) Reason {
 	switch {
 	case s.MinValue != 0 && !rules.hasMinValue():
@@ -148,7 +157,8 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	}
 	e := &m.ref.Entries[number]
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
-	e.MinValue, m.ledger.checksAll = r.MinValue, m.ledger.checksAll || r.MinValue != 0
+	e.MinValue = r.MinValue
+	m.ledger.checksAll = m.ledger.checksAll || r.MinValue != 0
 	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.rules.followsReferencePrice() {
 		m.venue.followReferencePrice(&m.ref, number, m.counters.match)
 	}
@@ -161,20 +171,24 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// addInstrument lists an instrument. One that was removed gets its number back, with the tick and
-// lot that it had, if it has the same symbol and decimals, and for funds the same currencies. From
-// IsolationBehaviour on it must also never have traded.
+// addInstrument lists an instrument, and returns its number. A removed instrument gets its old
+// number back, with its old tick and lot size, if its symbol and decimals are the same. While any
+// participant is pre-funded, its currencies must be the same too. From cluster version 14 on, the
+// instrument must also never have traded.
 func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	old := m.ref.LastNamed(s.Name)
 	if s.Symbol == "" {
 		s.Symbol = m.ref.symbolFor(s.Name)
 	}
-	// The orders of a removed instrument must have left the feed before its symbol is listed again.
+	// Finish cancelling the orders of a removed instrument with this symbol. They must leave the
+	// feed before the symbol is listed again.
 	previous := m.ref.LastWithSymbol(s.Symbol)
 	for m.orders.hasOrders(previous) && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
-	if old == 0 || m.rules.relistsWithoutPast() && m.ref.hasPast(old) || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
+	needsNewNumber := old == 0 || m.rules.relistsWithoutPast() && m.ref.hasPast(old) || old != previous ||
+		m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s)
+	if needsNewNumber {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]
@@ -186,7 +200,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	return old
 }
 
-// newInstrument gives an instrument its first number.
+// newInstrument lists an instrument under a new number, as its first revision.
 func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Decimals) uint16 {
 	e := refdata.Entry{Name: name}
 	e.Decimals, e.Revision = int64(decimals), 1
@@ -196,11 +210,12 @@ func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Deci
 	return number
 }
 
-// addBook makes room for the orders of the next number.
+// addBook extends the tables that are indexed by instrument number, for one more instrument.
 func (m *Market) addBook() {
 	m.orders.AddInstrument()
 	m.trails = append(m.trails, trails{})
-	m.venue.of, m.venue.trades.Older = append(m.venue.of, new(tradingDay)), append(m.venue.trades.Older, trades.Prices{})
+	m.venue.of = append(m.venue.of, new(tradingDay))
+	m.venue.trades.Older = append(m.venue.trades.Older, trades.Prices{})
 }
 
 func (m *Market) removeInstrument(number uint16) {

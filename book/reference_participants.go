@@ -10,45 +10,50 @@ import (
 	"exchange/internal/planted"
 )
 
-// A session is retired when it is removed, when its participant is, or when its name gets a new
-// number:
+// A session is retired when it is removed, when its participant is removed, or when its name gets a
+// new session number. Retiring has three steps:
 //
-//  1. Its new orders and its Logons are refused.
-//  2. Its orders end in pieces (order_sweep.go), with reports and drop copies.
-//  3. It is closed: its connection ends, and it gets no further copies.
+//  1. The session's new orders and Logons are rejected.
+//  2. A sweep cancels its open orders in batches (order_sweep.go), with reports and drop copies.
+//  3. The session is closed: its connection ends, and it gets no further drop copies.
 //
-// A name that comes back with the same participant gets its number back, with its sequence numbers
-// and undelivered reports. With another participant it gets a new number, so that no report and no
-// order of the old participant can be asked for.
+// If the name is added again for the same participant, it gets its old session number back, with
+// its sequence numbers and undelivered reports. For another participant it gets a new session
+// number, so that the client cannot ask for the reports or orders of the old participant.
 
-// ParticipantSpec is a participant as a record gives it. Participants with the same Group, if that
-// is not empty, count as one for self-trade prevention.
+// ParticipantSpec has the settings of a participant, as a ParticipantChange record carries them.
+// Self-trade prevention treats all participants with the same Group as one participant, unless
+// Group is empty.
 type ParticipantSpec struct {
 	Name  string `record:"name"`
 	Group string `record:"group"`
 }
 
-// ParticipantEntry is all that the market knows of a participant's number. Retired: it was removed.
+// ParticipantEntry has the reference data that the market stores under one participant number.
+// Retired is true if the participant was removed.
 type ParticipantEntry struct {
 	ParticipantSpec
 	Retired bool
-	// Replaced: it was removed, and its name has gone to a new person under another number.
+	// Replaced is true if the participant was removed, and its name now belongs to a new person
+	// with another participant number.
 	Replaced bool
 }
 
-// ParticipantEntry returns the entry of a number from 1 to NumParticipants.
+// ParticipantEntry returns the entry for a participant number, which must be from 1 to
+// NumParticipants.
 func (m *Market) ParticipantEntry(number uint16) ParticipantEntry {
 	p := &m.ref.Participants[number]
 	return ParticipantEntry{ParticipantSpec{m.Participant(number), p.Label}, p.Retired, p.Replaced}
 }
 
-// ParticipantChange is the Record that adds, changes or removes a participant. Its sessions are
-// removed with it.
+// ParticipantChange is the Record that adds, changes or removes a participant. Removing a
+// participant also removes its sessions and API keys.
 type ParticipantChange struct {
 	ParticipantSpec
 	Op Op `record:"op"`
-	// SameCustomer brings a removed participant back, with its balances and its history. Without it
-	// the name goes to a new person (reference_persons.go). It needs TurnsBehaviour.
+	// SameCustomer brings a removed participant back, with its balances and its history. Without
+	// SameCustomer, the name goes to a new person (reference_persons.go). The field needs cluster
+	// version 15.
 	SameCustomer bool `record:"same_customer"`
 }
 
@@ -71,7 +76,8 @@ func (r ParticipantChange) check(m *Market) (p Preview) {
 	return p
 }
 
-// unusedParticipant returns the number of a removed participant that nothing refers to; 0: none.
+// unusedParticipant returns the number of a removed participant that can be reused, because no
+// session, balance or group still needs it. It returns 0 if there is no such number.
 func (m *Market) unusedParticipant() uint16 {
 	inGroup := make([]bool, len(m.ref.Participants))
 	for number := len(m.ref.Participants) - 1; number > 0; number-- {
@@ -79,7 +85,8 @@ func (m *Market) unusedParticipant() uint16 {
 		if p.Retired && !inGroup[number] && m.isForgotten(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
 			return uint16(number)
 		}
-		inGroup[p.Group] = true // the group's number is not above a member's
+		// A group has the number of its lowest member, so this loop sees all other members first.
+		inGroup[p.Group] = true
 	}
 	return 0
 }
@@ -107,50 +114,57 @@ func (r ParticipantChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// SessionSpec is a session of FIX or OUCH as a record gives it.
+// SessionSpec has the settings of a FIX session or an OUCH account, as a SessionChange record
+// carries them.
 type SessionSpec struct {
 	// Name is "SENDER>TARGET" for FIX, and the user name for OUCH.
 	Name        string   `record:"name"`
 	Protocol    Protocol `record:"protocol"`
 	Participant string   `record:"participant"`
-	// Flags are of CancelOnDisconnect, MayReset and DropCopy.
+	// Flags is a combination of CancelOnDisconnect, MayReset and DropCopy.
 	Flags uint8 `record:"flags"`
-	// Reset is as in ResetRule.
+	// Reset says when the session's sequence numbers are reset. It has the values that ResetRule
+	// returns.
 	Reset string `record:"reset"`
-	// Settings are the gateways': the market does not interpret them. They are empty only in a
-	// session that AddSession has added, and no record has completed.
+	// Settings is for the gateways, and the market does not interpret it. It is empty if the
+	// session is retired, or if an AddSession command added the session and no record has changed
+	// it since.
 	Settings string `record:"settings"`
 }
 
 const specFlags = SessionSettings | DropCopy
 
-// SessionEntry is all that the market knows of a session's number, besides its Session. Retired: it
-// was removed, or its name has another number.
+// SessionEntry has the reference data that the market stores under one session number. Session has
+// the live state, such as the sequence numbers. Retired is true if the session was removed, or if
+// its name now has another session number.
 type SessionEntry struct {
 	SessionSpec
 	Retired bool
 }
 
-// SessionEntry returns the entry of a number from 1 to NumSessions.
+// SessionEntry returns the entry for a session number, which must be from 1 to NumSessions.
 func (m *Market) SessionEntry(number uint16) SessionEntry {
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
 	return SessionEntry{SessionSpec{s.Name, Protocol(s.Protocol), m.Participant(s.Participant), s.Flags & specFlags,
 		m.ResetRule(number), e.settings}, m.SessionRetired(number)}
 }
 
-// SessionRetired returns the Retired of SessionEntry, for a caller that needs nothing else.
+// SessionRetired reports whether a session is retired. It is cheaper than SessionEntry.
 func (m *Market) SessionRetired(number uint16) bool {
 	return m.reference.sessions[number].retired != NoReason
 }
 
-// sessionEntry is what ReferenceBehaviour adds to a session.
+// sessionEntry holds the reference data of a session that is not in package session. It is used
+// from cluster version 12 on.
 type sessionEntry struct {
 	settings, reset string
-	sum             uint64 // the hash of both
-	// retired is why it is; day is when, as reference.days.
+	sum             uint64 // the hash of settings and reset
+	// retired is the reason why the session was retired, or NoReason. day is the value of
+	// reference.days at that time.
 	retired Reason
 	day     uint64
-	// closed: step 3 is done. replaced: its name has a newer number.
+	// closed is true once a retired session's orders have ended and its connection is closed.
+	// replaced is true if the session's name no longer leads to this session number.
 	closed, replaced bool
 }
 
@@ -173,7 +187,8 @@ func (e *sessionEntry) hash(h uint64) uint64 {
 	return state.HashWords(h, e.sum, e.day, uint64(e.retired)<<2|state.Flag(e.closed)<<1|state.Flag(e.replaced))
 }
 
-// sessionNamed finds the number of a session that is not retired.
+// sessionNamed returns the number of the session with a name. It returns false if there is no such
+// session, or if the session is retired.
 func (r *reference) sessionNamed(name string) (uint16, bool) {
 	if number := r.named[name]; number != 0 && r.sessions[number].retired == NoReason {
 		return number, true
@@ -181,7 +196,8 @@ func (r *reference) sessionNamed(name string) (uint16, bool) {
 	return 0, false
 }
 
-// noteSession lets a session be found by its name.
+// noteSession adds a session to the indexes by name. Web sessions are left out, because no record
+// or logon may name them.
 func (r *reference) noteSession(sessions *session.Table, number uint16) {
 	s := &sessions.All[number]
 	if s.IsWeb() {
@@ -193,7 +209,7 @@ func (r *reference) noteSession(sessions *session.Table, number uint16) {
 	}
 }
 
-// reindex derives what a snapshot leaves out of the reference data.
+// reindex rebuilds the indexes of the reference data after a snapshot was read.
 func (m *Market) reindex() {
 	m.ref.Reindex()
 	for number := 1; number < len(m.sessions.All); number++ {
@@ -213,7 +229,8 @@ type SessionChange struct {
 	Op Op `record:"op"`
 }
 
-// keeps reports whether the session can go on under a number.
+// keeps reports whether the record's session can keep an existing session number. The protocol, the
+// participant and the flag DropCopy must be unchanged.
 func (r *SessionChange) keeps(m *Market, number uint16) bool {
 	s := &m.sessions.All[number]
 	return number != 0 && Protocol(s.Protocol) == r.Protocol && s.Flags&DropCopy == r.Flags&DropCopy &&
@@ -247,11 +264,13 @@ func (r SessionChange) check(m *Market) Preview {
 	return Preview{Reason: why}
 }
 
-// daysRetired is after how many new days the market has forgotten the client ids of a retired
-// session (clientid.Past).
+// daysRetired is the number of changes of the trading day after which a retired session's number
+// can be reused. By then the market has forgotten the session's client order ids (clientid.Past).
 const daysRetired = 8
 
-// unusedSession returns the number that has been retired longest, if that is long enough; 0: none.
+// unusedSession returns a session number that can be reused for a session of the given protocol. It
+// chooses the closed session that has been retired longest, for at least daysRetired days. It
+// returns 0 if there is none.
 func (r *reference) unusedSession(sessions *session.Table, protocol Protocol) (oldest uint16) {
 	all := r.sessions
 	for number := range all {
@@ -275,7 +294,8 @@ func (r SessionChange) apply(m *Market) Reason {
 	}
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
 	if e.retired != NoReason && m.rules.closesReaddedSession() {
-		// The name is back before its orders have ended. The old client must not go on under it.
+		// The session is added again before its orders have ended. Close its connection now, so
+		// that the old client cannot continue to use it.
 		m.closeSession(number, e.retired.String(), false)
 	}
 	s.Flags = s.Flags&^specFlags | r.Flags
@@ -289,7 +309,9 @@ func (r SessionChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// renumber gives a name a new number, and retires the old one; 0: it has none.
+// renumber gives a session's name a new session number, and returns that number. If the table of
+// sessions is full, it reuses the number of a retired session. old is the name's previous number,
+// which is retired, or 0 for a new name.
 func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	if e := &m.reference.sessions[old]; old != 0 {
 		e.replaced = true
@@ -320,7 +342,8 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)
 	}
 	m.sessionAdded(number, MakeClientID(spec.Name))
-	// To a client the new number is a reset: what it sent before must not be carried out again.
+	// For the client, a new session number is a reset of its sequence numbers. Messages that it
+	// sent under the old number must not be executed again.
 	s, st := &m.sessions.All[number], &m.delivery.periods[number]
 	if s.IsFIX() && was.IsFIX() {
 		st.oldFirst, st.oldLast = wasPeriod.oldFirst, wasPeriod.oldLast
@@ -342,8 +365,10 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	return number
 }
 
-// newSession adds a session under the next number; 0: there is none.
-func (r *reference) newSession(sessions *session.Table, name string, participant uint16, protocol Protocol, flags uint8) uint16 {
+// newSession adds a session under the next unused session number, and returns that number. It
+// returns 0 if the table of sessions is full.
+func (r *reference) newSession(sessions *session.Table, name string, participant uint16, protocol Protocol,
+	flags uint8) uint16 {
 	number := sessions.Add(name, participant, uint8(protocol), flags)
 	if number != 0 {
 		r.sessions = append(r.sessions, sessionEntry{})
@@ -356,7 +381,8 @@ func (m *Market) sessionAdded(number uint16, name ClientID) {
 	e.Session, e.ClientID, e.Flags = number, name, m.sessions.All[number].Flags
 }
 
-// sessionsOf lists the sessions whose orders a sweep of a session or a participant means.
+// sessionsOf returns the sessions whose orders a sweep selects. The sweep must be for one session
+// or one participant.
 func (m *Market) sessionsOf(s *sweep) []uint16 {
 	if s.whose == ofSession {
 		return []uint16{s.of}
@@ -364,7 +390,8 @@ func (m *Market) sessionsOf(s *sweep) []uint16 {
 	return m.sessions.Of(s.of)
 }
 
-// retire does step 1 for the sessions of a sweep, and begins step 2.
+// retire marks the sessions of a sweep as retired, and starts the sweep to cancel their orders. If
+// they have no open orders, it closes the sessions at once.
 func (m *Market) retire(s sweep) {
 	open := 0
 	for _, number := range m.sessionsOf(&s) {
@@ -387,12 +414,13 @@ func (m *Market) retire(s sweep) {
 	}
 }
 
-// closeRetired does step 3 when a sweep has ended.
+// closeRetired closes the retired sessions of a sweep that has finished. It does nothing if the
+// sweep was not started by retire.
 func (m *Market) closeRetired(s *sweep) {
 	if s.why != SessionRemoved && s.why != SessionMoved && s.why != ParticipantRemoved {
 		return
 	}
-	m.copyReports(m.copied) // a drop copy gets the cancels before its Logout
+	m.copyReports(m.copied) // A drop-copy session must get the cancels before its Logout.
 	m.copied = len(m.out)
 	for _, number := range m.sessionsOf(s) {
 		e := &m.reference.sessions[number]
@@ -401,7 +429,8 @@ func (m *Market) closeRetired(s *sweep) {
 		}
 		e.closed = true
 		session := &m.sessions.All[number]
-		toldByEvent := session.Connected && session.IsOUCH() // OUCH has no Logout with a text
+		// OUCH has no Logout with a text, so the event carries the reason.
+		toldByEvent := session.Connected && session.IsOUCH()
 		m.closeSession(number, e.retired.String(), false)
 		if toldByEvent {
 			closed := &m.out[len(m.out)-1]
@@ -415,7 +444,8 @@ func (m *Market) closeRetired(s *sweep) {
 	}
 }
 
-// barred returns why a session may enter no orders.
+// barred returns the reject reason if a session may not enter orders, because it is retired or its
+// participant is blocked.
 func (m *Market) barred(session uint16) Reason {
 	why := m.reference.sessions[session].retired
 	if why == NoReason && len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {
@@ -424,8 +454,8 @@ func (m *Market) barred(session uint16) Reason {
 	return why
 }
 
-// refusesRetired refuses the Logon of a retired session. A gateway may have proposed it before it
-// learned of the change.
+// refusesRetired rejects the current Logon if its session is retired, and reports whether it did. A
+// gateway may have proposed the Logon before it learned that the session was retired.
 func (m *Market) refusesRetired() bool {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil || m.reference.sessions[c.Session].retired == NoReason {

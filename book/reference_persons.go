@@ -1,14 +1,17 @@
 package book
 
-// From rules 15 on, a participant's number stands for one person. A name that is added again gets a
-// new number, as any new name does. The sessions, orders, trades, positions and the block of the
-// removed person all belong to the old number, so the new person has none of them. The old number
-// is then "replaced": no name leads to it.
+// From cluster version 15 on, a participant number stands for one person, that is, one customer or
+// firm. If the name of a removed participant is added again, it gets a new number, like any new
+// name. The removed person's sessions, orders, trades, positions and block stay with the old
+// number, so the new person inherits none of them. The old number is then marked as Replaced, and
+// cannot be found by name.
 //
-// Money must stay within reach, so the name is refused while the removed person has a balance. With
-// ParticipantChange.SameCustomer the removed person comes back under the old number.
+// The name is refused while the removed person still has a balance, because nobody could withdraw
+// that money afterwards. With ParticipantChange.SameCustomer, the removed person returns under the
+// old number instead.
 
-// needsNumber reports whether the record adds a new person. last is the name's number, or 0.
+// needsNumber reports whether the record adds a new person, who needs a new participant number.
+// last is the number that the name has had so far, or 0.
 func (r *ParticipantChange) needsNumber(m *Market, last uint16) bool {
 	return last == 0 || m.rules.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
 }
@@ -29,7 +32,9 @@ func (r *ParticipantChange) admissionReason(m *Market) Reason {
 	return NoReason
 }
 
-// addPerson gives a name a new number. last is the name's number so far, or 0.
+// addPerson adds a new person with a name, and returns the participant number. last is the number
+// that the name has had so far, or 0. If the table of participants is full, addPerson reuses the
+// number of a removed participant.
 func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 	if last != 0 {
 		m.replacePerson(last)
@@ -54,8 +59,9 @@ func (m *Market) personAdded(number uint16, name ClientID) {
 	m.event(ParticipantAdded).ClientID = name
 }
 
-// isForgotten reports whether a removed participant's number can go to a new person as far as its
-// sessions go: the market has forgotten their client ids.
+// isForgotten reports whether the sessions of a removed participant allow its number to be reused.
+// That is so if it has no sessions left. From cluster version 15 on, it is also so if they all are
+// closed and have been retired for so long that the market has forgotten their client order ids.
 func (m *Market) isForgotten(participant uint16) bool {
 	for _, number := range m.sessions.Of(participant) {
 		e := &m.reference.sessions[number]
@@ -66,8 +72,9 @@ func (m *Market) isForgotten(participant uint16) bool {
 	return true
 }
 
-// disownSessions is called before a participant's number goes to a new person. Its old sessions
-// stay with the number, so no name may lead to them, and nothing of theirs may be left to ask for.
+// disownSessions is called before a participant number is reused for a new person. The old sessions
+// still have that participant number. So it makes sure that they cannot be found by name, and drops
+// their undelivered reports, trade capture requests and REST lists.
 func (m *Market) disownSessions(participant uint16) {
 	for _, number := range m.sessions.Of(participant) {
 		if name := m.sessions.All[number].Name; m.reference.named[name] == number {
@@ -80,8 +87,9 @@ func (m *Market) disownSessions(participant uint16) {
 	}
 }
 
-// replacePerson takes the name from a removed participant without balances, and drops the lists
-// that a reader might find by that name.
+// replacePerson marks a removed participant as Replaced, because its name goes to a new person. The
+// participant must have no balances. replacePerson also drops the ledger rows and REST lists that
+// the new person could otherwise find by the name.
 func (m *Market) replacePerson(number uint16) {
 	m.ref.Participants[number].Replaced = true
 	m.ledger.rows.forget(number)

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// backOffice is a market whose participant ANN has had a session and 5 USD, and was removed.
+// backOffice is a market in which the participant ANN had a session and 5 USD, and was then
+// removed.
 type backOffice struct {
 	t *testing.T
 	*Market
@@ -31,7 +32,8 @@ func payment(id string, withdraw bool) Transfer {
 	return Transfer{ID: id, Participant: "ANN", Currency: "USD", Amount: "5", Withdraw: withdraw, MarketCurrency: "USD"}
 }
 
-// do applies records, and goes on with a market that is restored from a snapshot.
+// do applies records, and checks that each gets the answer want. The test then continues with a
+// market that is restored from a snapshot.
 func (o *backOffice) do(want Reason, records ...Record) {
 	o.t.Helper()
 	for _, r := range records {
@@ -81,7 +83,7 @@ func TestOlderRulesAlwaysBringTheParticipantBack(t *testing.T) {
 func TestAReplacedNumberNeverGetsItsNameBack(t *testing.T) {
 	o := newBackOffice(t, knownBehaviour)
 	o.do(NoReason, payment("out", true))
-	for range 4 { // the numbers 2 and 3 are used again
+	for range 4 { // This reuses the participant numbers 2 and 3.
 		o.do(NoReason, customer("ANN", OpAdd, false), customer("ANN", OpRemove, false))
 	}
 	o.do(NoReason, customer("BOB", OpAdd, false), customer("EVE", OpAdd, false))
@@ -134,7 +136,7 @@ func TestRoutineActionsPushNoOthersOutOfTheAuditLog(t *testing.T) {
 	}
 }
 
-// BenchmarkLastingIDs has a million transfers.
+// BenchmarkLastingIDs measures a market that has a million transfer ids.
 func BenchmarkLastingIDs(b *testing.B) {
 	m := NewMarket(Limits{Instruments: 1, Participants: 1, Sessions: 1, Orders: 8, ClientIDs: 64, PriceNodes: 64})
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)

@@ -8,15 +8,19 @@ import (
 	"exchange/internal/planted"
 )
 
-// Prices are kept in ticks and quantities in lots. So a new tick or lot is a revision of the
-// instrument under a new number, and all that names the old number keeps its meaning:
+// The book stores prices in ticks and quantities in lots. So a new tick or lot size creates a new
+// revision of the instrument, with a new instrument number. Everything that has the old number
+// keeps its meaning.
 //
-//  1. The revision is made when the instrument has no orders, or else as the next day begins.
-//  2. Then each order that lives on moves to the new number, in the order of its book. An order
-//     that the new tick and lot cannot express exactly is cancelled (refit).
-//  3. A command that names an old number is converted in the same way, or refused (followRevision).
+//  1. The revision is created at once if the instrument has no open orders, and otherwise when the
+//     next day begins.
+//  2. Each order that stays open moves to the new number, and keeps its time priority (refit). An
+//     order that the new tick and lot size cannot express exactly is cancelled (dropMisfit).
+//  3. A command that still has the old number is converted in the same way, or is rejected
+//     (followRevision).
 
-// revise lists an instrument under a new number.
+// revise creates a revision of instrument old with a new tick and lot size, and returns the new
+// instrument number.
 func (m *Market) revise(old uint16, tick, lot int64) uint16 {
 	m.finishStep(m.venue.of[old])
 	m.addBook()
@@ -24,7 +28,7 @@ func (m *Market) revise(old uint16, tick, lot int64) uint16 {
 	return m.ref.Revise(old, tick, lot)
 }
 
-// revisePending brings the pending ticks and lots into force.
+// revisePending creates a revision for each instrument that has a pending tick or lot size.
 func (m *Market) revisePending() {
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if e := m.ref.Entries[number]; e.PendingTick != 0 {
@@ -33,7 +37,8 @@ func (m *Market) revisePending() {
 	}
 }
 
-// conversion converts ticks and lots to those of another revision. why is the first fault.
+// conversion converts prices and quantities from the ticks and lots of one revision to those of
+// another. why is the reason for the first value that could not be converted, or NoReason.
 type conversion struct {
 	from, to Instrument
 	why      Reason
@@ -60,13 +65,15 @@ func (v *conversion) quantities(values ...*int64) {
 	v.convert(v.from.Lot, v.to.Lot, QuantityOffLot, QuantityOutOfRange, values...)
 }
 
-// sum converts a price times a quantity.
+// sum converts a value in ticks times lots.
 func (v *conversion) sum(value *int64) {
 	v.convert(v.from.Tick*v.from.Lot, v.to.Tick*v.to.Lot, BudgetInexact, BudgetOutOfRange, value)
 }
 
-// followRevision puts a copy in the place of a command that names an old revision. An order that
-// cannot be converted keeps the old number, so that its rejection shows what the client sent.
+// followRevision handles a command that has the instrument number of an old revision. It replaces
+// m.cmd with a copy that is converted to the current revision. If the conversion fails, the copy
+// gets a reject reason and keeps the old number and values, so that the reject shows what the
+// client sent.
 func (m *Market) followRevision() {
 	current := m.ref.Current(m.cmd.Instrument)
 	if current == m.cmd.Instrument || m.cmd.Kind == Enter && m.cmd.Reason != NoReason {
@@ -94,29 +101,32 @@ func (m *Market) followRevision() {
 	m.cmd = c
 }
 
-// refitted is an open order in the ticks and lots of another revision.
+// refitted is a copy of an open order, converted to the ticks and lots of another revision.
 type refitted struct {
 	levels.Core
 	terms   levels.Terms
 	details Details
 }
 
-// refitted converts an order: its prices and quantities, and those of its fills. false: it does not
-// fit.
+// refitted returns a copy of an order in which the prices, the quantities and the value of the
+// fills are converted to a new tick and lot size. fits is false if a value cannot be converted
+// exactly, or if the quantity becomes too large.
 func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) {
 	o := m.order(slot)
 	r.Core = o.Core
 	if o.Marks&levels.HasTerms != 0 {
 		r.terms, r.details = *m.orders.Terms(slot), m.details.ofOrder(&m.orders, slot)
 	}
-	v, t, d := conversion{from: m.Instrument(o.Instrument), to: Instrument{Tick: tick, Lot: lot}}, &r.terms, &r.details
+	v := conversion{from: m.Instrument(o.Instrument), to: Instrument{Tick: tick, Lot: lot}}
+	t, d := &r.terms, &r.details
 	qty, open, display, shown := int64(r.Qty), int64(r.Open), int64(t.Display), int64(t.Shown)
 	v.prices(&r.Price, &t.Stop, &t.Trail, &d.Trail)
 	v.quantities(&qty, &open, &display, &shown, &d.MinQty, &d.Display)
 	v.sum(&r.Notional)
 	r.Qty, r.Open, t.Display, t.Shown = uint32(qty), uint32(open), uint32(display), uint32(shown)
 	fits = v.why == NoReason && qty <= m.limits.MaxQty || planted.Bug("orders that do not fit are kept")
-	// A request cannot repeat prices that are off the new tick.
+	// Convert the prices that the owner last received. If they are not on the new tick, a Replace
+	// cannot repeat them, so the current prices are stored instead.
 	v.prices(&t.ToldStop, &t.ToldPrice)
 	if v.why != NoReason {
 		t.ToldStop, t.ToldPrice = t.Stop, r.Price
@@ -124,8 +134,9 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	return r, fits
 }
 
-// refit moves an order to its instrument's new number; false: it does not fit, or there is no room
-// for its price. The new day's feed has not listed the order yet.
+// refit moves an order to the current revision of its instrument. It returns false if the order
+// does not fit the new tick or lot size, or if there is no room for its price level. It publishes
+// nothing, because the new day's feed has not listed the order yet.
 func (m *Market) refit(slot uint32) bool {
 	o := m.order(slot)
 	current := m.ref.Current(o.Instrument)
@@ -148,7 +159,8 @@ func (m *Market) refit(slot uint32) bool {
 	return true
 }
 
-// hasMisfits reports whether orders are left under a retired number.
+// hasMisfits reports whether any retired instrument number still has open orders, which refit could
+// not move.
 func (orders *openOrders) hasMisfits(ref *catalog) bool {
 	for number := 1; ref.Revised && number < len(ref.Instruments); number++ {
 		if ref.Instruments[number].Retired && orders.hasOrders(uint16(number)) {
@@ -158,7 +170,8 @@ func (orders *openOrders) hasMisfits(ref *catalog) bool {
 	return false
 }
 
-// dropMisfit cancels an order that refit has left. The feed does not know it.
+// dropMisfit cancels an order that refit could not move. It sends no feed message, because the new
+// day's feed has never listed the order.
 func (m *Market) dropMisfit(slot uint32) {
 	in, why := m.Instrument(m.Current(m.order(slot).Instrument)), NoLongerFits
 	if _, fits := m.refitted(slot, in.Tick, in.Lot); fits {
@@ -168,7 +181,8 @@ func (m *Market) dropMisfit(slot uint32) {
 	m.drop(slot, why)
 }
 
-// misfits counts the orders that outlive the day, and do not fit the record's tick and lot.
+// misfits counts the open orders that would stay open into the next day, but do not fit the
+// record's tick and lot size.
 func (r InstrumentChange) misfits(m *Market) (count int) {
 	ladders := m.orders.Of(r.listed(m))
 	for k := range ladders {

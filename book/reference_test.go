@@ -16,8 +16,9 @@ var (
 	referenceLimits      = Limits{Orders: 300, ClientIDs: 20_000, PriceNodes: 4000, Instruments: 3, Participants: 3, Sessions: 24, EndAtOnce: 2}
 )
 
-// referenceFlow plays random orders and changes of reference data to a market that is often
-// restored, to a twin that never is, and to the naive rules.
+// referenceFlow applies random orders and changes of reference data to three models, and compares
+// them: a market that is often restored from a snapshot, a twin market that never is, and a naive
+// implementation of the rules.
 type referenceFlow struct {
 	t                *testing.T
 	r                *rand.Rand
@@ -72,7 +73,8 @@ func (f *referenceFlow) apply(c Command) []Event {
 func (f *referenceFlow) record(r Record) {
 	parts, err := f.m.AppendRecord(nil, r, f.m.Index())
 	f.must(err)
-	// Whether a session number is free is no matter of the naive rules.
+	// The naive implementation does not model the limit on session numbers, so it skips a record
+	// that gets SessionsFull.
 	revision, want := f.m.ReferenceRevision(), f.m.Preview(r).Reason
 	if want != SessionsFull {
 		want = f.naive.change(r)
@@ -144,7 +146,8 @@ func (f *referenceFlow) newDay() {
 	}
 }
 
-// request sends a request as a gateway does that may know only old numbers.
+// request sends a random request. Like a gateway with outdated reference data, it sometimes uses a
+// retired session or instrument number.
 func (f *referenceFlow) request() {
 	r, m := f.r, f.m
 	c := Command{Kind: Enter, Side: Side(r.IntN(2)), ClientID: name(fmt.Sprint("id", m.Index()))}
@@ -236,8 +239,9 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheTwelfthVersionWrote: with reference data of all kinds, changed and removed.
-// KEEP_VERSION=testdata/v12 writes the files anew, as long as no release has these rules.
+// The stored files of cluster version 12 have reference data of all kinds, including changed and
+// removed entries. KEEP_VERSION=testdata/v12 writes the files again, which is allowed only as long
+// as no release has these rules.
 func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		f := newReferenceFlow(t, 1, map[Reason]int{})
@@ -278,7 +282,7 @@ func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	}
 }
 
-// answer applies a record, and gives the reason of its answer.
+// answer applies a record, and returns the Reason in the market's answer.
 func answer(t testing.TB, m *Market, r Record, request uint64) Reason {
 	t.Helper()
 	parts, err := m.AppendRecord(nil, r, request)
@@ -324,7 +328,8 @@ func TestActionsAreOnRecord(t *testing.T) {
 	}
 }
 
-// Each record changes the hash of the reference data, and only an effective one the revision.
+// Each record changes the hash of the reference data. ReferenceRevision rises only if a record
+// really changes something.
 func TestReferenceDataIsInTheHash(t *testing.T) {
 	m := marketUnderReferenceRules(referenceLimits)
 	seen := map[uint64]bool{}
@@ -402,7 +407,8 @@ func TestLimitsOfReferenceData(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeReference has 10,000 instruments and 2,000 sessions, with a note for each.
+// BenchmarkLargeReference measures a market with 10,000 instruments and 2,000 sessions, each with a
+// note.
 func BenchmarkLargeReference(b *testing.B) {
 	var m *Market
 	load := func() {

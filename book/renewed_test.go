@@ -2,8 +2,8 @@ package book
 
 import "testing"
 
-// TestRenewed: a market in the memory of another one does what a new one does, whatever the other
-// had in it.
+// A market that reuses the memory of an old market behaves like a new market, whatever the old
+// market contained.
 func TestRenewed(t *testing.T) {
 	l := Limits{Orders: 1 << 15, ClientIDs: 1 << 18, PriceNodes: 1 << 15, Instruments: 4, Participants: 4, Sessions: 8}
 	old, n := openMarket(t, l, 3, 4)

@@ -8,10 +8,12 @@ import (
 	"testing"
 )
 
-// The tests of this file play every cell of the two tables in docs/book.md.
+// The tests in this file check every cell of the two tables under "Each order in each phase and
+// event" in docs/book.md.
 
-// tableOrder is a row: a buy in the words of a story, with P for its limit and LIFE for its time in
-// force. It is open in a phase, or while its instrument is "busy".
+// tableOrder is the order of one table row. terms describes a buy in the syntax of a story, with
+// the placeholders P for the limit price and LIFE for the time in force. openIn is a phase in which
+// the order can be open, or "busy" if it is open only while its instrument is busy.
 type tableOrder struct{ terms, openIn string }
 
 var tableOrders = map[string]tableOrder{
@@ -36,7 +38,8 @@ var tableOrders = map[string]tableOrder{
 	"on-close":            {"P on-close", "continuous"},
 }
 
-// playTable calls play for each cell of the table with a first heading.
+// playTable finds the table whose first column has the heading first. It calls play for each cell,
+// and compares the result with the cell's text.
 func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder, column string) string) {
 	page, err := os.ReadFile("../docs/book.md")
 	if err != nil {
@@ -59,11 +62,12 @@ func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder,
 	}
 }
 
-// cell is a market with one trade at 100, in which A sends the order x, and B all others.
+// cell is the market for testing one table cell. It begins with one trade at 100. Session A enters
+// the order under test, named x, and session B enters all other orders.
 type cell struct {
 	*story
 	ids    int
-	events []Event // about x
+	events []Event // the events of order x
 }
 
 func newCell(t *testing.T) *cell {
@@ -97,7 +101,7 @@ func (c *cell) enter(o tableOrder, price int, life string) {
 	c.do("A enter x buy 10@" + strings.NewReplacer("P", fmt.Sprint(price), "LIFE", life).Replace(o.terms))
 }
 
-// finish does all that is left to do.
+// finish applies the story lines, and then Ticks until the market has no unfinished work.
 func (c *cell) finish(lines ...string) {
 	for c.do(lines...); c.m.Unfinished() != 0; {
 		c.do("tick")
@@ -156,7 +160,7 @@ func TestNewOrdersInEachPhase(t *testing.T) {
 	})
 }
 
-// opened returns a market in which the order is open.
+// opened returns a market in which the order o is open, under the name x.
 func opened(t *testing.T, o tableOrder, life string) *cell {
 	c, price := newCell(t), 96
 	switch {
@@ -178,7 +182,8 @@ func opened(t *testing.T, o tableOrder, life string) *cell {
 	return c
 }
 
-// fate does what is left to do, and says whether the order has been ended.
+// fate applies the story lines and finishes all work. It returns "ends" if order x was cancelled,
+// and otherwise "stays".
 func (c *cell) fate(lines ...string) string {
 	c.finish(lines...)
 	if c.had(Cancelled) {
@@ -274,7 +279,8 @@ func expire(t *testing.T, o tableOrder) string {
 func meetCorridor(t *testing.T, o tableOrder) string {
 	c := newCell(t)
 	c.do("rules ABC dynamic_corridor=1000")
-	if strings.Contains(o.terms, " on-") { // it never comes in, so other orders meet the corridor
+	// An auction-only order never matches on entry, so other orders must hit the price band.
+	if strings.Contains(o.terms, " on-") {
 		c.do("phase ABC " + o.openIn)
 		c.enter(o, 96, "")
 		c.trade(130)
