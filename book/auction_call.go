@@ -7,29 +7,34 @@ import (
 	"exchange/internal/planted"
 )
 
-// In a call, limit orders rest in the book, which may cross. Market orders are held in a ladder of
-// their own. So are on-close orders until the closing call begins. Held orders are not shown.
+// During a call phase, orders are collected without trading. Limit orders rest in the book, which
+// may be crossed. Two kinds of order are held outside the book, in separate lists (ladders), and
+// are not displayed: market orders, and on-close orders until the closing call phase begins. This
+// file also computes and publishes the indicative price. auction_uncross.go executes the auction.
 
-// forAuction reports whether orders of a time in force trade only in an auction.
+// forAuction reports whether orders with this time in force trade only in an auction.
 func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
-// bindsToAuction is forAuction for a time in force that a request names, which may be any.
+// bindsToAuction is like forAuction, but for the time in force in a request, which has not been
+// validated. From VenueBehaviour on, it is also true for all unknown values.
 func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
 	return tif >= OnOpen && rules.hasAuctionOrders()
 }
 
-// knowsTIF reports whether the rules in force have a time in force.
+// knowsTIF reports whether the cluster version supports a time in force. match_conditions.go lists
+// the places to change for a new time in force.
 func (rules rulesVersion) knowsTIF(tif TimeInForce) bool {
 	return tif < timesInForce || tif <= OnReopen && rules.hasAuctionOrders()
 }
 
-// collects reports whether an order that comes in now waits for an auction.
+// collects reports whether an incoming order must wait for an auction instead of being matched.
 func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 	return ve.of[instrument].phase != PhaseContinuous || tif == OnClose
 }
 
-// phaseReason returns the reject reason if an instrument's phase takes no such order, or no such
-// replacement. A deferred change of phase waits for the requests in the line.
+// phaseReason returns the reject reason if the instrument's phase does not accept an order or
+// replacement with these terms. While a change of phase is deferred, new requests are rejected, but
+// the requests that were already waiting are still accepted.
 func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
 	case v.frozen() || v.deferred.due && m.turn.request == nil:
@@ -46,14 +51,16 @@ func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Cond
 	return NoReason
 }
 
-// entryPhaseReason is phaseReason for an Enter. A market order needs room if it is held.
+// entryPhaseReason checks an Enter against the instrument's phase, and returns the reject reason or
+// NoReason. An order that waits for an auction needs room in the book, even a market order.
 func (m *Market) entryPhaseReason() Reason {
 	c := m.cmd
 	if !m.venue.collects(c.Instrument, c.TIF) && !forAuction(c.TIF) && !m.venue.of[c.Instrument].frozen() {
 		return NoReason
 	}
 	switch why := m.phaseReason(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
-	case forAuction(c.TIF) && (stops.has(c.Type) || c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
+	case forAuction(c.TIF) &&
+		(stops.has(c.Type) || c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
 		return UnsupportedOrder
 	case why != NoReason:
 		return why
@@ -65,7 +72,9 @@ func (m *Market) entryPhaseReason() Reason {
 	return NoReason
 }
 
-// collect puts an order where it waits for its auction.
+// collect stores an order until its auction. A limit order rests in the book. Market orders, and
+// on-close orders before the closing call phase, are held outside the book. collect cancels the
+// order if there is no room for it.
 func (m *Market) collect(slot uint32) {
 	o := m.order(slot)
 	v, ladder, price := m.venue.of[o.Instrument], restingLadder(o), o.Price
@@ -90,8 +99,9 @@ func (m *Market) collect(slot uint32) {
 	}
 }
 
-// release takes a held order out of its ladder, and collects it again at a price, as the newest
-// order there. An order that is to end anyway ends, since a sweep may have passed its new place.
+// release takes an order that was held outside the book, and collects it again as the newest order
+// at the given price. If the order has expired or a sweep selects it, release cancels it instead,
+// because the sweep may already have passed the order's new position.
 func (m *Market) release(slot uint32, price int64) {
 	if why := m.ending(slot); why != NoReason {
 		m.end(slot, why, nil)
@@ -111,8 +121,8 @@ func (m *Market) release(slot uint32, price int64) {
 	m.collect(slot)
 }
 
-// auctionPrice returns what would trade if the call ended now. It takes time in proportion to the
-// prices at which something can trade.
+// auctionPrice returns the price, volume and imbalance that the auction would have now. Its time
+// grows with the number of price levels that cross.
 func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	ladders := m.orders.Of(instrument)
 	var sides [2]auction.Side
@@ -135,14 +145,16 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	}
 	reference, collar := m.ref.referencePrice(instrument), m.venue.collarInAuction(m.rules, &m.ref, instrument)
 	r := auction.Price(sides[Buy], sides[Sell], reference)
-	if r.Volume > 0 && (sides[Buy].Market > 0 && r.Price > collar.High || sides[Sell].Market > 0 && r.Price < collar.Low) {
+	if r.Volume > 0 && (sides[Buy].Market > 0 && r.Price > collar.High ||
+		sides[Sell].Market > 0 && r.Price < collar.Low) {
 		high, low := min(collar.High, m.ref.Instruments[instrument].MaxPrice), max(collar.Low, 1)
 		return auction.Price(sides[Buy].AtLimit(high, true), sides[Sell].AtLimit(low, false), reference)
 	}
 	return r
 }
 
-// collarInAuction returns the collar that bounds an auction's market orders.
+// collarInAuction returns the collar for the market orders in an auction. Before
+// IsolationBehaviour, it allows any price.
 func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16) risk.Band {
 	if !rules.collarsAuctions() || planted.Bug("market orders pass the collar in an auction") {
 		return risk.Any
@@ -150,7 +162,8 @@ func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16
 	return ve.collar(ref, number)
 }
 
-// onlyFor returns the time in force of the orders that are only for the auction of a call.
+// onlyFor returns the time in force of the orders that trade only in the auction of the given call
+// phase.
 func onlyFor(call TradingPhase) TimeInForce {
 	switch call {
 	case PhaseOpeningCall:
@@ -161,23 +174,26 @@ func onlyFor(call TradingPhase) TimeInForce {
 	return OnReopen
 }
 
-// Indication is the result that an auction would have: the Price in ticks, the Volume in lots, and
-// the buys less the sells at that price as Surplus. All is 0 if nothing would trade.
+// Indication is the indicative price of an auction with its volume and imbalance. Price is in
+// ticks, and Volume is in lots. Surplus is the imbalance: demand minus supply at that price. All
+// fields are 0 if nothing would trade.
 type Indication auction.Result
 
-// Indication returns what was published last about an instrument's call.
+// Indication returns the indicative price, volume and imbalance that were last published for an
+// instrument's call phase.
 func (m *Market) Indication(instrument uint16) Indication {
 	return Indication(m.venue.of[instrument].indicated)
 }
 
-// indicate publishes the price that the auction would have, at most once a second.
+// indicate publishes an instrument's indicative price if it has changed, at most once a second.
 func (m *Market) indicate(number uint16) {
 	v := m.venue.of[number]
 	if !v.indicationDue(m.counters.time) {
 		return
 	}
 	result, first := m.auctionPrice(number), v.indicatedAt == 0
-	v.changed, v.indicatedAt = 0, m.counters.time
+	v.changed = 0
+	v.indicatedAt = m.counters.time
 	if first || result != v.indicated {
 		v.indicated = result
 		m.auctionEvent(Indicated, feedImbalance, number, result)
@@ -196,7 +212,8 @@ func (m *Market) auctionEvent(kind EventKind, feed byte, number uint16, r auctio
 	return e
 }
 
-// The Codes of the events of an auction, also of its fills. They are ITCH's cross types.
+// These constants are the Codes of an auction's events, including its fills. They are ITCH's cross
+// types.
 const (
 	OpeningCross  byte = 'O'
 	ClosingCross  byte = 'C'
@@ -217,8 +234,8 @@ func (v *tradingDay) cross() byte {
 	return IntradayCross
 }
 
-// HeldOrders appends the side's orders that wait for an auction outside the book: the market orders
-// of the call, then the on-close orders whose call has not begun.
+// HeldOrders appends a side's orders that wait for an auction outside the book to dst. The market
+// orders come first, and then the on-close orders that wait for the closing call phase.
 func (m *Market) HeldOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
 	return m.ordersIn(instrument, levels.ForClose+uint8(side), m.ordersIn(instrument, levels.AtMarket+uint8(side), dst))
 }

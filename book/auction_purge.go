@@ -7,24 +7,30 @@ import (
 	"exchange/book/internal/state"
 )
 
-// An auction waits for the sweeps that may end orders of its instrument (order_overdue.go). A firm that
-// logs on and leaves all the time could always have one under way. But the instrument is frozen
-// while it waits, so a session has no order left in it once a cancel on disconnect has ended that
-// began after the freeze. The auction does not wait for that session's later ones. A client's mass
-// cancel may leave orders, so the auction waits for each, and refuses them past a share.
+// A sweep cancels many orders in batches, for example after a mass cancel or a disconnect. An
+// auction waits for the sweeps that may cancel orders in its instrument (order_overdue.go). Two
+// rules keep a firm from delaying the auction for ever by starting one sweep after another:
+//
+//   - The instrument is frozen while the auction waits, so it accepts no new orders. Once a cancel
+//     on disconnect that began after the freeze has finished, the session has no more orders for
+//     such a cancel. The auction ignores that session's later cancels on disconnect.
+//   - A client's mass cancel may leave orders open, so the auction waits for each mass cancel. When
+//     a participant has had sweepsPerSession of them, further mass cancels are rejected.
 
-// sweptSessions has the first order id that a session's last finished cancel on disconnect did not
-// mean, and each participant's count of mass cancels. It is kept only while an auction is under
-// way.
+// sweptSessions records the sweeps that have finished while an auction is in progress. Under a
+// sweptKey it has the first order id that was too new for the session's last cancel on disconnect.
+// Under a cancelsKey it has a participant's count of mass cancels.
 type sweptSessions map[uint32]uint64
 
-// sweptKey tells apart a session's sweeps that spare good-till orders from those that do not.
+// sweptKey returns the key in sweptSessions for a cancel on disconnect. A sweep that spares
+// good-till orders has a different key than a sweep of all the session's orders.
 func sweptKey(s *sweep) uint32 { return uint32(s.of)<<8 | uint32(s.only) }
 
-// cancelsKey is that under which a participant's finished mass cancels are counted.
+// cancelsKey returns the key in sweptSessions for a participant's count of finished mass cancels.
 func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) }
 
-// noteSwept is called for each sweep that has finished.
+// noteSwept is called for each finished sweep. While an auction is in progress, it records cancels
+// on disconnect and clients' mass cancels in venue.swept.
 func (m *Market) noteSwept(s *sweep) {
 	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
 	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {
@@ -40,7 +46,7 @@ func (m *Market) noteSwept(s *sweep) {
 	}
 }
 
-// waitsFor reports whether the auction of a frozen instrument has to wait for a sweep.
+// waitsFor reports whether an instrument's auction has to wait for the unfinished sweep s.
 func (m *Market) waitsFor(number uint16, s *sweep) bool {
 	if m.rules.skipsEmptySweeps() && !m.mayFind(s, number) || !m.rules.voidsOnMassCancel() && s.why == UserRequest {
 		return false
@@ -50,16 +56,19 @@ func (m *Market) waitsFor(number uint16, s *sweep) bool {
 		(s.why != SessionDisconnected || ve.swept[sweptKey(s)] < ve.of[number].frozenFrom)
 }
 
-// delaysAuction reports whether a participant has had its share of mass cancels while auctions are
-// under way, and a further one would keep an auction waiting.
+// delaysAuction reports whether a participant's next mass cancel must be rejected. That is so if
+// the participant has used up its mass cancels during the current auctions, and has orders in an
+// instrument whose auction is waiting for cancels.
 func (m *Market) delaysAuction(participant uint16) bool {
 	ve := &m.venue
-	return ve.swept[cancelsKey(participant)] >= sweepsPerSession && slices.ContainsFunc(ve.working, func(n uint16) bool {
-		return ve.of[n].step == purging && ve.of[n].positions.Get(participant).Orders != 0
-	})
+	return ve.swept[cancelsKey(participant)] >= sweepsPerSession &&
+		slices.ContainsFunc(ve.working, func(n uint16) bool {
+			return ve.of[n].step == purging && ve.of[n].positions.Get(participant).Orders != 0
+		})
 }
 
-// endPurge is called when an instrument's step has ended, and its deferred change has been made.
+// endPurge clears the data that an auction needed while it waited for cancels. It is called after
+// an instrument has finished its auction steps and made its deferred change of phase.
 func (ve *venue) endPurge(v *tradingDay) {
 	if v.step != purging {
 		v.frozenFrom = 0
@@ -73,7 +82,7 @@ func (ve *venue) purgesSection() state.Section {
 	waits := slices.ContainsFunc(ve.working, func(number uint16) bool { return ve.of[number].frozenFrom != 0 })
 	return state.Section{Name: "purges", Empty: !waits && len(ve.swept) == 0, Code: func(c *state.Codec) {
 		for _, number := range ve.working {
-			if int(number) < len(ve.of) { // otherwise codeVenue has failed
+			if int(number) < len(ve.of) { // otherwise codeVenue has already reported the error
 				c.Values(&ve.of[number].frozenFrom)
 			}
 		}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A firm logs on, enters an order and leaves, faster than its orders are cancelled. So one of its
-// cancels on disconnect is always under way.
+// A firm logs on, enters an order and disconnects, faster than its orders are cancelled. So one of
+// its cancels on disconnect is always in progress. The auction must still take place.
 func TestDisconnectsDoNotHoldAnAuction(t *testing.T) {
 	for _, end := range []string{"phase ABC continuous", "leader 500"} {
 		c := newCell(t)

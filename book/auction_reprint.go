@@ -7,18 +7,19 @@ import (
 	"exchange/book/internal/state"
 )
 
-// On the feed, only an auction's Cross Trade counts as volume, and its fills do not. So from
-// IsolationBehaviour on, the cancel or correction of a fill also breaks the Cross Trade, and prints
-// the volume that is left under a new match number.
+// On the feed, an auction's volume is published in one Cross Trade message, the auction's print.
+// The single fills do not count as volume. So from IsolationBehaviour on, cancelling or correcting
+// such a fill also publishes a Broken Trade for the print. A new print with a new match number then
+// gives the remaining volume.
 
-// mostPrints is how many of the day's auctions are kept for that.
+// mostPrints is the maximum number of the day's auctions whose Cross Trade the market remembers.
 const mostPrints = 1 << 17
 
-// crossPrint is an auction's Cross Trade. Snapshots have it as it lies in memory.
+// crossPrint is an auction's Cross Trade message. Snapshots store this struct in its memory layout.
 type crossPrint struct {
-	// The auction's fills have match numbers between after and before.
+	// The match numbers of the auction's fills are greater than after and less than before.
 	after, before uint64
-	// match is that of the print that stands.
+	// match is the match number of the current Cross Trade, which changes with each reprint.
 	match         uint64
 	price, volume int64
 	instrument    uint16
@@ -33,7 +34,9 @@ func (ve *venue) keepPrint(p crossPrint) {
 	ve.prints = append(ve.prints, p)
 }
 
-// reprint takes so many lots of a cancelled trade off its auction's print, if it is of an auction.
+// reprint corrects an auction's volume on the feed after one of its trades was cancelled. It breaks
+// the auction's Cross Trade, and publishes a new one without the given lots. It does nothing if the
+// match number does not belong to a remembered auction.
 func (m *Market) reprint(instrument uint16, match uint64, lots int64) {
 	at := slices.IndexFunc(m.venue.prints, func(p crossPrint) bool {
 		return p.instrument == instrument && p.after < match && match < p.before
@@ -50,14 +53,16 @@ func (m *Market) reprint(instrument uint16, match uint64, lots int64) {
 	}
 	publish(feedBrokenTrade)
 	m.counters.match++
-	p.match, p.volume = m.counters.match, p.volume-lots
+	p.match = m.counters.match
+	p.volume -= lots
 	if p.volume == 0 {
-		p.price = 0 // as in the print of an auction without a trade
+		p.price = 0 // an auction without a trade also has the price 0
 	}
 	publish(feedCross)
 }
 
-// codePrices is the section of what IsolationBehaviour adds to prices, auctions and outages.
+// codePrices writes or reads the snapshot section for the state that IsolationBehaviour adds about
+// prices, auctions and outages.
 func (m *Market) codePrices(c *state.Codec) {
 	ve := &m.venue
 	ve.trades.CodeChanges(c)

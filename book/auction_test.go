@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// venueStory is a market under VenueBehaviour with ABC, and the sessions A and B of two firms.
+// venueStory returns a market under VenueBehaviour with the instrument ABC, and with the sessions A
+// and B of two different firms.
 func venueStory(t *testing.T, orders int) *story { return venueStoryFor(t, orders, 2) }
 
 func venueStoryFor(t *testing.T, orders, participants int) *story {
@@ -50,7 +51,7 @@ func TestPublishedAuctions(t *testing.T) {
 		t.Fatalf("%d cases: %v", len(file.Cases), err)
 	}
 	units := func(text string) int64 {
-		f, _ := strconv.ParseFloat(text, 64) // null is 0
+		f, _ := strconv.ParseFloat(text, 64) // a missing value gives 0
 		return int64(math.Round(f * 1e4))
 	}
 	for _, c := range file.Cases {
@@ -108,7 +109,8 @@ func TestCalendarFollowsTheClocksOfItsZone(t *testing.T) {
 	}
 }
 
-// Where summer time skips or repeats a time, a calendar agrees with the schedule of days.
+// When a change of summer time skips or repeats a time of day, a calendar and the schedule
+// interpret that time in the same way.
 func TestCalendarAtAChangeOfSummerTime(t *testing.T) {
 	night := Calendar{OpeningCall: 22 * 3600, Continuous: 22 * 3600, ClosingCall: 25*3600 + 55*60, Close: 26 * 3600}
 	for _, c := range []struct{ zone, closes string }{ // in UTC
@@ -129,7 +131,8 @@ func TestCalendarAtAChangeOfSummerTime(t *testing.T) {
 	}
 }
 
-// A day has more trades than the market keeps. With all limits set, an order allocates nothing.
+// The day has more trades than the market keeps in memory, and an old trade is then cancelled. The
+// test also checks that an order allocates nothing when all limits are set.
 func TestATradeThatIsNoLongerKept(t *testing.T) {
 	s := venueStory(t, 64)
 	s.say("B enter first sell 1@200", "A enter high buy 1@200", "B enter big sell 1000000@100",

@@ -9,49 +9,57 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// One command fixes an auction's price and volume, and with them each fill. The rest is done in
-// pieces, as a sweep is (order_sweep.go), so that other instruments need not wait:
+// One command fixes an auction's price and volume, which determine all its fills. The rest of the
+// work is done in pieces (batches) by later Tick commands, so that other instruments do not have to
+// wait. The steps are:
 //
-//  1. filling: the first buy and the first sell trade, until the volume is done. Uncrossed follows.
-//  2. releasing: market orders are cancelled, and market-to-limit orders get the auction price.
-//  3. clearing: a sweep cancels what is left of the on-open and on-close orders.
-//  4. The next phase begins. Continuous trading tries the all-or-none orders, then the stops. A
-//     close ends the day orders.
+//  1. filling: the first buy order trades with the first sell order, until the whole volume has
+//     traded. An Uncrossed event follows.
+//  2. releasing: the remaining market orders are cancelled. Market-to-limit orders rest at the
+//     auction price.
+//  3. clearing: a sweep (order_sweep.go) cancels the remaining on-open, on-reopen and on-close
+//     orders.
+//  4. The next phase begins. In continuous trading, the all-or-none orders are tried, and then the
+//     triggered stops enter. At the close, the day orders end.
 //
-// Meanwhile the instrument is frozen: it takes no order and no replacement. During step 1 nothing
-// ends or changes an order that may get a fill.
+// During these steps the instrument is frozen: it accepts no order and no replacement. During step
+// 1, nothing can cancel or change an order that may get a fill.
 
-// step is what an instrument has left to do.
+// step is the stage that an instrument's auction has reached. It is noStep if no such work is left.
 type step uint8
 
 const (
 	noStep step = iota
-	// joining: the on-close orders join the closing call. The instrument is not frozen.
+	// In the step joining, the on-close orders join the closing call phase. The instrument is not
+	// frozen.
 	joining
 	filling
 	releasing
 	clearing
-	// purging comes before the price is fixed: the void orders end (order_overdue.go).
+	// The step purging comes before the auction price is fixed. It waits until the orders that have
+	// expired or are due to be cancelled have ended (order_overdue.go).
 	purging
 	steps
 )
 
 func (v *tradingDay) frozen() bool { return v.step >= filling }
 
-// fixedTerms are fixed with an auction's price, from IsolationBehaviour on. They are 0 if no such
-// auction is under way. Snapshots have them as they lie in memory.
+// fixedTerms are the values that are fixed together with an auction's price, from
+// IsolationBehaviour on. They are zero unless such an auction is in progress. Snapshots store this
+// struct in its memory layout.
 type fixedTerms struct {
 	collar risk.Band
-	// lastMatch is the match number before the first fill.
+	// lastMatch is the last match number that was assigned before the auction's first fill.
 	lastMatch uint64
 }
 
-// allows reports whether the collar lets a market order of a side trade at a price.
+// allows reports whether the auction's collar lets a market order of the given side trade at the
+// price.
 func (t *fixedTerms) allows(side Side, price int64) bool {
 	return *t == fixedTerms{} || side == Buy && price <= t.collar.High || side == Sell && price >= t.collar.Low
 }
 
-// endReason returns why orders end that were only for an instrument's auction.
+// endReason returns the cancel reason for orders that could trade only in the instrument's auction.
 func (v *tradingDay) endReason(rules rulesVersion) Reason {
 	if rules.reportsNoAuction() && v.fixedTerms == (fixedTerms{}) && v.fixed.Price == 0 {
 		return NoAuction
@@ -59,7 +67,8 @@ func (v *tradingDay) endReason(rules rulesVersion) Reason {
 	return AuctionEnded
 }
 
-// allocated reports whether an open order may get a fill of an auction whose price is fixed.
+// allocated reports whether an open order may get a fill from an auction that is producing its
+// fills now.
 func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
 	o := orders.order(slot)
 	v := ve.of[o.Instrument]
@@ -70,17 +79,19 @@ func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
 	return pair == levels.AtMarket || pair == levels.InBook && o.crosses(v.fixed.Price)
 }
 
-// uncross fixes the result of a call.
+// uncross fixes an auction's price and volume, and begins to fill the orders.
 func (m *Market) uncross(number uint16, result auction.Result) {
 	v := m.venue.of[number]
-	v.fixed, v.left, v.endsAt, v.extended = result, result.Volume, 0, 0
+	v.fixed, v.left = result, result.Volume
+	v.endsAt, v.extended = 0, 0
 	if m.rules.fixesAuctionTerms() {
 		v.fixedTerms = fixedTerms{m.venue.collarInAuction(m.rules, &m.ref, number), m.counters.match}
 	}
 	m.beginStep(number, filling)
 }
 
-// beginStep does the first piece, which is all of it in a small book.
+// beginStep starts a step of an instrument's auction, and does the first batch of work. In a small
+// book that finishes the work. Otherwise the instrument is queued for later Ticks.
 func (m *Market) beginStep(number uint16, s step) {
 	m.venue.of[number].step = s
 	if !m.stepOn(number) {
@@ -88,7 +99,8 @@ func (m *Market) beginStep(number uint16, s step) {
 	}
 }
 
-// auctionsOn does a piece for the instrument whose turn it is.
+// auctionsOn does one batch of work for the first instrument with an unfinished auction. If work
+// remains, the instrument moves to the back of the list.
 func (m *Market) auctionsOn() {
 	t := &m.venue
 	if len(t.working) == 0 {
@@ -104,14 +116,15 @@ func (m *Market) auctionsOn() {
 	}
 }
 
-// finishStep does all that an instrument has left to do, for a command that cannot come between.
+// finishStep finishes all steps of an instrument's auction at once. It is for a command that must
+// not run in the middle of an auction.
 func (m *Market) finishStep(v *tradingDay) {
 	for v.step != noStep {
 		m.atOnce(m.sweepOn)
 	}
 }
 
-// stepOn does a piece, and reports whether it was the last one.
+// stepOn does one batch of work on an instrument's auction, and reports whether all steps are done.
 func (m *Market) stepOn(number uint16) (done bool) {
 	v := m.venue.of[number]
 	for left := m.sweeps.piece; left > 0 && v.step != noStep; {
@@ -155,8 +168,9 @@ func (m *Market) stepOn(number uint16) (done bool) {
 	return v.step == noStep
 }
 
-// firstToFill returns the order of a side that gets the next fill; 0: none can. Market orders come
-// before the book, but after the limits that are beyond their collar.
+// firstToFill returns the slot of a side's order that gets the auction's next fill, or 0 if no
+// order can trade. Market orders come before limit orders, except that limit orders priced beyond
+// the collar come first.
 func (v *tradingDay) firstToFill(orders *openOrders, number uint16, side Side) uint32 {
 	ladders, t := orders.Of(number), &v.fixedTerms
 	market, limit := orders.First(&ladders[levels.AtMarket+side]), orders.First(&ladders[side])
@@ -169,8 +183,9 @@ func (v *tradingDay) firstToFill(orders *openOrders, number uint16, side Side) u
 	return market
 }
 
-// fillPair trades the first order of each side. The volume falls if orders end at their limits on
-// values, and no others can take their place.
+// fillPair trades the first buy order with the first sell order at the auction price. If value
+// limits have cancelled so many orders that one side has none left, fillPair lowers the auction's
+// volume instead.
 func (m *Market) fillPair(number uint16) {
 	v := m.venue.of[number]
 	pair := [2]uint32{v.firstToFill(&m.orders, number, Buy), v.firstToFill(&m.orders, number, Sell)}
@@ -178,7 +193,8 @@ func (m *Market) fillPair(number uint16) {
 		if !m.rules.limitsEachFill() {
 			panic("book: invariant violated: an auction has fewer orders than its volume needs")
 		}
-		v.fixed.Volume, v.left = v.fixed.Volume-v.left, 0
+		v.fixed.Volume -= v.left
+		v.left = 0
 		if v.fixed.Volume == 0 {
 			v.fixed = auction.Result{}
 		}
@@ -196,7 +212,8 @@ func (m *Market) fillPair(number uint16) {
 	m.fillInAuction(pair[Sell], qty, fees)
 }
 
-// fillInAuction fills an order where it stands. The feed takes off only what it shows.
+// fillInAuction fills qty lots of a resting order at the auction price. The order keeps its
+// position in the queue. The feed message covers only the displayed part of that quantity.
 func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	o := m.order(slot)
 	v, shown := m.venue.of[o.Instrument], uint32(0)
@@ -210,7 +227,8 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	o.Notional += v.fixed.Price * int64(qty)
 	if qty == o.Open {
 		m.withdraw(slot)
-		o.Open, *spent = 0, 0
+		o.Open = 0
+		*spent = 0
 	} else {
 		m.lowerOpen(slot, qty, *spent == 0)
 	}
@@ -229,13 +247,16 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	}
 }
 
-// peakSpent reports whether an order is an iceberg whose next peak the feed gets only in endFills.
+// peakSpent reports whether an order is an iceberg whose displayed part the current auction has
+// filled. The feed gets the next part only in endFills.
 func (ve *venue) peakSpent(orders *openOrders, slot uint32) bool {
 	o := orders.order(slot)
 	return ve.of[o.Instrument].spent[o.Side] != 0 && slot == orders.First(&orders.Of(o.Instrument)[o.Side])
 }
 
-// endFills publishes the auction's whole volume, and the new peak of an iceberg.
+// endFills ends an auction's fills. It publishes the whole volume, displays the next part of a
+// partly filled iceberg, and applies the auction price to the static price band and the trailing
+// stops.
 func (m *Market) endFills(number uint16) {
 	v := m.venue.of[number]
 	m.counters.match++
@@ -259,7 +280,9 @@ func (m *Market) endFills(number uint16) {
 	}
 }
 
-// releaseNext ends the next market order of the call. Behind the last one, clearing begins.
+// releaseNext handles the next market order that the auction left open. A market-to-limit order
+// rests at the auction price if it can, and any other order is cancelled. When no market order is
+// left, releaseNext begins the step clearing.
 func (m *Market) releaseNext(number uint16) {
 	v, slot := m.venue.of[number], m.orders.firstHeld(number, levels.AtMarket)
 	switch o := m.order(slot); {
@@ -280,7 +303,8 @@ func (m *Market) releaseNext(number uint16) {
 	}
 }
 
-// clears reports whether the sweep of an instrument's auction is still under way.
+// clears reports whether a sweep is still cancelling the orders that were only for the instrument's
+// auction.
 func (t *sweeps) clears(number uint16) bool {
 	for i := range t.asked {
 		if s := &t.asked[i]; s.whose >= ofAuction && s.instrument == number {
@@ -290,11 +314,14 @@ func (t *sweeps) clears(number uint16) bool {
 	return false
 }
 
-// beginNextPhase ends the freeze. Another call comes first after a halt during the fills, or if
-// orders that ended at their limits have left the book crossed.
+// beginNextPhase unfreezes an instrument after its auction, and begins the next phase. Two cases
+// need another call phase before continuous trading: the instrument was halted during the fills, or
+// the book is still crossed because value limits cancelled orders.
 func (m *Market) beginNextPhase(number uint16) {
 	v := m.venue.of[number]
-	v.step, v.fixed, v.indicated, v.indicatedAt, v.changed = noStep, auction.Result{}, auction.Result{}, 0, 0
+	v.step = noStep
+	v.fixed = auction.Result{}
+	v.indicated, v.indicatedAt, v.changed = auction.Result{}, 0, 0
 	v.fixedTerms = fixedTerms{}
 	if v.next == PhaseContinuous && (!m.live(number) || m.rules.limitsEachFill() && m.auctionPrice(number).Volume > 0) {
 		m.beginCall(number, PhaseIntradayCall, max(m.counters.time, 1))
@@ -310,7 +337,7 @@ func (m *Market) beginNextPhase(number uint16) {
 	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
 	case last == 0:
 	case m.rules.bounded():
-		v.backlog.prices = 0 // those from before the call are out of date
+		v.backlog.prices = 0 // trade prices from before the call phase are out of date
 		m.notePrice(number, last, false)
 	default:
 		m.elect(number, levels.Stopped+uint8(Buy), last/tick)

@@ -9,21 +9,22 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// check says what is wrong with the market's inner order, nil if nothing is. What must hold:
+// check returns an error if the market's data structures violate one of these invariants:
 //
-//   - no book is crossed, nor locked;
-//   - the levels of a ladder run from best to worse, each with orders, their quantities and counts
-//     summed up right, the seen before the hidden;
-//   - the ladder finds each level under its price, and nothing else;
-//   - every order that waits has something open, its name in the table of ids leads to it, and its
-//     slot is in no free list;
-//   - an iceberg shows something, and no more than it may; the lists of trailing stops and the heap
-//     of what expires hold those and only those;
-//   - no stop waits whose price the last trade reached, unless a halt may have met a backlog;
-//     nothing was left in the list of stops to come in;
-//   - the counters of open orders, of the market and of each session, count them.
+//   - In continuous trading, no book is crossed or locked.
+//   - The levels of a ladder are sorted from best to worst, and none is empty. Each level's
+//     quantities and counts equal the sums of its orders. Displayed orders come before hidden
+//     orders.
+//   - The ladder finds each level by its price.
+//   - Every order in a ladder has open quantity, and can be found by its client order id. No other
+//     slot is in use.
+//   - An iceberg displays some quantity, but no more than its display size. The lists of trailing
+//     stops and the expiry heap hold exactly the orders that belong there.
+//   - No stop is still waiting after the last price has reached it, except where a halt, a backlog
+//     or a trade cancel explains that. The list of triggered stops is empty.
+//   - The market's and each session's counts of open orders are correct.
 //
-// Package levels checks its free lists and its indexes itself.
+// Package levels checks its own free lists and indexes.
 func (m *Market) check() error {
 	resting, open := 0, make([]int, len(m.sessions.All))
 	firstDue := int64(math.MaxInt64)
@@ -86,7 +87,8 @@ func (m *Market) check() error {
 	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting())
 }
 
-// lastWasCorrected tells whether a last price may have changed without a trade that triggers stops.
+// lastWasCorrected reports whether a trade cancel or correction may have changed a last price. Such
+// a change triggers no stops.
 func (m *Market) lastWasCorrected() bool { return len(m.venue.trades.Cancels) > 0 }
 
 func (m *Market) checkTrailing(number uint16) error {
@@ -139,7 +141,7 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		name := ClientID(o.Name)
 		known := m.ids.Look(o.Session, name.raw()).State
 		if known == clientid.NotOrder && m.ids.InSealed(o.ID, &o.Entry) {
-			known = clientid.WasOrder // of the sealed table Look tells only that it has the id
+			known = clientid.WasOrder // for an id in the sealed table, Look reports only that the id exists
 		}
 		price, whole := levels.PriceIn(ladder, o.Price, t.Stop), o.conditions()&AllOrNone != 0
 		switch {
@@ -159,7 +161,8 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		} else if lastHidden != 0 {
 			return 0, fmt.Errorf("order %d is seen and stands behind a hidden one", o.ID)
 		}
-		if o.Ref <= *ref && ladder < levels.Stopped && m.work.saved >= savedSteps { // a queued order keeps its reference
+		// Skip this check with a small budget, because a queued order keeps its old reference.
+		if o.Ref <= *ref && ladder < levels.Stopped && m.work.saved >= savedSteps {
 			return 0, fmt.Errorf("order %d with reference %d stands behind %d", o.ID, o.Ref, *ref)
 		}
 		*ref = o.Ref

@@ -1,31 +1,49 @@
-// Package book is the exchange's state machine: instruments, sessions and their numbers, and one
-// limit order book for each instrument. The same commands in the same order give the same events,
-// the same numbers and the same hash, on every replica and for ever.
+// Package book is the exchange's state machine. It has the instruments, the sessions with their
+// sequence numbers, and one limit order book for each instrument. The same commands in the same
+// order always give the same events and the same hashes, on every replica.
 //
-// It starts no goroutine, reads no clock and logs nothing. Of the project it imports only its own
-// packages, internal/fixedpoint, internal/localtime and internal/planted. Market.Apply takes a
-// committed Command and appends the Events that follow to the caller's slice. docs/book.md has the
-// rules.
+// Market.Apply executes a committed Command, and appends the resulting Events to the caller's
+// slice. The example shows a first use, and docs/book.md has the matching rules.
+//
+// The package starts no goroutine, reads no clock and logs nothing. From this project it imports
+// only its own sub-packages, internal/fixedpoint, internal/localtime and internal/planted.
+//
+// # Terms
+//
+// docs/glossary.md has the terms of the manual. The code also uses these terms:
+//
+//	behaviour   a cluster version, which selects the rules
+//	slot        the index of an open order in the table of orders; 0 means no order
+//	ladder      a list of an instrument's orders, sorted by price and time, such as its bids
+//	details     an order's optional fields, such as its account
+//	revision    the new instrument number after a change of the tick or lot size
+//	units       the smallest amounts of an instrument's Decimals, as opposed to ticks and lots
+//	sweep       a request to cancel many orders, such as a mass cancel
+//	void order  an open order that has expired or that a sweep selects, and so cannot trade
+//	piece       the batch of a large job that one command does; Tick commands do the later pieces
+//	backlog     an instrument's unfinished matching; an instrument with a backlog is busy
+//	share       the part of a common limit that one participant or session may use
 //
 // # Files
 //
-// The first word of a file's name is its group. A command passes market.go (Apply), then the
-// session file of its protocol, and then the file of its kind.
+// The first word of a file's name is its group. A command goes through market.go (Apply), then
+// through the session file of its protocol, and then through the file for its kind.
 //
 // The whole market:
 //
 //	market.go                    Market and Apply
-//	market_depth.go              the books as others read them
+//	market_depth.go              queries about prices, depth and open orders
 //	market_capacity.go           the sizes of all tables; market_memory.go computes their memory
 //	market_bounds.go             the bounds that are part of the replicated state
 //	market_lookahead.go          prefetching for the next commands
-//	rules_version.go             the versions of the rules, and the change to a newer one
-//	rules_names.go               the name of each rule, by version
+//	rules_version.go             cluster versions, and the change to a newer version
+//	rules_names.go               the name of each rule, from version 14 on
+//	rules_names_to_13.go         the name of each rule of the earlier versions
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
-// Commands and events are stored formats, so some fields carry different values in different kinds.
-// Only the views know which. A new value gets an added field or a change record, never a second
-// meaning of an old field.
+// Commands and events are stored formats, so some fields have a different meaning in each kind.
+// Only the views (view_*.go) know these meanings. Store a new value in an added field or a change
+// record. Never give an existing field a second meaning.
 //
 //	command.go                   Command and its kinds
 //	command_event.go             Event, its kinds, and the reject reasons
@@ -50,7 +68,7 @@
 //	session_blotter*.go          the orders and fills that REST lists, and how far back they reach
 //	session_api_keys.go          API keys
 //	session_credentials.go       checks of keys and passwords in the order of the log
-//	session_traits.go            how the protocols differ, for the matching code that names none
+//	session_traits.go            how the protocols differ, so that matching need not name them
 //	session_dropcopy*.go         drop copies and their status requests
 //	session_delivery*.go         undelivered reports, and resets of sequence numbers
 //	session_reset.go             passes reports, receipts and resets to delivery and blotters
@@ -69,14 +87,14 @@
 //	order_request.go             requests that leave out terms of their order
 //	order_status.go              status requests; order_outcome.go is for orders that have ended
 //	order_mass_cancel.go         mass cancels; order_expiry.go has expiries
-//	order_sweep*.go              many orders end, in pieces
-//	order_overdue.go             orders and calls that are overdue, and outages
+//	order_sweep*.go              sweeps, which cancel many orders in batches
+//	order_overdue.go             expired orders that are still open; call phases after an outage
 //
 // Matching:
 //
 //	match.go                     a new order is checked, trades, and then rests or ends
-//	match_conditions.go          which conditions an order may combine
-//	match_place.go               an order comes to rest, leaves its ladder, or ends
+//	match_conditions.go          allowed combinations of conditions; how to add a time in force
+//	match_place.go               an order rests, leaves the book, or is cancelled
 //	match_dry_run.go             dry runs for fill-or-kill; match_all_or_none.go uses them too
 //	match_iceberg.go             icebergs
 //	match_self_trade.go          self-trade prevention
@@ -85,8 +103,8 @@
 //	match_displayed.go           what answers may reveal of the book
 //	match_budget.go              the budget of work for one command
 //	match_backlog.go             matching that continues in later commands
-//	match_turn*.go               requests that meet a busy instrument; match_waiting.go keeps them
-//	match_shares.go              how much work one firm may put in front of those requests
+//	match_turn*.go               requests that wait for a busy instrument; see match_waiting.go
+//	match_shares.go              how long one firm may delay those requests
 //
 // Trades and auctions:
 //
@@ -94,18 +112,18 @@
 //	trade_cancel*.go             cancels and corrections of trades, and their bounds
 //	trade_last_price.go          what a trade cancel does to prices and stops
 //	trade_log.go                 the day's log of trades; trade_capture*.go serve it over FIX
-//	auction_call.go              the call before an auction
+//	auction_call.go              the call phase before an auction, and the indicative price
 //	auction_purge.go             the cancels and expiries that an auction waits for
 //	auction_uncross.go           the auction's trades
-//	auction_reprint.go           what a trade cancel does to an auction's print
+//	auction_reprint.go           how a trade cancel corrects an auction's volume on the feed
 //
 // The trading day:
 //
-//	day_listing.go               the first listings, and the points of a day
+//	day_listing.go               the commands that list instruments, and system events
 //	day_schedule.go              when a day begins; day_calendar.go has an instrument's phases
 //	day_instrument.go            the state of each instrument's day
 //	day_phase.go, day_halt.go    changes of phase; halts
-//	day_new.go                   the next day; day_carry_over.go keeps the orders that live on
+//	day_new.go                   the next day; day_carry_over.go keeps the good-till orders
 //	day_set_time.go              an operator sets the market's time
 //
 // Reference data and operators:
@@ -134,8 +152,8 @@
 // # Parts of the state
 //
 // The types ledger, blotters, delivery and capture have their own data, rules, snapshot sections
-// and hashes. They take values and return results, and do not know Market. Five more parts keep
-// their data in packages of their own, each with its section and its hash.
+// and hashes. They take values and return results, and do not refer to Market. Five more parts of
+// the state are packages, each with its own snapshot section and hash:
 //
 //	internal/refdata   instruments and participants
 //	internal/session   sessions, their sequence numbers, channels and drop copies
@@ -143,11 +161,17 @@
 //	internal/levels    open orders, price levels and ladders
 //	internal/trades    the day's newest trades
 //
-// All matching rules are in Go, once. Assembly only computes the rolling hash and prefetches.
+// Each matching rule has one implementation, in Go. Assembly is used only for the rolling hash and
+// for prefetching.
 //
 // # Hashes
 //
-// StreamHash rolls over every command and event: equal at an equal Index means equal history. Hash
-// is over the whole state, which a restored market shares with the one it was taken from. BookHash
-// leaves out sessions, ids and times: equal for the same orders entered another way.
+// A market has three hashes:
+//
+//   - StreamHash is a rolling hash over every command and event. If two markets have the same
+//     StreamHash at the same Index, they have had the same history.
+//   - Hash covers the whole state. A market that is restored from a snapshot has the same Hash as
+//     the original.
+//   - BookHash leaves out sessions, ids and times. It is equal for the same orders, even if they
+//     were entered through other sessions or protocols.
 package book

@@ -9,14 +9,15 @@ import (
 	"testing"
 )
 
-// feature has the stories that show a feature of the book, and patterns that must be found in them.
-// (?m) lets ^ and $ be those of a line, (?s) lets a pattern run over lines.
+// feature names the stories that demonstrate a feature of the book, and the patterns that these
+// stories must contain. In a pattern, (?m) makes ^ and $ match at each line, and (?s) lets a dot
+// match a newline.
 type feature struct {
 	stories  string
 	patterns []string
 }
 
-// shown are the features in docs/book.md.
+// shown has an entry for each feature in the table of docs/book.md.
 var shown = map[string]feature{
 	"limit orders with price-time priority": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
@@ -156,8 +157,9 @@ var shown = map[string]feature{
 	}},
 }
 
-// TestFeaturesHaveStories: each feature that docs/book.md names has stories, and they show it. Each
-// story shows one, but for the mistakes of other books.
+// Each feature that docs/book.md lists must have stories that demonstrate it. Each story must
+// belong to a feature, except the stories in faults_elsewhere, which cover bugs of other order
+// books.
 func TestFeaturesHaveStories(t *testing.T) {
 	doc, err := os.ReadFile("../docs/book.md")
 	if err != nil {

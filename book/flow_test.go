@@ -8,28 +8,30 @@ import (
 	"slices"
 )
 
-// flow makes commands of all kinds that a market in its hours can see, most of them good.
+// flow generates random commands of all kinds for an open market. Most of the commands are valid.
 type flow struct {
 	r       *rand.Rand
 	n       *naive
 	now     int64
 	next    int
 	mid     []int64
-	names   []naiveID // ids used lately
-	massed  naiveID   // that of the last mass cancel
-	crowded int       // how many open orders there are to be, roughly
+	names   []naiveID // recently used client order ids
+	massed  naiveID   // the id of the last mass cancel
+	crowded int       // the approximate number of open orders to aim for
 	plain   bool
-	near    int   // percent of prices that are near the middle
-	often   []int // the cases of condition that come more often than others
+	near    int   // the percentage of prices that are near the mid price
+	often   []int // the cases in the method condition that are chosen more often
 	phase   byte
-	forgets bool // the market forgets ids, and then cannot find all orders by their order ids
-	// venue encodes records (oracle_venue_test.go), whose parts are pending; nil: there are none.
+	forgets bool // true if the market drops ids from memory, and so cannot find every order by order id
+	// venue is the market that encodes change records (oracle_venue_test.go), or nil if the flow
+	// has no records. pending holds the commands that are still to be sent, such as the parts of a
+	// record.
 	venue   *Market
 	pending []Command
 }
 
-// newFlow makes the flow of a seed for a naive market of three instruments: each eighth has plain
-// orders only, the others differ in what comes often.
+// newFlow returns a seed's flow for a naive market with three instruments. One seed in eight gives
+// only plain orders. The other seeds differ in which conditions are frequent.
 func newFlow(seed uint64, n *naive) *flow {
 	return &flow{
 		r: rand.New(rand.NewPCG(seed, 7)), n: n, now: 1000, mid: []int64{0, 1000, 5000, 1_000_000}, crowded: []int{300, 80, 100, 400, 200}[seed%5], plain: seed%8 == 0,
@@ -54,7 +56,7 @@ func (f *flow) price(instrument uint16, side Side) int64 {
 	case 2:
 		return 1 + f.r.Int64N(f.n.maxPrice)
 	}
-	if f.r.IntN(100) < f.near { // near the middle, where they meet
+	if f.r.IntN(100) < f.near { // near the mid price, where orders are likely to trade
 		away := f.r.Int64N(16) - 6
 		if side == Buy {
 			away = -away
@@ -76,13 +78,13 @@ func (f *flow) qty() int64 {
 		return int64(f.r.IntN(3)) - 1
 	}
 	if f.r.IntN(2) == 0 {
-		return 10 * (1 + f.r.Int64N(4)) // so that quantities agree now and then
+		return 10 * (1 + f.r.Int64N(4)) // round numbers make equal quantities more likely
 	}
 	return 1 + int64(f.r.IntN(100))
 }
 
-// target is an id that a request may mean: mostly of an open order, else of anything used before or
-// never.
+// target returns a session and a client order id for a request to refer to. The id is usually that
+// of an open order. Otherwise it is any earlier id, or an unknown id.
 func (f *flow) target() (uint16, ClientID) {
 	k := f.r.IntN(20)
 	switch allocated := slices.IndexFunc(f.n.orders, f.n.allocated); {
@@ -100,9 +102,9 @@ func (f *flow) target() (uint16, ClientID) {
 
 func (f *flow) command() Command {
 	r := f.r
-	f.now += int64(r.IntN(1000)) - 10 // now and then the time given falls; the market's does not
+	f.now += int64(r.IntN(1000)) - 10 // the command's time sometimes falls, but the market's time must not
 	if o := f.richest(func(o *naiveOrder) bool { return o.Expire != 0 }); o != nil && r.IntN(50) == 0 {
-		f.now = max(f.now, o.Expire) // to the nanosecond
+		f.now = max(f.now, o.Expire) // exactly the order's expiry time
 	}
 	if f.venue != nil {
 		if c, is := f.venueCommand(); is {
@@ -202,7 +204,8 @@ func (f *flow) command() Command {
 		if r.IntN(2) == 0 {
 			c.Flags, c.Side = OneSide, Side(r.IntN(2))
 		}
-		// so that it means something
+		// Choose the session, side and instrument of an open order, so that the mass cancel has an
+		// effect.
 		if o := f.richest(func(*naiveOrder) bool { return true }); o != nil {
 			c.Session, c.Side, c.Instrument = o.Session, o.Side, min(c.Instrument, 1)*o.Instrument
 		}
@@ -261,14 +264,15 @@ func (f *flow) command() Command {
 	return c
 }
 
-// connection makes a command about a session's connection; false: it stays away for now.
+// connection turns c into a Logon, a Disconnect or a CancelSession. It returns false instead if the
+// session stays disconnected for now.
 func (f *flow) connection(c *Command) bool {
 	c.ClientID, c.Epoch = ClientID{}, f.n.epoch[c.Session]
 	switch {
 	case !f.n.away[c.Session]:
 		c.Kind = Disconnect
 		if f.r.IntN(4) == 0 {
-			c.Kind = CancelSession // which came late
+			c.Kind = CancelSession // a late command, since the session is connected
 		}
 	case f.r.IntN(3) == 0:
 		c.Kind, c.InSeq, c.Epoch, c.Seconds = Logon, f.n.nextIn[c.Session], 0, 30
@@ -281,8 +285,7 @@ func (f *flow) connection(c *Command) bool {
 	return true
 }
 
-// condition makes an entered order one with conditions, now and then with such as do not go
-// together.
+// condition adds random conditions to a new order. Some of the combinations are invalid.
 func (f *flow) condition(c *Command) {
 	r := f.r
 	some := func() int64 { return 1 + r.Int64N(max(c.Qty, 1)) }
@@ -294,7 +297,7 @@ func (f *flow) condition(c *Command) {
 		switch k {
 		case 0, 1:
 			c.Conditions |= AllOrNone
-			if r.IntN(2) == 0 { // one that waits in reach of others
+			if r.IntN(2) == 0 { // make a larger order that waits at a price which other orders reach
 				c.Qty *= 1 + r.Int64N(3)
 				c.Price += (1 - 2*int64(c.Side)) * r.Int64N(12)
 			}
@@ -304,7 +307,7 @@ func (f *flow) condition(c *Command) {
 			c.Conditions |= Hidden
 		case 4, 5:
 			c.Display = some()
-			if r.IntN(60) == 0 { // as many parts as there may be, or one more
+			if r.IntN(60) == 0 { // make an iceberg with about MaxIcebergParts parts
 				c.Display = 1 + r.Int64N(3)
 				c.Qty = 1000*c.Display + r.Int64N(3) - 1
 			}
@@ -327,12 +330,13 @@ func (f *flow) condition(c *Command) {
 	case 1:
 		c.TIF, c.Expire = GoodTillDate, f.now-10_000+r.Int64N(200_000)
 		if r.IntN(10) == 0 {
-			c.Expire = max(f.now, f.n.time) // this very moment
+			c.Expire = max(f.now, f.n.time) // the order expires at this very moment
 		}
 	}
 }
 
-// richest is, of a few open orders that will do, the one with most to it.
+// richest draws a few random open orders. Of those for which will returns true, it returns the
+// order with the most conditions, or nil.
 func (f *flow) richest(will func(*naiveOrder) bool) (best *naiveOrder) {
 	for range min(4, len(f.n.orders)) {
 		o := f.n.orders[f.r.IntN(len(f.n.orders))]
@@ -343,7 +347,7 @@ func (f *flow) richest(will func(*naiveOrder) bool) (best *naiveOrder) {
 	return best
 }
 
-// aim lets an order meet one that rests.
+// aim changes a new order so that it crosses a resting order.
 func (f *flow) aim(c *Command) {
 	at := f.richest(func(o *naiveOrder) bool { return !o.waits })
 	if at == nil {
@@ -354,7 +358,7 @@ func (f *flow) aim(c *Command) {
 		c.Qty = at.open()
 		c.Display, c.MinQty = min(c.Display, c.Qty), min(c.MinQty, c.Qty)
 	}
-	if c.StopPrice != 0 { // reached by the last trade, or by the next at this price
+	if c.StopPrice != 0 { // the stop triggers at once, or with the next trade at this price
 		c.StopPrice = cmp.Or(f.n.last[at.Instrument], at.Price)
 		c.Trail = min(c.Trail, 1)
 	}
@@ -363,8 +367,8 @@ func (f *flow) aim(c *Command) {
 	}
 }
 
-// budget gives an order a sum of money: most often about what its fills will come to, now and then
-// any, or one that cannot be.
+// budget sets the budget of a Budget order. Most budgets are close to the value that the fills will
+// have. Some are arbitrary, and some are invalid.
 func (f *flow) budget(c *Command) {
 	r := f.r
 	switch k := r.IntN(40); {
@@ -380,7 +384,7 @@ func (f *flow) budget(c *Command) {
 	}
 }
 
-// stop makes an order a stop, most of them not far from the market.
+// stop turns an order into a stop order. Most stop prices are close to the market.
 func (f *flow) stop(c *Command) {
 	r := f.r
 	c.Type = Stop + OrderType(r.IntN(4))
@@ -400,7 +404,7 @@ func (f *flow) stop(c *Command) {
 	}
 }
 
-// sayAgain lets a request say of its order what that is, now and then something else.
+// sayAgain makes a request repeat the terms of its order. It sometimes gives a wrong value.
 func (f *flow) sayAgain(c *Command, o *naiveOrder) {
 	r := f.r
 	wrong := func() bool { return r.IntN(25) == 0 }
@@ -448,7 +452,7 @@ func (f *flow) sayAgain(c *Command, o *naiveOrder) {
 	}
 }
 
-// newTerms makes a replace change more than price and quantity.
+// newTerms sometimes makes a Replace change other terms than price and quantity.
 func (f *flow) newTerms(c *Command, o *naiveOrder) {
 	r := f.r
 	if o.Display != 0 && r.IntN(3) == 0 || r.IntN(200) == 0 {
@@ -462,7 +466,8 @@ func (f *flow) newTerms(c *Command, o *naiveOrder) {
 	}
 }
 
-// leaveOut takes from a request what the market knows of its order, by the bits of a number.
+// leaveOut removes terms from a request that the market can take from the order. The bits of which
+// select the terms.
 func (f *flow) leaveOut(c *Command, o *naiveOrder, which int64) {
 	if which&1 != 0 && !f.forgets {
 		c.OrigID, c.NextIn = ClientID{}, cmp.Or(c.NextIn, o.id)

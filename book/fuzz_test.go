@@ -8,8 +8,9 @@ import (
 	"exchange/testnet"
 )
 
-// FuzzApply plays commands made of arbitrary bytes, good and bad ones mixed. Give -fuzzminimizetime
-// 1x: the inputs are long, and making each new one short takes all the time there is.
+// FuzzApply applies commands that are decoded from arbitrary bytes, both valid and invalid ones.
+// Run it with -fuzzminimizetime 1x. The inputs are long, and minimizing each new input would take
+// all the time.
 func FuzzApply(f *testing.F) {
 	for seed := range uint64(4) {
 		_, commands := recorded(f, 30+seed, 40, 10)
@@ -26,15 +27,16 @@ func FuzzApply(f *testing.F) {
 	f.Fuzz(applyBytes)
 }
 
-// underNewestRules raises the behaviour before some commands, and begins a new day after them.
+// underNewestRules returns the encoded commands with a RaiseBehaviour to the newest version before
+// them, and a NewDay after them.
 func underNewestRules(commands []byte) []byte {
 	raise := Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY1")}
 	next := Command{Kind: NewDay, ClientID: name("DAY2\x00MORE")}
 	return next.AppendTo(append(raise.AppendTo(nil), commands...))
 }
 
-// TestCommandsWithAnyByte is FuzzApply without the search: in each place of a command there is, in
-// some flow, a byte that no gateway writes.
+// TestCommandsWithAnyByte runs the checks of FuzzApply without the fuzzer. For each byte position
+// of a command, it plays a flow in which some commands have a random value at that position.
 func TestCommandsWithAnyByte(t *testing.T) {
 	r := rand.New(rand.NewPCG(26, 1))
 	for seed := range testnet.Share(uint64(8)) {
@@ -56,8 +58,8 @@ func TestCommandsWithAnyByte(t *testing.T) {
 	}
 }
 
-// applyBytes plays commands. Whatever they are, numbers have no gaps and the market can be
-// restored.
+// applyBytes decodes and applies commands. Whatever the commands are, the feed numbers and sequence
+// numbers must have no gaps, and the market must be restorable from its snapshot.
 func applyBytes(t *testing.T, b []byte) {
 	l := Limits{Orders: 20, ClientIDs: 64, PriceNodes: 160, Instruments: 3, Participants: 3, Sessions: 5}
 	m, _ := openMarket(t, l, 3, 4)
@@ -74,7 +76,7 @@ func applyBytes(t *testing.T, b []byte) {
 		}
 		b = b[n:]
 		if c.Kind == RaiseBehaviour && c.Code > knownBehaviour {
-			break // a replica stops at rules that it does not know
+			break // the market would panic at an unknown cluster version
 		}
 		out = m.Apply(&c, out[:0])
 		if err := m.check(); err != nil {
@@ -112,7 +114,7 @@ func applyBytes(t *testing.T, b []byte) {
 	restored(t, l, m)
 }
 
-// numberedRequests are some requests of a session of OUCH, in bytes.
+// numberedRequests returns some encoded random requests of an OUCH session.
 func numberedRequests(session uint16) (b []byte) {
 	r := rand.New(rand.NewPCG(11, 12))
 	made, last := openNumbered(), map[channelOf]uint64{}
@@ -128,8 +130,8 @@ func numberedRequests(session uint16) (b []byte) {
 	return b
 }
 
-// BenchmarkApply plays flow of all kinds with some thousand orders resting; the clock stands while
-// a fresh market is made.
+// BenchmarkApply applies a random flow of all kinds of commands, with a few thousand resting
+// orders. The timer is stopped while a new market is made.
 func BenchmarkApply(b *testing.B) {
 	_, commands := recorded(b, 40, 20_000, 2000)
 	out := make([]Event, 0, 4096)

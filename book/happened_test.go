@@ -8,15 +8,16 @@ import (
 	"testing"
 )
 
-// happened counts what the flow brought about, as the naive market sees it: a kind of thing that
-// never happens was not tested. A nil one counts nothing.
+// happened counts the cases that a random flow has produced in the naive market. A case that never
+// occurs has not been tested. A nil *happened counts nothing.
 type happened struct {
 	times  map[string]int
-	trades [len(traits)][len(traits)]int // by what the incoming and the resting order are
+	trades [len(traits)][len(traits)]int // indexed by the traits of the incoming and the resting order
 	orders [len(traits)]int
 }
 
-// traits are what an order can be, types and times in force first, in their own order.
+// traits names the properties that an order can have. The order types and the times in force come
+// first, in the order of their constants.
 var traits = [...]string{
 	"limit", "market", "stop", "stop-limit", "trailing stop", "trailing stop-limit", "market-to-limit", "budget",
 	"day", "immediate-or-cancel", "fill-or-kill", "good-till-cancel", "good-till-date",
@@ -45,10 +46,10 @@ func (o *naiveOrder) traits() uint32 {
 	return set
 }
 
-// name is the order's type.
+// name returns the name of the order's type.
 func (o *naiveOrder) name() string { return traits[o.Type] }
 
-// where tells among which orders it lies.
+// where names the group of open orders that the order belongs to, such as the stops.
 func (o *naiveOrder) where() string {
 	switch {
 	case o.waits && o.trails():
@@ -85,8 +86,8 @@ func (h *happened) sawTrade(in, rest *naiveOrder) {
 	}
 }
 
-// sawPrevented counts self-trades by what was asked for, what rests, and which of the two is
-// larger.
+// sawPrevented counts a prevented self-trade by its prevention mode, the kind of resting order, and
+// which order is larger.
 func (h *happened) sawPrevented(in, rest *naiveOrder) {
 	if h != nil {
 		h.saw(fmt.Sprintf("%s: %s, %s", traits[traitSelfTrade+in.SelfTrade-1], rest.where(), [...]string{"smaller", "as large", "larger"}[1+sign(rest.open()-in.open())]))
@@ -103,7 +104,7 @@ func sign(x int64) int {
 	return 0
 }
 
-// sawReplace counts what a replacement changes, and of what.
+// sawReplace counts a replacement by what it changes, and by the kind of order.
 func (h *happened) sawReplace(o *naiveOrder, c *Command, price int64, keeps bool) {
 	if h == nil {
 		return
@@ -135,9 +136,9 @@ func (h *happened) sawReplace(o *naiveOrder, c *Command, price int64, keeps bool
 	}
 }
 
-// mayTrade tells whether an incoming order that is one thing can meet a resting one that is
-// another: what cannot rest is never met, and what is post-only trades on its way in with waiting
-// all-or-none orders alone.
+// mayTrade reports whether an incoming order with the trait in can trade with a resting order with
+// the trait rest. An order that cannot rest is never the resting order. An incoming post-only order
+// can trade only with waiting all-or-none orders.
 func mayTrade(in, rest int) bool {
 	is := func(trait int, names ...string) bool { return slices.Contains(names, traits[trait]) }
 	switch {
@@ -149,9 +150,9 @@ func mayTrade(in, rest int) bool {
 	return true
 }
 
-// mustHappen are the things that a flow has to bring about beside trades. A word in braces is each
-// of several.
-var mustHappen []string // written out by init
+// mustHappen lists the cases, other than trades, that a random flow must produce. In its patterns,
+// a list in braces stands for each of its words.
+var mustHappen []string // filled by init
 
 const (
 	places    = "{in the book,iceberg,hidden,all-or-none,stop,trailing stop}"
@@ -191,8 +192,8 @@ func init() {
 	}
 }
 
-// each writes out the words in braces of a pattern, which are parted by semicolons, or else by
-// commas.
+// each expands a pattern into one string for each combination of the words in its braces. The words
+// in a pair of braces are separated by semicolons, or by commas if there is no semicolon.
 func each(pattern string) (all []string) {
 	before, rest, found := strings.Cut(pattern, "{")
 	if !found {
@@ -211,8 +212,8 @@ func each(pattern string) (all []string) {
 	return all
 }
 
-// check fails for what should have happened and has not, at least so many times, and for what
-// cannot be and was.
+// check fails the test for each required case that occurred fewer than least times, and for each
+// impossible case that occurred.
 func (h *happened) check(t *testing.T, least int) {
 	t.Helper()
 	for _, what := range mustHappen {

@@ -11,7 +11,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// Market is the whole state machine. Apply is its only way forward; everything else reads.
+// Market is the exchange's whole state machine. Only Apply, and the methods that call it, change
+// the replicated state. The other exported methods do not.
 type Market struct {
 	counters counters
 	ref      catalog
@@ -19,17 +20,17 @@ type Market struct {
 	ids      clientid.Store
 	past     clientid.Past
 	orders   openOrders
-	trails   []trails // by instrument
+	trails   []trails // the trailing stops, indexed by instrument
 	anchors  anchors
 	gateways gateways
 
-	// These parts have their own data and rules, and do not know the market.
+	// These parts have their own data and rules, and do not refer to Market.
 	ledger   ledger
 	blotters blotters
 	delivery delivery
 	capture  capture
 
-	// the command's first event whose copies have not been made
+	// copied is the index in out of the command's first event that still needs its drop copies.
 	copied     int
 	details    *DetailsTable
 	sweeps     sweeps
@@ -41,7 +42,7 @@ type Market struct {
 	venue      venue
 	outage     outage
 	apiKeys    apiKeys
-	carrying   pass // session_id_seal.go
+	carrying   pass // the scan of open orders that follows a SealIDs (session_id_seal.go)
 	work       work
 	matching   matching
 	waiting    waitingRequests
@@ -54,33 +55,38 @@ type Market struct {
 	phase byte
 	day   day
 
-	// cmd is the command being applied, or the last one that was, out where its events go.
+	// cmd is the command that is being applied, or else the last applied command. out collects its
+	// events.
 	cmd *Command
 	out []Event
-	// keptUpTo is how many events of out keepReports has seen.
+	// keptUpTo is how many events of out keepReports has processed.
 	keptUpTo int
-	// saidUpTo is the number of details up to which they are counted for their sessions.
+	// saidUpTo marks how far the order details (optional fields) have been counted against their
+	// sessions' shares. Details numbered from saidUpTo on are not counted yet.
 	saidUpTo uint32
-	// electedFirst to electedLast (slots, 0: none) are the stops that were reached and come in
-	// before the command is done. Before IsolationBehaviour.
+	// electedFirst and electedLast are the ends of a list of triggered stops, as slots (0 if the
+	// list is empty). These stops enter the book before the command ends. Only versions before
+	// IsolationBehaviour use the list.
 	electedFirst, electedLast uint32
-	// kept is the trade that was prevented last.
+	// kept is the last trade that self-trade prevention has prevented.
 	kept prevented
-	// request is what numbered made of the command.
+	// request holds a changed copy of the command, while cmd points to that copy.
 	request Command
-	// revised is what followRevision made of it.
+	// revised holds the copy of the command that followRevision has converted to the instrument's
+	// current tick and lot.
 	revised Command
 	limits  Limits
-	// most is how many orders may rest under the rules in force.
+	// most is the maximum number of open orders under the bounds in effect.
 	most int
-	// fewNodes is half of the price nodes that may be used.
+	// fewNodes is half of the bound on price nodes. When fewer nodes are free, each participant is
+	// limited to its share.
 	fewNodes int
-	// ahead is what is known of the commands behind the one that is applied.
+	// ahead holds the prefetch state of the next commands (market_lookahead.go).
 	ahead       [aheadRing]levels.Ahead
-	statusSlots []uint32 // the orders in the answer to a mass status
+	statusSlots []uint32 // reusable memory for the orders in the answer to a mass status
 }
 
-// counters are the numbers given so far, and the day's sums.
+// counters holds the market's time, the last ids and numbers that it has assigned, and its totals.
 type counters struct {
 	feed, index               uint64
 	time                      int64
@@ -88,37 +94,48 @@ type counters struct {
 	match, order, ref, volume uint64
 	stream                    uint64 // rolling hash
 	resting                   uint64
-	skipped                   uint64 // order ids that new histories have left out
+	skipped                   uint64 // how many order ids were skipped at the start of new histories
 }
 
-// Instrument is what is listed: Symbol, Tick in 1/10,000, Lot in shares, and ITCH's trading State.
+// Instrument describes a listed instrument: its Symbol, its Tick in 1/10,000 of the currency, its
+// Lot in shares, and its ITCH trading State.
 type Instrument refdata.Instrument
 
-// NewMarket makes an empty market, its tables touched once so that no command pays for that.
+// NewMarket returns an empty market. It writes once to the memory for the first orders and ids, so
+// that the first commands cause no page faults.
 func NewMarket(l Limits) *Market { return makeMarket(l.clamp(), new(Market)) }
 
-// Renewed is an empty market with the limits and in the memory of one that is not used any more.
-// Whoever makes large ones again and again needs it: memory that was used and is allocated again is
-// written to as a whole.
+// Renewed returns an empty market that has m's limits and reuses m's tables. The caller must not
+// use m afterwards.
+//
+// Use Renewed instead of NewMarket to create large markets repeatedly. When Go allocates memory
+// that was used before, it clears all of that memory, which is slow for large tables.
 func (m *Market) Renewed() *Market { return makeMarket(m.limits, m) }
 
-// makeMarket makes a market with the tables of an old one, as far as they fit.
+// makeMarket returns an empty market. It reuses the tables of old where their sizes fit.
 func makeMarket(l Limits, old *Market) *Market {
 	m := &Market{
-		limits: l, ref: catalog{refdata.New(l.Participants, l.MaxQty)},
-		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels), ids: clientid.NewStore(l.ids(), &old.ids),
-		orders: openOrders{levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders.Store)}, trails: make([]trails, 1),
-		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), rules: firstBehaviour,
-		work:      work{workSizes: unbounded},
-		waiting:   newWaitingRequests(&l),
-		shares:    usualShares,
-		parts:     eventParts{from: math.MaxInt},
-		ledger:    newLedger(l.Participants),
-		delivery:  newDelivery(l.Sessions),
-		capture:   newCapture(),
-		anchors:   anchors{},
-		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
-		gateways:  gateways{links: make([]link, l.Sessions+1)},
+		limits:   l,
+		ref:      catalog{refdata.New(l.Participants, l.MaxQty)},
+		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels),
+		ids:      clientid.NewStore(l.ids(), &old.ids),
+		orders:   openOrders{levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders.Store)},
+		trails:   make([]trails, 1),
+		details:  newDetailsTable(l.ClientIDs),
+		sweeps:   newSweeps(&l),
+		rules:    firstBehaviour,
+		work:     work{workSizes: unbounded},
+		waiting:  newWaitingRequests(&l),
+		shares:   usualShares,
+		parts:    eventParts{from: math.MaxInt},
+		ledger:   newLedger(l.Participants),
+		delivery: newDelivery(l.Sessions),
+		capture:  newCapture(),
+		anchors:  anchors{},
+		reference: reference{
+			sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{},
+		},
+		gateways: gateways{links: make([]link, l.Sessions+1)},
 	}
 	m.venue.of = []*tradingDay{{}}
 	m.venue.trades.Older = make([]trades.Prices, 1)
@@ -130,7 +147,7 @@ func makeMarket(l Limits, old *Market) *Market {
 // WithoutAssembly does nothing: all matching is in Go. It remains for callers that still use it.
 func (m *Market) WithoutAssembly() {}
 
-// begin counts a command.
+// begin counts a command, and advances the market's time to the command's time.
 func (n *counters) begin(c *Command) {
 	n.index++
 	if c.Time > n.time {
@@ -141,8 +158,8 @@ func (n *counters) begin(c *Command) {
 	}
 }
 
-// Apply takes the next command and appends what follows from it to out. It allocates only when out
-// has to grow.
+// Apply executes the next committed command, appends the resulting events to out, and returns the
+// extended slice. Ordinary orders allocate no memory unless out has to grow.
 func (m *Market) Apply(c *Command, out []Event) []Event {
 	first := len(out)
 	m.counters.begin(c)
@@ -163,7 +180,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	m.saidUpTo = m.details.next
 	switch {
 	case len(m.matching.busy) != 0 && m.waitsForTurn():
-	case c.Protocol != OUCH && c.Protocol != Web: // as dispatch would, without its call
+	case c.Protocol != OUCH && c.Protocol != Web: // fast path for FIX, which saves the call of dispatch
 		m.answer(c.Kind)
 	default:
 		m.dispatch()
@@ -196,7 +213,7 @@ func (m *Market) dispatch() {
 	}
 }
 
-// chargeDetails counts the details that the command has added for its session.
+// chargeDetails counts the order details that the command has added against its session's share.
 func (m *Market) chargeDetails() {
 	added := m.details.next - m.saidUpTo
 	if added == 0 {
@@ -208,9 +225,10 @@ func (m *Market) chargeDetails() {
 	}
 }
 
-// ApplyAll applies the commands in order, as Apply does. After each one it calls then with the
-// command and its events. out is the buffer for events; it is returned, perhaps larger. The
-// commands must not change meanwhile.
+// ApplyAll applies the commands in order, as Apply does. After each command it calls then with the
+// command and its events. The events are valid only during that call. ApplyAll uses out as the
+// buffer for events and returns that buffer, which may have grown. The commands must not change
+// until ApplyAll returns.
 func (m *Market) ApplyAll(commands []Command, out []Event, then func(*Command, []Event)) []Event {
 	return m.applyAll(commands, out, then, m.counters.resting >= aheadFrom && len(commands) >= aheadFewest)
 }
@@ -231,7 +249,7 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 	return out[:cap(out)]
 }
 
-// answer does what a command of a kind asks for.
+// answer executes the current command as a command of the given kind.
 func (m *Market) answer(kind CommandKind) {
 	switch kind {
 	case ListInstrument:
@@ -302,13 +320,15 @@ func (m *Market) answer(kind CommandKind) {
 		if m.cmd.Code == holdsCalls && m.rules.handlesOutages() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
-		// A Tick with a Code has another purpose, and may come before what is due.
+		// A Tick with a Code has another purpose, and may come before a halt or a cancel that is
+		// due. So from TurnsBehaviour on, it does not continue the matching of a large order.
 		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
 		m.carryOn()
 	}
 }
 
-// nextEvent appends an event in which anything may be and returns it to be written.
+// nextEvent appends an event without clearing it, and returns it. The caller must overwrite all of
+// its fields.
 func (m *Market) nextEvent() *Event {
 	n := len(m.out)
 	if n == cap(m.out) {
@@ -318,7 +338,8 @@ func (m *Market) nextEvent() *Event {
 	return &m.out[n]
 }
 
-// event appends an empty event of a kind and returns it to be filled, until the next one.
+// event appends an empty event of the given kind, and returns it for the caller to fill in. The
+// pointer is valid only until the next event is appended.
 func (m *Market) event(kind EventKind) *Event {
 	e := m.nextEvent()
 	e.clear()
@@ -326,7 +347,7 @@ func (m *Market) event(kind EventKind) *Event {
 	return e
 }
 
-// onFeed gives the event its number on the feed.
+// onFeed makes the event a feed message of the given type, and assigns the next feed number.
 func (m *Market) onFeed(e *Event, message byte) {
 	m.counters.feed++
 	e.Feed, e.FeedSeq = message, m.counters.feed
@@ -335,27 +356,32 @@ func (m *Market) onFeed(e *Event, message byte) {
 // Index returns how many commands were applied.
 func (m *Market) Index() uint64 { return m.counters.index }
 
-// StreamHash returns a rolling hash over every command applied and every event that followed.
+// StreamHash returns a rolling hash over all applied commands and all their events.
 func (m *Market) StreamHash() uint64 { return m.counters.stream }
 
-// Phase returns the code of the last SystemEvent, 0 before the first.
+// Phase returns the code of the last SystemEvent, or 0 before the first SystemEvent.
 func (m *Market) Phase() byte { return m.phase }
 
-// Time returns the time of the latest command, ns since the Unix epoch.
+// Time returns the market's time in ns since the Unix epoch. It follows the times of the commands.
 func (m *Market) Time() int64 { return m.counters.time }
 
-// Orders, Trades, Volume count orders accepted, trades and lots traded; Resting is how many orders
-// are open.
+// Orders returns how many orders have been accepted.
 func (m *Market) Orders() uint64 { return m.counters.order - m.counters.skipped }
-func (m *Market) Trades() uint64 { return m.counters.trades }
-func (m *Market) Volume() uint64 { return m.counters.volume }
-func (m *Market) Resting() int   { return int(m.counters.resting) }
 
-// NextFeedSeq returns the number that the next message of the feed will have.
+// Trades returns how many trades have been made, including those that were cancelled later.
+func (m *Market) Trades() uint64 { return m.counters.trades }
+
+// Volume returns how many lots have been traded, including those of cancelled trades.
+func (m *Market) Volume() uint64 { return m.counters.volume }
+
+// Resting returns how many orders are open.
+func (m *Market) Resting() int { return int(m.counters.resting) }
+
+// NextFeedSeq returns the feed number of the next feed message.
 func (m *Market) NextFeedSeq() uint64 { return m.counters.feed + 1 }
 
-// NumInstruments returns how many numbers instruments have, from 1. Some may be retired
-// (InstrumentEntry).
+// NumInstruments returns the highest instrument number. The numbers begin at 1, and some of them
+// may be retired (see InstrumentEntry).
 func (m *Market) NumInstruments() int { return m.ref.numInstruments() }
 
 // Instrument returns a listed instrument.
@@ -363,10 +389,10 @@ func (m *Market) Instrument(number uint16) Instrument {
 	return Instrument(m.ref.Instruments[number].Instrument)
 }
 
-// InstrumentBySymbol finds a listed instrument's number by its name or its symbol.
+// InstrumentBySymbol returns the number of the listed instrument with the given name or symbol.
 func (m *Market) InstrumentBySymbol(symbol string) (uint16, bool) { return m.ref.BySymbol(symbol) }
 
-// ParticipantByName finds a participant's number.
+// ParticipantByName returns the number of the participant with the given name.
 func (m *Market) ParticipantByName(name string) (uint16, bool) { return m.ref.ByName(name) }
 
 // NumParticipants returns how many participants there are; they are numbered from 1.
@@ -377,7 +403,7 @@ func (m *Market) Participant(number uint16) string {
 	return string(clientid.Bytes(&m.ref.Participants[number].Name))
 }
 
-// OrderByClientID finds an open order by its present client id.
+// OrderByClientID returns the session's open order whose current client order id is id.
 func (m *Market) OrderByClientID(session uint16, id *ClientID) (RestingOrder, bool) {
 	slot := m.orders.Find(session, id.raw())
 	if slot == 0 {

@@ -2,28 +2,29 @@ package book
 
 import "exchange/book/internal/table"
 
-// Bounds are the limits that decide whether an order is accepted. A market begins with those of its
-// Limits. SetBounds makes them part of the state: from then on markets with different Limits do the
-// same, and a log is replayed as it was executed, whatever the Limits are then. These only say how
-// large the tables are.
+// Bounds are the limits that decide whether an order is accepted. A new market takes its bounds
+// from its Limits. The command SetBounds makes the bounds part of the replicated state. From then
+// on, markets with different Limits give the same results, and a replay of the log gives the
+// original results. The Limits then only set the sizes of the tables.
 type Bounds struct {
 	Orders     int `json:"orders"`
 	ClientIDs  int `json:"client_ids"`
 	PriceNodes int `json:"price_nodes"`
 }
 
-// ErrTables is what a market panics with when the Bounds allow what its tables have no room for. It
-// cannot reject the order, since other markets accept it. The error of a snapshot that is too large
-// for the tables wraps it too.
+// ErrTables means that a market's tables are too small. A market panics with it if the Bounds allow
+// an order for which the tables have no room. The market cannot reject that order, because the
+// other replicas accept it. The error for a snapshot that is too large for the tables also wraps
+// ErrTables.
 var ErrTables = table.ErrTooSmall
 
-// Bounds returns the highest ones for which the tables have room.
+// Bounds returns the highest bounds for which tables of these limits have room.
 func (l Limits) Bounds() Bounds {
 	l = l.clamp()
 	return Bounds{l.Orders, l.ClientIDs, l.PriceNodes}
 }
 
-// Min has the lower one of each.
+// Min returns the lower value of each bound.
 func (b Bounds) Min(o Bounds) Bounds {
 	return Bounds{min(b.Orders, o.Orders), min(b.ClientIDs, o.ClientIDs), min(b.PriceNodes, o.PriceNodes)}
 }
@@ -32,7 +33,8 @@ func (b Bounds) valid() bool {
 	return b == Limits{Orders: b.Orders, ClientIDs: b.ClientIDs, PriceNodes: b.PriceNodes}.Bounds()
 }
 
-// Bounds returns those in force; decided: by a SetBounds, and not by this market's Limits.
+// Bounds returns the bounds in effect. decided is true if a SetBounds command has set them, and
+// false if they come from this market's Limits.
 func (m *Market) Bounds() (b Bounds, decided bool) {
 	if m.day.bounds != (Bounds{}) {
 		return m.day.bounds, true
@@ -43,7 +45,8 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 	return m.limits.Bounds(), false
 }
 
-// setBounds ends no order: where more are open than may be now, new ones are rejected.
+// setBounds applies a SetBounds command. It cancels no order. If more orders are open than the new
+// bound allows, new orders are rejected.
 func (m *Market) setBounds() {
 	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {
 		m.day.bounds = b
@@ -51,10 +54,12 @@ func (m *Market) setBounds() {
 	}
 }
 
-// bound gives the tables the bounds in force.
+// bound passes the bounds in effect to the tables that enforce them.
 func (m *Market) bound() {
 	b, decided := m.Bounds()
-	m.most, m.ids.Limit, m.fewNodes = b.Orders, b.ClientIDs, b.PriceNodes/2
+	m.most = b.Orders
+	m.ids.Limit = b.ClientIDs
+	m.fewNodes = b.PriceNodes / 2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
 	m.details.limit = b.ClientIDs
 	if m.rules.hasHigherBounds() {

@@ -9,7 +9,7 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// appliesOrIsOutgrown applies a command; false: the tables have no room for it.
+// appliesOrIsOutgrown applies a command. It returns false if the market panics with ErrTables.
 func appliesOrIsOutgrown(m *Market, c Command) (applied bool) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -19,15 +19,15 @@ func appliesOrIsOutgrown(m *Market, c Command) (applied bool) {
 		}
 	}()
 	m.Apply(&c, make([]Event, 0, 16))
-	m.details.limit = math.MaxInt32 // as the oracle has it
+	m.details.limit = math.MaxInt32 // the oracle removes this limit too
 	return true
 }
 
-// Bounds that rise and fall have the effects that the naive book says, whatever the tables are. A
-// market whose tables are too small does the same until it says so.
+// Raising and lowering the bounds has the same effects as in the naive book, whatever the size of
+// the tables. A market whose tables are too small behaves the same until it panics with ErrTables.
 func TestBoundsHoldWhateverTheTables(t *testing.T) {
 	reasons, outgrown := map[Reason]int{}, 0
-	for _, seed := range []uint64{1, 2, 3, 17, 18, 19} { // with the newest behaviour
+	for _, seed := range []uint64{1, 2, 3, 17, 18, 19} { // these seeds have rules with SetBounds
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			o := newOracle(t, seed)
 			bounds := func() Command {
@@ -97,7 +97,7 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 	}
 }
 
-// The nodes that are in use count against lower bounds.
+// Price nodes that are already in use count against a bound that is lowered later.
 func TestLowerBoundsCountTheNodesInUse(t *testing.T) {
 	for orders := range uint64(2) {
 		m, _ := openMarket(t, oracleLimits, 1, 1)

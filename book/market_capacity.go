@@ -8,67 +8,73 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// Limits are the bounds of a market. All tables are made for them at start, and what does not fit
-// is refused with a Reason, never grown for. Every replica of a market must have the same, but
-// for those that a SetBounds has made part of the state (market_bounds.go).
+// Limits are the capacities of a market. The market sizes all its tables for them at the start. It
+// never enlarges a table: it rejects a request that does not fit, with a Reason. All replicas must
+// have the same Limits, except for the values that SetBounds has made part of the state
+// (market_bounds.go).
 type Limits struct {
-	// Orders is how many orders may rest at one time, all instruments together; beyond it:
-	// BookFull. A participant has a share of them (order_quota.go). As many numbers that OUCH
-	// orders had before a replacement are remembered too; later ones lead to no order.
+	// Orders is how many orders may be open at one time, in all instruments together. Further
+	// orders are rejected with BookFull. Each participant has a share of this limit
+	// (order_quota.go). The market also remembers up to this many former UserRefNums of replaced
+	// OUCH orders. A former UserRefNum beyond that limit identifies no order.
 	Orders int
-	// ClientIDs is how many client order ids are remembered in one day or until SealIDs, all
-	// sessions together, with what became of their orders, in 75 to 120 bytes each; beyond it:
-	// ClientIDsFull, but cancels are taken. Of that each session has a share (session_id_quota.go). At most
-	// 33 million.
+	// ClientIDs is how many client order ids the market remembers for all sessions together, in one
+	// day or until a SealIDs. An id takes 75 to 120 bytes with the outcome of its order. When the
+	// table is full, new ids are rejected with ClientIDsFull, but cancels are still accepted. Each
+	// session has a share of the table (session_id_quota.go). The maximum is 33 million.
 	ClientIDs int
-	// PriceNodes is how many nodes (64 neighbouring prices, or 64 neighbouring nodes) the ladders
-	// of all instruments may have together; beyond it: BookFull, and a trailing stop that finds no
-	// place is cancelled. A level far from all others costs at most 11 of them.
+	// PriceNodes is how many nodes the price trees of all instruments may have together. A node
+	// covers 64 neighbouring prices or 64 neighbouring nodes, and an isolated price level needs at
+	// most 11 nodes. When the nodes are used up, new orders are rejected with BookFull, and a
+	// trailing stop that cannot move to its new price is cancelled.
 	PriceNodes int
-	// Instruments, Participants and Sessions are how many of each there may be, at most 65,535. A
-	// retired session counts for daysRetired days, and so does its participant.
+	// Instruments, Participants and Sessions are the maximum numbers of each, at most 65,535. A
+	// retired session and its participant still count for daysRetired days.
 	Instruments  int
 	Participants int
 	Sessions     int
-	// Channels is how many sessions of OUCH may use channels besides 0, ever; what the others ask
-	// for in one is Rejected: ClientIDsFull. Each takes 4 KB.
+	// Channels is how many OUCH sessions may ever use a channel other than 0. Each such session
+	// takes 4 KB. If a further session uses another channel, its request is rejected with
+	// ClientIDsFull.
 	Channels int
-	// MaxQty is the largest quantity of an order in lots; what the feed can carry (MaxShares)
-	// bounds it too.
+	// MaxQty is the largest quantity of an order in lots. An order also cannot exceed MaxShares,
+	// the largest quantity that the feed can carry.
 	MaxQty int64
-	// Earlier are lower Orders, ClientIDs and PriceNodes that hold under versions 1 and 2: those
-	// of a program that knows no more. 0: the same.
+	// Earlier holds lower values of Orders, ClientIDs and PriceNodes for cluster versions 1 and 2.
+	// They are the limits of a program that knows only those versions. A value of 0 means that the
+	// usual limit applies.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
-	// EarlierInstruments and EarlierParticipants are lower limits that hold before
-	// ReferenceBehaviour. 0: the same.
+	// EarlierInstruments and EarlierParticipants are lower limits for the versions before
+	// ReferenceBehaviour. A value of 0 means that the usual limit applies.
 	EarlierInstruments, EarlierParticipants int
-	// EndAtOnce is how many orders one command ends where many are meant (order_sweep.go); 0:
-	// 128.
+	// EndAtOnce is the size of a batch: how many orders one command cancels when many orders must
+	// end, as in a mass cancel (order_sweep.go). 0 selects the default of 128.
 	EndAtOnce int
 }
 
 const (
-	// MaxShares is the largest quantity of an order in shares: the feed carries 32 bits.
+	// MaxShares is the largest quantity of an order in shares. The feed has 32 bits for a quantity.
 	MaxShares = refdata.MaxShares
-	// MaxFeedPrice is the highest price in 1/10,000: the feed's 200,000.0000.
+	// MaxFeedPrice is the highest price that the feed can carry, 200,000.0000, in units of
+	// 1/10,000.
 	MaxFeedPrice = refdata.MaxFeedPrice
-	// MaxIcebergParts is into how many parts an iceberg may be divided: its display is at least
-	// this fraction of its quantity. Each part that trades is a fill of its own, with its events,
-	// so without it one order could ask every replica for four thousand million of them.
+	// MaxIcebergParts is the largest number of parts of an iceberg order. So the display size must
+	// be at least the quantity divided by MaxIcebergParts. Each part trades as a fill with its own
+	// events. Without this limit, one order could cause four billion fills on every replica.
 	MaxIcebergParts = 1000
 	// MaxSymbol is the longest symbol in bytes.
 	MaxSymbol = 8
-	// maxDetails is how many different details orders may have in a day: each takes up to a
-	// kilobyte.
+	// maxDetails is how many different sets of order details (optional fields) a day may have. Each
+	// set takes up to a kilobyte.
 	maxDetails = 1 << 21
 )
 
-// The sum of price times quantity over the fills of one order fits an int64, since an order never
-// fills more than its quantity.
+// This constant compiles only if the highest price times the largest quantity fits an int64. An
+// order never fills more than its quantity, so the value of all its fills then fits too.
 const _ uint64 = math.MaxInt64 - MaxFeedPrice*MaxShares
 
-// DefaultLimits hold a quarter of a million resting orders and one and a half million client ids a
-// day in about 300 MB.
+// DefaultLimits returns limits for a quarter of a million open orders, and for one and a half
+// million client order ids a day. Such a market takes about 300 MB.
 func DefaultLimits() Limits {
 	return Limits{
 		Orders: 1 << 18, ClientIDs: 3 << 19, PriceNodes: 1 << 16,
@@ -76,8 +82,8 @@ func DefaultLimits() Limits {
 	}
 }
 
-// clamp brings limits that make no sense to the nearest that do, so that the zero Limits are a very
-// small market and not a panic.
+// clamp replaces each invalid limit with the nearest valid value, or with its default. So the zero
+// Limits give a very small market, and cause no panic.
 func (l Limits) clamp() Limits {
 	l.Orders = min(max(l.Orders, 1), clientid.MostIDs/2)
 	l.ClientIDs = min(max(l.ClientIDs, 1), clientid.MostIDs/2)
@@ -95,6 +101,7 @@ func (l Limits) clamp() Limits {
 	return l
 }
 
-// ids returns the size of a table of ids: those of a day, and as many more as there may be orders,
-// for the orders that lived on from the day before and for numbers.
+// ids returns the size of a table of client order ids. The table has room for one day's ids, and
+// for one more id per open order. That extra room is for the orders from the previous day, and for
+// the former UserRefNums of OUCH orders.
 func (l Limits) ids() int { return l.ClientIDs + l.Orders }

@@ -5,29 +5,33 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// Best returns the best price of a side that is shown, in ticks; false: nothing is.
+// Best returns the best displayed price of a side, in ticks. ok is false if the side displays no
+// order.
 func (m *Market) Best(instrument uint16, side Side) (price int64, ok bool) {
 	var best [1]PriceLevel
 	ok = len(m.Depth(instrument, side, 1, best[:0])) > 0
 	return best[0].Price, ok
 }
 
-// Statistics are an instrument's trades of the day: Last and LastQty, Open, High, Low, Trades,
-// Volume, and the sum of price times quantity. Prices are in ticks, quantities in lots.
+// Statistics sum up an instrument's trades of the day: Last and LastQty, Open, High, Low, Trades,
+// Volume, and the sum of price times quantity. Prices are in ticks, and quantities are in lots.
 type Statistics refdata.Statistics
 
-// StatisticsInUnits returns an instrument's trades of the day under all of its revisions. Prices
-// and quantities are in the units of its Decimals, not in ticks and lots.
+// StatisticsInUnits returns an instrument's statistics for the whole day, including trades from
+// before a change of its tick or lot size. Prices and quantities are in the units of the
+// instrument's Decimals, not in ticks and lots.
 func (m *Market) StatisticsInUnits(instrument uint16) Statistics {
 	return Statistics(m.ref.InUnits(instrument))
 }
 
-// Statistics returns an instrument's trades of the day since its last revision.
+// Statistics returns an instrument's statistics of the day, counted from the last change of its
+// tick or lot size.
 func (m *Market) Statistics(instrument uint16) Statistics {
 	return Statistics(m.ref.Instruments[instrument].Day)
 }
 
-// EarlierTrade returns an instrument's last trade in units, if that was under an earlier revision.
+// EarlierTrade returns an instrument's last trade if that trade took place before a change of the
+// tick or lot size, and otherwise 0, 0. The values are in the units of the instrument's Decimals.
 func (m *Market) EarlierTrade(instrument uint16) (price, qty int64) {
 	if before := &m.ref.Entries[instrument].Before; m.ref.Instruments[instrument].Day.LastQty == 0 {
 		return before.Last, before.LastQty
@@ -35,17 +39,17 @@ func (m *Market) EarlierTrade(instrument uint16) (price, qty int64) {
 	return 0, 0
 }
 
-// PriceLevel is one price of a side as it is shown.
+// PriceLevel is the displayed part of one price level.
 type PriceLevel struct {
 	Price, Qty int64
 	Orders     int
-	// Stamp is the index of the command that last changed what is shown of the level; what nobody
-	// sees leaves no trace in it.
+	// Stamp is the index of the last command that changed the displayed part of the level. Changes
+	// to hidden quantity do not affect it.
 	Stamp uint64
 }
 
-// Depth appends the side's best n levels that are shown, best first. What is hidden of them is left
-// out.
+// Depth appends the best n displayed levels of a side to dst, best first. It leaves out hidden
+// quantity.
 func (m *Market) Depth(instrument uint16, side Side, n int, dst []PriceLevel) []PriceLevel {
 	ladder := &m.orders.Of(instrument)[side]
 	for li := m.orders.ShownFrom(ladder, ladder.Best); li != 0 && n > 0; {
@@ -70,22 +74,23 @@ type RestingOrder struct {
 	SelfTrade    SelfTrade
 	Price        int64
 	Qty, Open    int64
-	// Shown is how much of Open others see.
+	// Shown is the part of Open that the market data displays.
 	Shown int64
-	// Display, StopPrice, Trail, Expire as in the order's command, the stop price as it is now.
+	// Display, Trail and Expire have the same meaning as in Command. StopPrice is the current stop
+	// price, which may have moved if the order is a trailing stop.
 	Display, StopPrice, Trail, Expire int64
 	ClientID                          ClientID
 }
 
-// RestingOrders appends the orders in the side's book in the order in which they would trade,
-// hidden ones too.
+// RestingOrders appends the orders of one side of the book to dst, in priority order. It includes
+// hidden orders.
 func (m *Market) RestingOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
 	return m.ordersIn(instrument, levels.InBook+uint8(side), dst)
 }
 
-// WaitingOrders appends the side's orders that are not in its book: all-or-none orders best price
-// first, then stops, the one reached first before the others, then the incoming orders that wait
-// for their turn.
+// WaitingOrders appends a side's orders that wait outside the book to dst. The all-or-none orders
+// come first, best price first. The stops follow, in the order in which they would trigger. The
+// accepted orders that are queued for matching come last.
 func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
 	dst = m.ordersIn(instrument, levels.Stopped+uint8(side), m.ordersIn(instrument, levels.AllOrNones+uint8(side), dst))
 	for ladder := levels.Paused; ladder < levels.Ladders; ladder++ {
@@ -98,8 +103,8 @@ func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder)
 	return dst
 }
 
-// EachResting gives the orders of RestingOrders to a function, one after the other, until it
-// returns false; whole reports whether it never did.
+// EachResting calls give for each order that RestingOrders would return, until give returns false.
+// It reports whether give returned true for all orders.
 func (m *Market) EachResting(instrument uint16, side Side, give func(RestingOrder) bool) (whole bool) {
 	for s := m.orders.First(&m.orders.Of(instrument)[levels.InBook+uint8(side)]); s != 0; s = m.orders.After(s) {
 		if !give(m.resting(s)) {
@@ -119,7 +124,8 @@ func (m *Market) ordersIn(instrument uint16, ladder uint8, dst []RestingOrder) [
 func (m *Market) resting(slot uint32) RestingOrder {
 	o := m.order(slot)
 	r := RestingOrder{
-		OrderID: o.ID, Ref: o.Ref, Session: o.Session, Side: o.side(), Type: o.typ(), TIF: o.tif(), Conditions: o.conditions(), SelfTrade: o.selfTrade(),
+		OrderID: o.ID, Ref: o.Ref, Session: o.Session, Side: o.side(), Type: o.typ(), TIF: o.tif(),
+		Conditions: o.conditions(), SelfTrade: o.selfTrade(),
 		Price: o.Price, Qty: int64(o.Qty), Open: int64(o.Open), Shown: int64(m.orders.Slice(slot)), ClientID: o.Name,
 	}
 	if !m.orders.visible(slot) || m.venue.peakSpent(&m.orders, slot) {

@@ -5,25 +5,26 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// ApplyAll prefetches for the commands behind the present one, in the four steps of
-// internal/levels/lookahead.go.
+// In a large market, ApplyAll prefetches the memory that the next commands will need. Each command
+// goes through the four prefetch steps of internal/levels/lookahead.go.
 const (
-	// How many commands before its turn a command takes each step: about as long as memory takes to
-	// answer, and some more.
+	// These constants say how many commands in advance each of the four steps runs. The gap between
+	// two steps is a little longer than a read from main memory.
 	aheadIDs   = 14
 	aheadOrder = 10
 	aheadChain = 7
 	aheadLevel = 4
-	// aheadRing is how many commands are under way at a time, at most.
+	// aheadRing is the maximum number of commands that are being prefetched at one time.
 	aheadRing = 16
-	// aheadFrom is how many orders rest in a market that is worth it: smaller ones lie in the
-	// second-level cache.
+	// aheadFrom is the number of open orders from which prefetching helps. A smaller market fits
+	// into the processor's second-level cache.
 	aheadFrom = 1 << 14
-	// aheadFewest is how many commands are worth it: fewer are done before memory has answered.
+	// aheadFewest is the smallest batch of commands for which prefetching helps. A smaller batch is
+	// finished before the prefetched data arrives.
 	aheadFewest = 4
 )
 
-// lookAhead takes each step for the command whose turn that is, when commands[i] is to be applied.
+// lookAhead runs the prefetch steps that are due before commands[i] is applied.
 func (m *Market) lookAhead(commands []Command, i int) {
 	if i == 0 {
 		for at := range uint(aheadIDs) {
@@ -33,7 +34,8 @@ func (m *Market) lookAhead(commands []Command, i int) {
 	m.lookAheadAt(commands, uint(i)+aheadIDs)
 }
 
-// lookAheadAt takes the steps that fall due when commands[at] takes the first one.
+// lookAheadAt runs prefetch step 1 for commands[at], and steps 2 to 4 for the earlier commands that
+// are ready for them.
 func (m *Market) lookAheadAt(commands []Command, at uint) {
 	n := uint(len(commands))
 	if at < n {
@@ -50,7 +52,8 @@ func (m *Market) lookAheadAt(commands []Command, at uint) {
 	}
 }
 
-// foreseeIDs is step 1.
+// foreseeIDs is prefetch step 1. It prefetches the hash table entries for the command's client
+// order ids.
 func (m *Market) foreseeIDs(c *Command, a *levels.Ahead) {
 	*a = (levels.Ahead{})
 	switch c.Kind {

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// Commands that are looked ahead at give the same events as commands that come one by one, in any
-// portions, and be the market changed under what was found.
+// Prefetching must not change any event, whatever the size of the batches. That holds even if an
+// earlier command changes the data that was prefetched for a later command.
 func TestLookingAheadChangesNothing(t *testing.T) {
 	for seed := range testnet.Share(uint64(24)) {
 		single, commands := recorded(t, seed, 4000, []int{60, 400}[seed%2])
@@ -33,9 +33,9 @@ func TestLookingAheadAtNumbered(t *testing.T) {
 	}
 }
 
-// TestWhatWasForeseenIsLookedAtAgain: three instruments with four prices, where levels go and come
-// again elsewhere between a look ahead and the turn, and a table of ids so full that families come
-// between.
+// Prefetched data may be stale when its command is applied. This test provokes that with three
+// instruments and four prices, so that levels are often removed and created again elsewhere. The
+// table of client order ids is also nearly full.
 func TestWhatWasForeseenIsLookedAtAgain(t *testing.T) {
 	limits := Limits{Orders: 64, ClientIDs: 1500, PriceNodes: 1 << 10, Instruments: 3, Participants: 3, Sessions: 2}
 	for seed := range uint64(12) {
@@ -50,7 +50,7 @@ func TestWhatWasForeseenIsLookedAtAgain(t *testing.T) {
 			next[s]++
 			c := Command{Kind: Enter, Session: s, Epoch: 1, InSeq: next[s], ClientID: name(strconv.Itoa(r.IntN(1 << 40))), Instrument: uint16(1 + r.IntN(3)), Type: Limit,
 				Side: Side(r.IntN(2)), Qty: 1}
-			// nothing trades, so stops wait at the same prices
+			// The prices never cross, so nothing trades and the stops keep waiting.
 			c.Price = int64(10 + r.IntN(2) + 2*int(c.Side))
 			if r.IntN(3) == 0 {
 				c.Type, c.StopPrice = StopLimit, c.Price
@@ -94,8 +94,8 @@ func compareAhead(t *testing.T, seed uint64, single, ahead *Market, commands []C
 	}
 }
 
-// ApplyAll looks ahead in a large market, which a small one becomes and ceases to be, without a
-// difference, an order of events or an allocation more.
+// A market grows large enough for ApplyAll to prefetch, and then shrinks again. ApplyAll must give
+// the same events as Apply throughout, and allocate nothing.
 func TestApplyAllOfAGrowingMarket(t *testing.T) {
 	limits := Limits{Orders: aheadFrom + 1000, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 1, Participants: 3, Sessions: 1}
 	all, single := NewMarket(limits), NewMarket(limits)

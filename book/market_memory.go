@@ -5,15 +5,16 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// A new market has memory for so many open orders and ids of a day. Prefault gets the memory for
-// later ones shortly before they need it, so a start pays for no more than its first orders.
+// A new market touches the memory for this many open orders and client order ids. Prefault gets
+// further memory shortly before it is needed. So the time to start does not grow with the Limits.
 const (
 	touchedOrders = 1 << 12
 	touchedIDs    = 1 << 14
 )
 
-// Touch writes once to memory for so many open orders and ids, all that there may be if they are as
-// many as the Limits have. It is for a market that was not used.
+// Touch writes once to the memory for the given numbers of open orders and client order ids, so
+// that later commands cause no page faults. The values from Limits touch the memory for all orders
+// and ids. Touch panics if the market has already applied a command.
 func (m *Market) Touch(orders, ids int) {
 	if m.counters.index != 0 {
 		panic("book: the tables of a market that was used are not touched again")
@@ -22,28 +23,30 @@ func (m *Market) Touch(orders, ids int) {
 	m.ids.Touch(ids)
 }
 
-// Prefault returns work for another goroutine, which may run beside the market. It has the system
-// give the memory that the next some thousand orders take, so that no command waits for a page.
-// Each page is in the work of one call only.
+// Prefault returns a function that makes the operating system map the memory for the next few
+// thousand orders, so that no command waits for a page fault. Another goroutine may run the
+// function while the market applies commands. No two calls of Prefault cover the same page.
 func Prefault(m *Market) func() {
 	pages := m.ids.Ahead(m.orders.Ahead(nil))
 	if len(pages) == 0 {
-		return func() {} // most calls, which so allocate nothing
+		return func() {} // the usual case, which allocates nothing
 	}
 	return pages.Fault
 }
 
-// Large reports whether a market's tables are worth being used again.
+// Large reports whether the market's tables are so large that a caller should reuse them with
+// Renewed.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 
-// Memory returns what a market takes that has had so many orders open at one time and so many ids
-// of a day, in bytes. Ids without any order among them take most.
+// Memory returns the maximum size in bytes of a market that has had the given numbers of open
+// orders at one time, and of client order ids in a day. It assumes the worst case for ids, in which
+// none of them belongs to an order.
 func Memory(orders, ids int) int64 {
 	return int64(orders)*levels.OrderBytes + int64(ids)*clientid.IDBytes
 }
 
-// SnapshotBytes returns how long the snapshot of such a market is at most, but for the orders'
-// optional fields.
+// SnapshotBytes returns the maximum size of a snapshot with the given numbers of open orders and
+// client order ids. It does not count the orders' optional fields.
 func SnapshotBytes(orders, ids int) int64 {
 	return int64(orders)*(levels.StoredBytes+levels.StoredTermsBytes) + int64(ids)*clientid.StoredBytes
 }

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// recorded gives commands of a flow, each good for the market at its point.
+// recorded returns a newly opened market, and random commands that are meant to be applied to it in
+// order.
 func recorded(tb testing.TB, seed uint64, count, crowded int) (*Market, []Command) {
 	m, n := openMarket(tb, oracleLimits, 3, 4)
 	f := &flow{r: rand.New(rand.NewPCG(seed, 7)), n: n, now: 1000, mid: []int64{0, 1000, 5000, 1_000_000}, crowded: crowded}
@@ -19,8 +20,8 @@ func recorded(tb testing.TB, seed uint64, count, crowded int) (*Market, []Comman
 	return m, commands
 }
 
-// TestApplyAllocatesNothing: with a slice that is long enough, in the middle of a flow of all
-// kinds.
+// Apply allocates nothing during a random flow of all kinds of commands, if the event slice is
+// large enough.
 func TestApplyAllocatesNothing(t *testing.T) {
 	m, commands := recorded(t, 20, 6000, 200)
 	out := make([]Event, 0, 4096)
@@ -49,8 +50,8 @@ func TestApplyAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestSameCommandsSameHashes: two markets agree after every command; one that misses a command, or
-// sees two swapped, does not.
+// Two markets that apply the same commands have the same hashes and snapshots. A market that
+// applies two of the commands in swapped order gets different hashes.
 func TestSameCommandsSameHashes(t *testing.T) {
 	a, commands := recorded(t, 21, 2000, 100)
 	b, _ := openMarket(t, oracleLimits, 3, 4)
@@ -78,8 +79,8 @@ func TestSameCommandsSameHashes(t *testing.T) {
 	}
 }
 
-// TestBookHashIsOfTheBookAlone: other sessions, times, numbers, ids and refused orders in between
-// do not show; another order does.
+// BookHash does not depend on sessions, times, sequence numbers, ids or rejected orders. It does
+// change if an order in the book differs.
 func TestBookHashIsOfTheBookAlone(t *testing.T) {
 	play := func(session uint16, start int64, prefix string, noise bool, last int64) *Market {
 		m, _ := openMarket(t, oracleLimits, 2, 3)
@@ -116,8 +117,8 @@ func TestBookHashIsOfTheBookAlone(t *testing.T) {
 	}
 }
 
-// TestSnapshotRefusesDamage: each byte matters, and limits too small for the content are an error,
-// not a panic.
+// Restoring a snapshot fails if any byte is damaged. If the limits are too small for the snapshot,
+// restoring returns an error and does not panic.
 func TestSnapshotRefusesDamage(t *testing.T) {
 	m, commands := recorded(t, 22, 300, 100)
 	for i := range commands {
@@ -161,7 +162,7 @@ func TestSnapshotRefusesDamage(t *testing.T) {
 	}
 }
 
-// TestSnapshotRefusesWhatNeverRests: an order that has no price of its own lies in no book.
+// Restoring a snapshot fails if its book holds an order of a type that has no limit price.
 func TestSnapshotRefusesWhatNeverRests(t *testing.T) {
 	for _, typ := range []OrderType{MarketOrder, Stop, TrailingStop, Budget} {
 		m, _ := openMarket(t, oracleLimits, 3, 4)
@@ -174,7 +175,7 @@ func TestSnapshotRefusesWhatNeverRests(t *testing.T) {
 	}
 }
 
-// TestBudgetsAreMet: what FuzzApply begins with meets two budgets and refuses two.
+// The seed input that budgets returns for FuzzApply fills two Budget orders and cancels two.
 func TestBudgetsAreMet(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 3, 4)
 	filled, refused := 0, 0
@@ -202,7 +203,8 @@ func TestBudgetsAreMet(t *testing.T) {
 	}
 }
 
-// TestRestoredGoesOnAlike also where ids came in an order that made them lie elsewhere.
+// A restored market produces the same events, hash and snapshot as the original market, even though
+// its client order ids may be at other places in the table.
 func TestRestoredGoesOnAlike(t *testing.T) {
 	m, commands := recorded(t, 23, 4000, 200)
 	var other *Market
@@ -222,8 +224,8 @@ func TestRestoredGoesOnAlike(t *testing.T) {
 	}
 }
 
-// budgets are commands in which a budget of each side is met to the last tick, over two prices,
-// behind one that a tick was missing to.
+// budgets returns encoded commands with two Budget orders for each side, which would trade at two
+// prices. The first order misses its budget by one tick, and the second meets it exactly.
 func budgets() (b []byte) {
 	seq := uint64(2)
 	enter := func(c Command) {
@@ -242,8 +244,8 @@ func budgets() (b []byte) {
 	return b
 }
 
-// withinBudget tells whether an order with a budget is as it may be: filled in part only between
-// its fills, filled at all only for such a sum.
+// withinBudget reports whether an event of a Budget order is valid. A cancelled order must have no
+// fills, and the fills of a filled order must meet its budget.
 func withinBudget(e *Event) bool {
 	sum := e.Notional
 	switch {

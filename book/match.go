@@ -9,11 +9,27 @@ import (
 	"exchange/internal/planted"
 )
 
-// incoming makes an event about the command's order before it has a slot.
+// A new order takes these steps:
+//
+//  1. enter checks the order, and rejects it or accepts it. admit stores an accepted order in a
+//     slot, which is an index into the table of open orders.
+//  2. A stop order waits for its stop price (match_stop.go). Any other order goes to arrive.
+//  3. arrive keeps the order for the auction during a call phase (auction_call.go). Otherwise it
+//     checks that a required quantity can trade (match_dry_run.go).
+//  4. match trades the order against the other side of the book.
+//  5. settle rests or cancels the remainder.
+//  6. followUp triggers stops and tries the waiting all-or-none orders (match_backlog.go).
+//
+// An open order is in one of its instrument's ladders, except while it is being matched. A ladder
+// is a list of orders sorted by price and time, such as the bids or the sell stops.
+
+// incoming appends an event about the command's order, for an order that has not been stored. It
+// copies the order's terms from the command.
 func (m *Market) incoming(kind EventKind) *Event {
 	c := m.cmd
 	e := m.event(kind)
-	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty, e.InSeq = c.Instrument, c.Side, c.Type, c.TIF, c.Price, c.Qty, c.InSeq
+	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty, e.InSeq =
+		c.Instrument, c.Side, c.Type, c.TIF, c.Price, c.Qty, c.InSeq
 	e.Conditions, e.StopPrice = c.Conditions, c.StopPrice
 	e.ClientID = c.ClientID
 	e.OrigID = c.OrigID
@@ -21,11 +37,12 @@ func (m *Market) incoming(kind EventKind) *Event {
 	return e
 }
 
-// about makes an event about an order that has a slot.
+// about appends an event that describes the order in the given slot.
 func (m *Market) about(kind EventKind, slot uint32) *Event {
 	o := m.order(slot)
 	e := m.event(kind)
-	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty = o.Instrument, o.side(), o.typ(), o.tif(), o.Price, int64(o.Qty)
+	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty =
+		o.Instrument, o.side(), o.typ(), o.tif(), o.Price, int64(o.Qty)
 	e.OrderID, e.Ref, e.Cum, e.Leaves = o.ID, o.Ref, int64(o.cum()), int64(o.Open)
 	clientid.Set(e.ClientID.raw(), &o.Name)
 	e.Notional = o.Notional
@@ -44,7 +61,8 @@ func (m *Market) about(kind EventKind, slot uint32) *Event {
 	return e
 }
 
-// enter takes a new order: checks it, and lets it wait or come in.
+// enter executes an Enter command. It checks the new order, and rejects or accepts it. An accepted
+// order is then matched, or waits for its stop price, an auction or its turn.
 func (m *Market) enter() {
 	c := m.cmd
 	if !m.accept() {
@@ -64,7 +82,8 @@ func (m *Market) enter() {
 	case m.sizing.active:
 		reason = m.sizeByFunds()
 	case m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()):
-		reason, limited = m.entryLimitReason(price), true
+		reason = m.entryLimitReason(price)
+		limited = true
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
@@ -101,8 +120,8 @@ func (m *Market) enter() {
 	m.followUp()
 }
 
-// comeIn matches an order that is in no ladder. An untriggered stop waits, unless its price is
-// reached.
+// comeIn matches an accepted order that is not in any ladder. If the order is an untriggered stop,
+// comeIn triggers it if the last price has reached its stop price, and otherwise makes it wait.
 func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
 	switch o := m.order(slot); {
 	case !untriggered:
@@ -116,13 +135,16 @@ func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
 	}
 }
 
-// entryLimitReason returns the first limit that the command's order would breach with a price.
+// entryLimitReason returns the reject reason for the first risk limit that the command's order
+// would exceed at the given price, or NoReason.
 func (m *Market) entryLimitReason(price int64) Reason {
 	c := m.cmd
-	return m.limitReason(&proposal{Kind: c.kind(), price: price, stop: m.cmd.firstStop(&m.ref), total: c.Qty, open: c.Qty})
+	return m.limitReason(&proposal{
+		Kind: c.kind(), price: price, stop: m.cmd.firstStop(&m.ref), total: c.Qty, open: c.Qty,
+	})
 }
 
-// admit gives the command's order a slot and its numbers.
+// admit stores the command's order in a new slot, and assigns its order id and order reference.
 func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	c := m.cmd
 	slot, o := m.orders.Take(c.Session, c.ClientID.raw())
@@ -144,7 +166,8 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	return slot
 }
 
-// giveTerms notes what only some orders have.
+// giveTerms stores the terms that only some orders have: stop price, trail, display size, expiry
+// time and optional fields.
 func (m *Market) giveTerms(slot uint32) {
 	c := m.cmd
 	t := m.orders.termsOf(slot)
@@ -157,7 +180,8 @@ func (m *Market) giveTerms(slot uint32) {
 	}
 }
 
-// firstStop returns the stop price of the command's order.
+// firstStop returns the initial stop price of the command's order. A trailing stop without a stop
+// price starts at its trailing distance from the last price.
 func (c *Command) firstStop(ref *catalog) int64 {
 	if c.StopPrice == 0 && c.Trail != 0 {
 		return trailFrom(c.Side, ref.lastInTicks(c.Instrument), c.Trail)
@@ -165,7 +189,8 @@ func (c *Command) firstStop(ref *catalog) int64 {
 	return c.StopPrice
 }
 
-// refusal returns why an order cannot be taken, NoReason if it can.
+// refusal returns the reason to reject the command's order, or NoReason. own is the result of
+// looking up its client order id. The caller checks the risk limits and the buying power.
 func (m *Market) refusal(own *clientid.Place) Reason {
 	c := m.cmd
 	switch {
@@ -175,7 +200,8 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return c.Reason
 	case !m.ref.Has(c.Instrument):
 		return UnknownInstrument
-	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() || c.Side > Sell || c.Type >= orderTypes || !m.rules.knowsTIF(c.TIF):
+	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() ||
+		c.Side > Sell || c.Type >= orderTypes || !m.rules.knowsTIF(c.TIF):
 		return UnsupportedOrder
 	case !own.Numbered && m.noMoreIDs() != NoReason:
 		return m.noMoreIDs()
@@ -206,7 +232,8 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 	return m.detailsReason()
 }
 
-// terms checks what can change from moment to moment, price and quantity.
+// terms returns the reject reason if the market or the instrument is not open for trading, if the
+// quantity or the price is out of range, or if the order needs room in a full book.
 func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, needsRoom bool) Reason {
 	switch {
 	case m.phase != StartOfMarketHours:
@@ -225,7 +252,9 @@ func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, needs
 	return NoReason
 }
 
-// arrive lets an order come in: what its conditions ask for first, then trades, then rest or end.
+// arrive executes an incoming order. It first checks that the quantity which must trade at once is
+// available. It then matches the order, and rests or cancels the remainder. An order that has to
+// wait for an auction is only collected.
 func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
 	why, atOnce := NoReason, minimum
@@ -234,54 +263,56 @@ func (m *Market) arrive(slot, minimum uint32) {
 		m.collect(slot)
 		return
 	case o.typ() == MarketToLimit && o.Price == 0:
-		m.drop(slot, NoLiquidity) // there is no best price to become its limit
+		m.drop(slot, NoLiquidity) // the other side had no price that could become the order's limit
 		return
 	case m.isCharged(o) && m.mustGiveWay(o):
 		m.settle(slot, m.giveWay(slot, minimum))
 		return
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
-		why, atOnce = m.fillable(o, o.Open, NotFillable, false), o.Open
+		why = m.fillable(o, o.Open, NotFillable, false)
+		atOnce = o.Open
 	case minimum > 0:
 		why = m.fillable(o, minimum, MinimumNotMet, false)
 	}
 	switch {
-	case why == NoReason && !m.orders.crossesAny(o): // most orders have nothing to match
+	case why == NoReason && !m.orders.crossesAny(o): // fast path: most orders do not cross the book
 	case why == NoReason:
 		r := m.venue.reachOf(&m.ref, o)
 		why = m.match(slot, &r, atOnce)
 	case why == paused:
 		why = m.pause(slot, minimum, nil)
-	case minimum == 0 && rests(o.typ(), o.tif()): // an all-or-none waits
+	case minimum == 0 && rests(o.typ(), o.tif()): // an all-or-none order that cannot be filled rests in the book
 		why = NoReason
 	}
 	m.settle(slot, why)
 }
 
-// match trades the order with the other side: best price first, at each price the order that has
-// been there longest, at the resting order's price. It returns the reason if the order must not go
-// on. The first atOnce lots trade whatever that costs. After them the order may pause.
+// match trades an incoming order against the other side, by price and then by time. Each trade is
+// at the resting order's price. The first atOnce lots trade regardless of the work budget. After
+// them, match may pause the order until a later command, and then returns paused. Otherwise it
+// returns the reason to cancel the order's remainder, or NoReason.
 func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
-	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // match_all_or_none.go
+	allOrNone := m.orders.First(&ladders[levels.AllOrNones+side]) // the next resting all-or-none order
 	funds := m.fundsOf(o)
-	if funds != 0 { // an all-or-none order could take a sale beyond its funds
-		whole = 0
+	if funds != 0 { // an order by funds skips all-or-none orders, which could make a sale exceed its amount
+		allOrNone = 0
 	}
 	hasVoid, valued, busy := m.mayHaveVoid(), m.hasValueLimits(o), m.venue.of[o.Instrument].backlog.busy
 	for mayPause := o.Open - atOnce; o.Open > 0; {
-		if whole != 0 {
+		if allOrNone != 0 {
 			var decided bool
-			whole, decided = m.passOver(whole, o, o.Open, reach, o.Open <= mayPause)
+			allOrNone, decided = m.passOver(allOrNone, o, o.Open, reach, o.Open <= mayPause)
 			if !decided {
 				return m.pause(slot, 0, reach)
 			}
 		}
 		l := m.orders.Level(ladders[side].Best)
 		met, price := firstAt(l), l.Price
-		if whole != 0 {
-			if p := m.order(whole).Price; met == 0 || levels.KeyOf(side, p) < levels.KeyOf(side, price) {
-				met, price, whole = whole, p, m.orders.After(whole)
+		if allOrNone != 0 {
+			if p := m.order(allOrNone).Price; met == 0 || levels.KeyOf(side, p) < levels.KeyOf(side, price) {
+				met, price, allOrNone = allOrNone, p, m.orders.After(allOrNone)
 			}
 		}
 		if met == 0 || !o.crosses(price) {
@@ -342,7 +373,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	return NoReason
 }
 
-// firstAt returns the order that trades first at a level.
+// firstAt returns the slot of the order that trades first at a price level.
 func firstAt(l *levels.Level) uint32 {
 	if planted.Bug("map order in matching") {
 		for slot := range map[uint32]bool{l.Head: true, l.Tail: true} {
@@ -355,8 +386,9 @@ func firstAt(l *levels.Level) uint32 {
 	return l.Head
 }
 
-// trade fills both orders. The resting one's event comes first, and is the feed's. Of an iceberg
-// it takes the part that is shown if ofPart, and otherwise the reserve.
+// trade fills an incoming and a resting order. The resting order's event comes first, and is also
+// the feed message. If the resting order is an iceberg, the quantity comes from its displayed part
+// if ofPart is true, and otherwise from its reserve.
 func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart bool) {
 	in, rest := m.order(incoming), m.order(resting)
 	fees := m.countTrade(rest, in, price, qty, 0, nil)
@@ -364,7 +396,7 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 	rest.Notional += price * int64(qty)
 	in.Open -= qty
 	if rest.Open == qty {
-		m.dequeue(resting) // with its open quantity still in place
+		m.dequeue(resting) // must come first, because dequeue reads the open quantity
 		rest.Open = 0
 	} else {
 		m.lowerOpen(resting, qty, ofPart)
@@ -391,8 +423,9 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 	m.traded(in.Instrument, price, qty)
 }
 
-// settle does with what is left of an incoming order what its time in force says. why not NoReason:
-// it ends for that.
+// settle rests or cancels the remainder of an incoming order, as its type and time in force
+// require. why is the result of matching. If why is paused, the order is already queued. Any other
+// reason cancels the remainder, except that a triggered stop may join a call phase.
 func (m *Market) settle(slot uint32, why Reason) {
 	o := m.order(slot)
 	switch {
@@ -417,7 +450,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 	}
 }
 
-// trades reports whether an instrument's orders can trade now.
+// trades reports whether an instrument is in continuous trading, so that its orders can trade now.
 func (m *Market) trades(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()

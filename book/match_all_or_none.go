@@ -7,68 +7,77 @@ import (
 	"exchange/internal/planted"
 )
 
-// All-or-none. An order with this condition trades its whole open quantity in one go, as the
-// incoming or the resting order, or nothing of it. It is not shown, and nobody waits for it:
+// An all-or-none order trades its whole open quantity at once or not at all, both as an incoming
+// and as a resting order. It is never displayed, and it does not block the orders after it:
 //
-//  1. An incoming order meets, at each price, first the book and then the all-or-none orders that
-//     waited there, the longest first. One that is larger than what the incoming order has left is
-//     passed over, and is not looked at again for this order, which goes on to worse prices and may
-//     come to rest at a price that crosses it. So the book that is shown is never locked nor
-//     crossed, and is always traded with first.
-//  2. An all-or-none order comes in only if a dry run of that very matching fills it. If not, it
+//  1. At each price, an incoming order trades first with the ordinary orders, and then with the
+//     all-or-none orders, oldest first. It skips an all-or-none order that is larger than its own
+//     remainder, and does not return to that order. It may then trade at worse prices, and rest at
+//     a price that crosses the skipped order. So the displayed book is never locked or crossed, and
+//     it trades first at each price.
+//  2. An incoming all-or-none order trades only if a dry run of the matching fills it. Otherwise it
 //     waits.
-//  3. Whenever an order comes to rest, the waiting ones of the other side are tried, best price and
-//     longest first. The first one that can be filled comes in as if it were new, and trades at the
-//     resting orders' prices. Then the search begins again; before IsolationBehaviour each order is
-//     tried once. Both sides are tried when an all-or-none order's quantity was lowered.
+//  3. Whenever an order rests, the market tries the waiting all-or-none orders of the other side,
+//     by price and then by age. The first order that can be filled trades like a new order, at the
+//     resting orders' prices. The search then starts again. Before IsolationBehaviour, each order
+//     is tried only once. When the quantity of an all-or-none order is lowered, both sides are
+//     tried.
 //
-// No other combination of orders is searched for: price and time decide, not size.
+// The market searches for no other combination of orders. Price and time decide, not size.
 
 const (
 	// mostAllOrNone is how many all-or-none orders may be open in an instrument.
 	mostAllOrNone = 4096
-	// retryingFirms is how many participants may use up their retrySteps before a search ends.
+	// retryingFirms bounds a search for an all-or-none order to fill. The search ends when it has
+	// used as many steps as this many participants may use (retrySteps each).
 	retryingFirms = 16
-	// retryPause is how long such a participant is left out, ns. mostCostly of them are remembered.
+	// retryPause is how long, in ns, searches skip a participant that has used up its retrySteps.
+	// The market remembers up to mostCostly such participants.
 	retryPause, mostCostly = second / 100, 256
 )
 
-// allOrNoneUsed reports whether the participant of a session has its share of an instrument's
-// all-or-none orders: as many as there are places left.
+// allOrNoneUsed reports whether a session's participant has used up its share of an instrument's
+// all-or-none orders. The share is used up when the participant has as many such orders as there
+// are free places.
 func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
-	return m.rules.sharesAllOrNone() && int(own) >= mostAllOrNone-v.allOrNone && !planted.Bug("all-or-none orders are all tried")
+	return m.rules.sharesAllOrNone() && int(own) >= mostAllOrNone-v.allOrNone &&
+		!planted.Bug("all-or-none orders are all tried")
 }
 
-// passOver returns the first all-or-none order from whole on that an incoming order meets with so
-// many lots left; 0: there is none. decided is false if the search has paused for lack of steps.
-func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPause bool) (_ uint32, decided bool) {
-	for ; whole != 0; whole = m.orders.After(whole) {
-		switch w := m.order(whole); {
+// passOver skips the all-or-none orders that the incoming order o cannot fill with the given lots,
+// or whose prices are outside r. It starts at the slot allOrNone, and returns the first order that
+// o can fill, or 0. decided is false if the search stopped early because the work budget ran out.
+func (m *Market) passOver(allOrNone uint32, o *order, lots uint32, r *reach,
+	mayPause bool) (_ uint32, decided bool) {
+	for ; allOrNone != 0; allOrNone = m.orders.After(allOrNone) {
+		switch w := m.order(allOrNone); {
 		case !o.crosses(w.Price):
 			return 0, true
 		case w.Open <= lots && (r.has(w.Price) || !m.rules.skipsAllOrNoneOutOfReach()):
-			return whole, true
+			return allOrNone, true
 		case mayPause && !m.work.affords(m.work.look):
 			return 0, false
 		}
 		m.work.step()
-		if m.sameFirm(o, m.order(whole)) && !m.matching.retrying {
+		if m.sameFirm(o, m.order(allOrNone)) && !m.matching.retrying {
 			m.charge(o, m.work.look)
 		}
 	}
 	return 0, true
 }
 
-// retry has the all-or-none orders of one side tried again.
+// retry tries again to fill the waiting all-or-none orders of one side. From IsolationBehaviour on,
+// it only adds that work to the instrument's backlog.
 func (m *Market) retry(instrument uint16, side Side) {
 	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.trades(instrument) {
 		m.retryFrom(m.orders.First(l))
 	}
 }
 
-// retryAfter is retry for the side that an order faces which has come to rest.
+// retryAfter is called when the order o has come to rest. It retries the all-or-none orders on the
+// other side, which o may help to fill.
 func (m *Market) retryAfter(o *order) {
 	if m.orders.Of(o.Instrument)[levels.AllOrNones+1-o.Side].Best != 0 {
 		m.retry(o.Instrument, 1-o.side())
@@ -92,7 +101,8 @@ func (m *Market) retryFrom(slot uint32) {
 	}
 }
 
-// tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
+// tryAgain matches a waiting all-or-none order if it can be filled now. It returns NoReason if the
+// order was matched, and otherwise the reason why it was not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
 	if m.mayHaveVoid() && m.isVoid(slot) || m.mustGiveWay(o) {
@@ -109,16 +119,19 @@ func (m *Market) tryAgain(slot uint32) Reason {
 	return why
 }
 
-// retryFirst lets the first all-or-none order of a side come in that can be filled. It returns
-// NoReason if there was one, NotFillable if there is none, or paused.
+// retryFirst finds a side's first all-or-none order that can be filled, and matches it. It returns
+// NoReason if it matched an order, NotFillable if it found none, and paused if the work budget ran
+// out.
 //
-// A participant whose orders have taken retrySteps in vain is left out, also of the searches of the
-// next retryPause. So a firm with orders that are costly to try keeps only its own from trading.
+// When a participant's orders have used retrySteps without success, this search skips the
+// participant. Later searches skip it too, for the time retryPause. So a firm whose orders are
+// costly to try delays only its own orders.
 func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 	t, total := &m.matching, 0
 	tried := m.matching.leftOut(m.NumParticipants(), m.work.retry, m.counters.time, instrument, side)
 	slot := m.orders.First(&m.orders.Of(instrument)[levels.AllOrNones+side])
-	for ; slot != 0 && m.orders.crossesAny(m.order(slot)) && total < retryingFirms*m.work.retry; slot = m.orders.After(slot) {
+	mostSteps := retryingFirms * m.work.retry
+	for ; slot != 0 && m.orders.crossesAny(m.order(slot)) && total < mostSteps; slot = m.orders.After(slot) {
 		if !m.work.affords(m.work.look) {
 			return paused
 		}
@@ -131,7 +144,8 @@ func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 			return why
 		}
 		steps := min(int(m.work.looked-before), m.work.retry)
-		tried[firm], total = tried[firm]+steps, total+steps
+		tried[firm] += steps
+		total += steps
 		if tried[firm] >= m.work.retry {
 			t.costly = append(t.costly, costlyFirm{m.counters.time + retryPause, instrument, firm, side})
 		}
@@ -139,14 +153,17 @@ func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 	return NotFillable
 }
 
-// costlyFirm is a participant whose all-or-none orders of one side are not tried until a time.
+// costlyFirm records that searches skip a participant's all-or-none orders on one side of an
+// instrument, until the given time.
 type costlyFirm struct {
 	until                   int64
 	instrument, participant uint16
 	side                    Side
 }
 
-// leftOut returns the steps that each participant has used when a search begins.
+// leftOut returns the steps that count as used at the start of a search, indexed by participant. A
+// participant that the search must skip has retry steps, and all others have 0. leftOut also drops
+// the expired and the excess entries from t.costly.
 func (t *matching) leftOut(participants int, retry int, now int64, instrument uint16, side Side) []int {
 	if len(t.tried) <= participants {
 		t.tried = make([]int, participants+1)

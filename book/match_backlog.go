@@ -9,45 +9,50 @@ import (
 	"exchange/book/internal/state"
 )
 
-// An order may cause more work than its command's budget covers (match_budget.go). Its instrument is then
-// busy, and Ticks go on with the backlog while other instruments trade. The backlog is done in this
-// order, so the trades are those that one command would have made:
+// An order may cause more work than its command's budget covers (match_budget.go). The work that
+// remains is the instrument's backlog, and the instrument is busy. Later Tick commands each do one
+// piece of the backlog, while other instruments go on trading. The backlog is done in this order,
+// which gives the same trades as if one command had done all the work:
 //
-//  1. The prices of the last trades move the trailing stops, and elect the stops that they reach.
-//  2. The order whose matching has paused goes on.
-//  3. The all-or-none orders are tried.
-//  4. The elected stops come in, one after the other.
-//  5. The requests that have come meanwhile get their turns (match_turn.go).
+//  1. The prices of the last trades move the trailing stops. Each stop whose price is reached moves
+//     to the queue Elected.
+//  2. The order whose matching was paused continues. It waits in the queue Paused.
+//  3. The all-or-none orders are tried again.
+//  4. The stops in the queue Elected enter the book one by one.
+//  5. The requests that have arrived meanwhile are executed (match_turn.go).
 //
-// The orders of 2 and 4 lie in queues. They are open orders: they hold funds, count against limits,
-// expire, and can be cancelled. A cancel, a halt and the beginning of a call never wait for the
-// backlog, so an order finds the book and the phase as they are at its turn. The end of a call does
-// wait, and the instrument takes no order meanwhile.
+// The queued orders are open orders: they hold funds, count against limits, expire, and can be
+// cancelled. A cancel, a halt and the start of a call phase never wait for the backlog. So a queued
+// order finds the book and the phase as they are when its turn comes. The end of a call phase does
+// wait for the backlog, and the instrument accepts no new order during that time.
 //
-// The third queue, Arrived, has the orders that have given way (match_shares.go), and those that a
-// sweep is about to end. Before TurnsBehaviour it has the orders of 5, which were accepted at once.
+// A third queue, Arrived, holds the orders that had to give way to other requests
+// (match_shares.go), and the orders that a mass cancel or another sweep is about to end. Before
+// TurnsBehaviour, new orders are accepted at once, and wait in that queue for step 5.
 
-// paused is returned in place of a Reason: the order goes on in a later piece.
+// paused is a special value of Reason that is never reported. It means that the order's matching
+// continues in a later command.
 const paused Reason = math.MaxUint8
 
-// moveSteps is what one trailing stop takes when a price may move it.
+// moveSteps is the cost in budget steps of checking and moving one trailing stop after a trade.
 const moveSteps = 16
 
-// matching is the market's part of all backlogs.
+// matching holds the state that the backlogs of all instruments share.
 type matching struct {
-	// busy are the instruments with a backlog. The first one gets the next piece.
+	// busy lists the instruments that have a backlog. The first instrument gets the next piece of
+	// work.
 	busy []uint16
-	// due is the instrument that the command has given work; 0: none.
+	// due is the instrument whose backlog the current command has begun to fill, or 0.
 	due uint16
-	// arrivals is by the id of a queued order. It leaves out those that are 0.
+	// arrivals holds the arrival of each queued order, by order id. Zero values are not stored.
 	arrivals map[uint64]arrival
-	costly   []costlyFirm // the oldest first
+	costly   []costlyFirm // oldest first
 
-	// retrying: an all-or-none order is tried because of another order, so its owner is not
-	// charged.
+	// retrying is true while the market tries a waiting all-or-none order. Another order has caused
+	// that work, so the owner of the all-or-none order is not charged for it.
 	retrying bool
 
-	// Memory that is used again.
+	// These buffers are reused to avoid allocations.
 	voids    []uint32
 	moving   []uint32
 	reserves []reserve
@@ -55,40 +60,45 @@ type matching struct {
 	behind   []uint16
 }
 
-// arrival is what a queued order needs for its turn.
+// arrival holds the values that a queued order needs when its matching begins.
 type arrival struct {
-	// stop is the price at which an untriggered stop holds its cover.
+	// stop is the stop price of an untriggered stop. The order's hold on funds is computed at this
+	// price while the order is queued.
 	stop        int64
 	minimum     uint32
 	untriggered bool
 }
 
-// backlog is what an instrument has left to do, besides its queues.
+// backlog is an instrument's unfinished matching work, apart from the orders in its queues.
 type backlog struct {
 	busy bool
-	// owner is the participant whose command has made the instrument busy; 0: none.
+	// owner is the participant whose command made the instrument busy, or 0.
 	owner uint16
-	retry [2]bool // by side
-	// traded has so many prices for step 1. An order's prices only rise or only fall, so the first
-	// one, the first one that differs from the last price, and the last one do all that the others
-	// would do.
+	retry [2]bool // whether the all-or-none orders must be tried again, indexed by Side
+	// traded holds the trade prices that must still be applied to the stops, and prices is their
+	// count. One order's trade prices only rise or only fall. So three prices have the same effect
+	// as all of them: the first price, the first price that differs from the previous last price,
+	// and the final price.
 	prices uint8
 	traded [3]tradedPrice
-	// begun: the paused order is past its dry run, and keeps this reach.
+	// begun is true if the paused order has passed its dry run and begun to match. reach then holds
+	// the price range that was fixed for the order.
 	begun bool
 	reach reach
 
-	// line has the requests that wait for their turn.
+	// line holds the requests that wait until the instrument's earlier work is done.
 	line line
-	// rounds are those of the last order that has met other firms' icebergs.
+	// rounds tracks the last incoming order that traded with other firms' icebergs.
 	rounds rounds
-	// charges are by rising participant. The requests up to the index wayUntil come before the
-	// queue Arrived; 0: no order has given way.
+	// charges holds the work charged to each participant, sorted by participant (match_shares.go).
+	// wayUntil is the command index at which an order first gave way, or 0 if none has. Waiting
+	// requests up to that index are executed before the orders in the queue Arrived.
 	charges  []charge
 	wayUntil uint64
 }
 
-// tradedPrice is in the instrument's units. trails: it is still to move the trailing stops.
+// tradedPrice is a trade price in the instrument's units, not in ticks. trails is true if the price
+// must still be applied to the trailing stops.
 type tradedPrice struct {
 	price  int64
 	trails bool
@@ -99,7 +109,8 @@ func (m *Market) busy(instrument uint16) bool {
 	return len(m.matching.busy) != 0 && m.venue.of[instrument].backlog.busy
 }
 
-// backlogOf returns an instrument's backlog, to add work to it.
+// backlogOf returns an instrument's backlog to a caller that adds work to it. If the instrument is
+// not busy yet, backlogOf marks it so that followUp starts the work.
 func (m *Market) backlogOf(instrument uint16) *backlog {
 	b := &m.venue.of[instrument].backlog
 	if !b.busy {
@@ -110,7 +121,8 @@ func (m *Market) backlogOf(instrument uint16) *backlog {
 
 func (t *matching) arrivalOf(o *order) arrival { return t.arrivals[o.ID] }
 
-// heldAt returns the price at which an order without a limit counts in its ladder.
+// heldAt returns the price at which an open order without a limit price is valued. That is the
+// price of its level, or the stored stop price if the order is queued.
 func (t *matching) heldAt(orders *openOrders, o *order) int64 {
 	if orders.queued(o) {
 		return t.arrivalOf(o).stop
@@ -118,7 +130,7 @@ func (t *matching) heldAt(orders *openOrders, o *order) int64 {
 	return orders.Level(o.Level).Price
 }
 
-// enqueue puts an order that is in no ladder at the end of a queue.
+// enqueue appends an order to one of its instrument's queues. The order must not be in any ladder.
 func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered bool) {
 	a := arrival{minimum: minimum, untriggered: untriggered}
 	if untriggered {
@@ -129,15 +141,16 @@ func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered b
 	m.place(slot, queue, 0)
 }
 
-// countQueuedStop lets an untriggered trailing stop keep its place among the instrument's while it
-// is queued (more 1), or gives that up (more -1).
+// countQueuedStop adds more (1 or -1) to the instrument's count of trailing stops, if o is a
+// trailing stop. An untriggered trailing stop must still count against the limit while it is
+// queued.
 func (m *Market) countQueuedStop(o *order, more int) {
 	if trailing.has(o.typ()) {
 		m.trails[o.Instrument].count(m.sessions.All[o.Session].Participant, more)
 	}
 }
 
-// forgetArrival is called for an order that leaves its ladder.
+// forgetArrival deletes the stored arrival of an order that leaves its ladder or queue.
 func (m *Market) forgetArrival(o *order) {
 	if m.matching.arrivalOf(o).untriggered {
 		m.countQueuedStop(o, -1)
@@ -155,14 +168,17 @@ func (t *matching) keep(id uint64, a arrival) {
 	t.arrivals[id] = a
 }
 
-// pause keeps an incoming order for a later piece, and returns paused. r is its reach; nil: it has
-// not begun to match. Only an order that came in without a slot of the book can find no room.
+// pause queues an incoming order so that a later command continues to match it, and returns paused.
+// r is the order's price range, or nil if the order has not begun to match. pause returns BookFull
+// if no more orders may be open. That can happen only to an order that needed no room in the book
+// when it was accepted.
 func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 	if m.Resting() >= m.most {
 		return BookFull
 	}
 	b := m.backlogOf(m.order(slot).Instrument)
-	b.begun, b.reach = r != nil, (reach{})
+	b.begun = r != nil
+	b.reach = reach{}
 	if b.begun {
 		b.reach = *r
 	}
@@ -170,7 +186,8 @@ func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 	return paused
 }
 
-// notePrice notes a trade's price for step 1. moved: it differs from the last price.
+// notePrice adds a trade price to the backlog, so that it later moves and triggers the waiting
+// stops. moved is true if the price differs from the previous last price.
 func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
 	if l := m.orders.Of(instrument); l[levels.Stopped].Best|l[levels.Stopped+1].Best == 0 {
 		return
@@ -185,7 +202,8 @@ func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
 	}
 }
 
-// followUp does what follows from the command's order, as far as the budget goes.
+// followUp does the work that the command's order has caused, such as triggering stops. It stops
+// when the work budget runs out, and leaves the rest to later commands.
 func (m *Market) followUp() {
 	if m.electedFirst != 0 {
 		m.runElected()
@@ -198,7 +216,8 @@ func (m *Market) followUp() {
 func (m *Market) beginBacklog() {
 	number := m.matching.due
 	b := &m.venue.of[number].backlog
-	m.matching.due, b.busy = 0, true
+	m.matching.due = 0
+	b.busy = true
 	if m.orders.Of(number)[levels.Paused].Best != 0 || !m.workOff(number) {
 		if s := m.sessionOf(); s != nil {
 			b.owner = s.Participant
@@ -207,10 +226,10 @@ func (m *Market) beginBacklog() {
 	}
 }
 
-// matchingOn does a piece for the instrument whose turn it is. All instruments of the same owner
-// then go to the back, so a firm gets no more turns by keeping many of them busy. What the piece
-// leaves of its steps is saved. Unless mayTrade, the instruments in continuous trading get no
-// piece.
+// matchingOn does one piece of the backlog of the next busy instrument. All busy instruments with
+// the same owner then move to the back of the list, so a firm gains no extra pieces by keeping many
+// instruments busy. Steps that the piece does not use are saved for later commands. If mayTrade is
+// false, matchingOn skips the instruments in continuous trading.
 func (m *Market) matchingOn(mayTrade bool) {
 	t, at := &m.matching, m.nextBusy(mayTrade)
 	if at < 0 {
@@ -228,7 +247,8 @@ func (m *Market) matchingOn(mayTrade bool) {
 			others = append(others, n)
 		}
 	}
-	t.busy, t.behind = append(others, behind...), behind
+	t.busy = append(others, behind...)
+	t.behind = behind
 	done := m.workOff(number)
 	m.work.left, m.work.first = max(saved, m.work.left), false
 	if !done {
@@ -238,13 +258,14 @@ func (m *Market) matchingOn(mayTrade bool) {
 	}
 }
 
-// nextBusy returns where in matching.busy the instrument is that gets the next piece; -1: none
-// does.
+// nextBusy returns the position in matching.busy of the instrument that gets the next piece of
+// work. It returns -1 if there is no such instrument.
 func (m *Market) nextBusy(mayTrade bool) int {
 	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.trades(m.ref.Current(n)) })
 }
 
-// endBacklog is called when a backlog was finished outside its piece.
+// endBacklog removes an instrument from the busy list, and makes a change of phase that has waited
+// for the backlog. It is called when a command other than a Tick has finished the backlog.
 func (m *Market) endBacklog(number uint16) {
 	v := m.venue.of[number]
 	m.matching.busy = slices.DeleteFunc(m.matching.busy, func(n uint16) bool { return m.venue.of[n] == v })
@@ -253,7 +274,8 @@ func (m *Market) endBacklog(number uint16) {
 	}
 }
 
-// workOff does an instrument's backlog as far as the budget goes, and reports whether it is done.
+// workOff works on an instrument's backlog until the budget runs out. It reports whether the
+// backlog is finished.
 func (m *Market) workOff(number uint16) (done bool) {
 	v, ladders := m.venue.of[number], m.orders.Of(number)
 	for b, goesOn := &v.backlog, true; goesOn && !v.frozen(); {
@@ -280,10 +302,13 @@ func (m *Market) workOff(number uint16) (done bool) {
 	return false
 }
 
-// followPrice does the next part of step 1, and reports whether the budget covered it.
+// followPrice applies the backlog's oldest trade price to the stops. It moves the trailing stops,
+// and queues one stop that the price has reached. If no such stop is left, it drops the price. It
+// returns false if the budget does not cover the work.
 func (m *Market) followPrice(number uint16, b *backlog) bool {
 	p, tick := &b.traded[0], m.ref.Instruments[number].Tick
-	if t := &m.trails[number]; p.trails && (t.mayMove(uint8(Buy), p.price/tick) || t.mayMove(uint8(Sell), p.price/tick)) {
+	t := &m.trails[number]
+	if p.trails && (t.mayMove(uint8(Buy), p.price/tick) || t.mayMove(uint8(Sell), p.price/tick)) {
 		steps := t.all * moveSteps * m.work.look
 		if !m.work.affords(steps) {
 			return false
@@ -300,7 +325,8 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 	}
 	switch {
 	case slot == 0:
-		b.traded, b.prices = [...]tradedPrice{b.traded[1], b.traded[2], {}}, b.prices-1
+		b.traded = [...]tradedPrice{b.traded[1], b.traded[2], {}}
+		b.prices--
 	case !m.work.affords(m.work.fill):
 		return false
 	default:
@@ -312,7 +338,8 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 	return true
 }
 
-// retrySide does the next part of step 3, and reports whether the budget covered it.
+// retrySide tries to fill one waiting all-or-none order of a side. It returns false if the budget
+// ran out during the search.
 func (m *Market) retrySide(number uint16, side Side) bool {
 	why := NotFillable
 	if m.trades(number) {
@@ -322,12 +349,13 @@ func (m *Market) retrySide(number uint16, side Side) bool {
 		m.venue.of[number].backlog.retry[side] = false
 	}
 	if why != paused && m.work.left == 0 {
-		m.work.first = false // the search alone was a piece
+		m.work.first = false // the search has used up this piece's budget, so no other work may follow
 	}
 	return why != paused
 }
 
-// nextTurn lets the first order of a queue come in, and reports whether the budget covered it.
+// nextTurn takes the first order out of a queue and executes it. It returns false if the budget
+// does not cover the order, or if the order's matching was paused.
 func (m *Market) nextTurn(number uint16, queue uint8) bool {
 	if !m.work.affords(m.work.fill) {
 		return false
@@ -342,7 +370,8 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 	return ladders[levels.Paused].Best == 0
 }
 
-// takeTurn lets an order come in that has left a queue.
+// takeTurn executes an order that has just left a queue. The phase may have changed since the order
+// was queued, so the order may trade, rest, wait as a stop, join a call phase or be cancelled.
 func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	o := m.order(slot)
 	b := &m.venue.of[o.Instrument].backlog
@@ -370,7 +399,8 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	}
 }
 
-// turnReason returns the reject reason if an order that was accepted cannot come in at its turn.
+// turnReason returns the reason to cancel a queued order when its turn comes, or NoReason. For
+// example, the instrument may have closed since the order was accepted.
 func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	phase, postOnly := m.venue.of[o.Instrument].phase, o.conditions()&(PostOnly|PostOnlySlide) != 0
 	canWait := livesOn(o.tif()) && minimum == 0
@@ -380,7 +410,8 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	case o.tif() == OnClose:
 	case phase == PhaseClosed && (!canWait || postOnly || o.Price == 0):
 		return InstrumentClosed
-	case phase.IsCall() && (!canWait || postOnly || o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutCover(o))):
+	case phase.IsCall() && (!canWait || postOnly ||
+		o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutCover(o))):
 		return CallBegan
 	case phase != PhaseContinuous:
 	case m.live(o.Instrument) && postOnly && crosses:
@@ -388,7 +419,8 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	case m.live(o.Instrument) && queue == levels.Arrived:
 		return m.dayValueReason(o)
 	case m.live(o.Instrument):
-	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0): // it can rest until trading resumes
+	// the order can rest until trading resumes
+	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0):
 	case m.phase != StartOfMarketHours:
 		return MarketClosed
 	default:
@@ -397,14 +429,16 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	return NoReason
 }
 
-// codeMatching is the section of the budget, the backlogs, and what else bounded work keeps.
+// codeMatching writes or reads the snapshot section for bounded work: the budget, the costly firms,
+// the backlogs, the deferred changes of phase, and the thresholds of the trailing stops.
 func (m *Market) codeMatching(c *state.Codec) {
 	t := &m.matching
 	if left := state.Count[uint32](c, m.work.left); c.Reading {
 		m.work.workSizes, m.work.left = boundedWork, left
 		m.venue.shareRevisions(&m.ref)
 	}
-	for i := range state.Each[uint16](c, len(t.costly), mostCostly+retryingFirms, "firms with costly all-or-none orders") {
+	const mostFirms = mostCostly + retryingFirms
+	for i := range state.Each[uint16](c, len(t.costly), mostFirms, "firms with costly all-or-none orders") {
 		f := state.Element(c, &t.costly, i-1)
 		c.Values(&f.until, &f.instrument, &f.participant, &f.side)
 		if int(f.participant) > m.NumParticipants() {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// backlogStory has the instruments ABC and XYZ, the sessions A and W (web) of FIRM, and B of OTHER.
+// backlogStory returns a market with the instruments ABC and XYZ. FIRM has the session A and the
+// web session W, and OTHER has the session B.
 func backlogStory(t *testing.T, behaviour int) webStory {
 	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 20, Participants: 2, Sessions: 5}}}
 	s.m = NewMarket(s.limits)
@@ -19,8 +20,8 @@ func backlogStory(t *testing.T, behaviour int) webStory {
 	return s
 }
 
-// many plays a line so many times, with the count in place of #.
-// It leaves out the story's check of the whole market.
+// many plays the lines the given number of times, with # replaced by the count. For speed, it skips
+// the story's check of the whole market.
 func (s webStory) many(times int, lines string) {
 	for i := range times {
 		for line := range strings.SplitSeq(strings.ReplaceAll(lines, "#", fmt.Sprint(i)), ";") {
@@ -32,7 +33,7 @@ func (s webStory) many(times int, lines string) {
 	}
 }
 
-// ticks plays Ticks while an instrument is busy, and returns how many.
+// ticks applies Ticks until the instrument is not busy, and returns the number of Ticks.
 func (s webStory) ticks(instrument uint16) (n int) {
 	for ; s.m.busy(instrument); n++ {
 		s.many(1, "tick")
@@ -40,8 +41,8 @@ func (s webStory) ticks(instrument uint16) (n int) {
 	return n
 }
 
-// drain plays Ticks until nothing is left to do, each in a restored market. It returns why orders
-// were cancelled.
+// drain applies Ticks until no work is left, and restores the market from a snapshot before each
+// Tick. It returns the id and the reason of each cancelled order.
 func (s webStory) drain() (cancels []string) {
 	for s.m.Unfinished() != 0 {
 		s.m = restored(s.t, s.limits, s.m)
@@ -84,7 +85,7 @@ func TestWhatEndsQueuedOrders(t *testing.T) {
 		s.play("B enter ioc buy 1@100 ABC ioc; B enter post buy 1@99 ABC post")
 		events := s.apply(s.command(strings.Fields(line)))
 		got := s.drain()
-		if strings.HasPrefix(line, "phase") { // the call's sweep has ended the post-only order
+		if strings.HasPrefix(line, "phase") { // the start of the call phase has cancelled the post-only order
 			got = append(got, fmt.Sprint(events[1].ClientID.Text(), ": ", events[1].Reason))
 		}
 		if volume := s.m.Statistics(1).Volume; strings.Join(got, "; ") != want || volume > 257 {
@@ -182,7 +183,8 @@ func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
 	}
 }
 
-// busyStory has a backlog in ABC, behind which 700 are offered at 100.
+// busyStory returns a market in which ABC is busy with a large buy order. When that order is done,
+// 700 lots are still offered at 100.
 func busyStory(t *testing.T) webStory {
 	s := backlogStory(t, IsolationBehaviour)
 	s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 300@100 ABC")
@@ -242,8 +244,8 @@ func TestManyBusyInstrumentsGiveAFirmNoMoreTurns(t *testing.T) {
 	}
 }
 
-// With a budget so small that even a look at an order may pause, the trades are those of a market
-// without a budget.
+// A market with a tiny work budget, in which even examining an order may pause the matching, makes
+// the same trades as a market without a budget.
 func TestPiecesMakeTheSameTrades(t *testing.T) {
 	trades := func(events []Event) (all []string) {
 		for _, e := range events {
@@ -262,7 +264,8 @@ func TestPiecesMakeTheSameTrades(t *testing.T) {
 		small.work.workSizes = workSizes{command: 1, saved: 2 + int(seed), fill: 2, look: 1, atOnce: endless, retry: endless}
 		for range 1500 {
 			c := f.command()
-			for _, c := range []Command{{Kind: Tick, Time: c.Time}, c} { // nothing expires between the pieces
+			// the Tick first expires the orders that are due
+			for _, c := range []Command{{Kind: Tick, Time: c.Time}, c} {
 				o.naive.apply(&c)
 				got := small.Apply(&c, nil)
 				for ; len(small.matching.busy) > 0; pieces++ {
@@ -282,7 +285,8 @@ func TestPiecesMakeTheSameTrades(t *testing.T) {
 	}
 }
 
-// A command of the rules before IsolationBehaviour has the same events and hashes in parts.
+// Under the rules before IsolationBehaviour, ApplyInParts gives a large command the same events and
+// hashes as Apply does.
 func TestOldCommandsInParts(t *testing.T) {
 	s := backlogStory(t, VenueBehaviour)
 	s.many(20, "A enter s# sell 1000@100 ABC show=1; B enter t# buy 1@market ABC stop=100")

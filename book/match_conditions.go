@@ -1,25 +1,45 @@
 package book
 
-// What goes with what:
+// An order may combine its conditions as follows:
 //
-//	PostOnly, PostOnlySlide   one of them, on limit orders that rest
-//	AllOrNone                 on limit and stop-limit orders; not with Hidden, Display, MinQty, post-only
+//	PostOnly, PostOnlySlide   only one of the two, and only on a limit order that can rest
+//	AllOrNone                 on limit and stop-limit orders; not with Hidden, Display, MinQty or
+//	                          post-only
 //	Hidden                    on any order; not with Display
-//	Display                   on any order that has a price or gets one; at most Qty; at least Qty in MaxIcebergParts parts
-//	MinQty                    at most Qty; not on stops, nor with FillOrKill, AllOrNone, post-only
-//	Budget                    with FillOrKill; its Price at most Qty at the highest price
-//	StopPrice, Trail, Expire  exactly where the type or time in force needs them
+//	Display                   on an order that has or gets a limit price; at most Qty, and at least
+//	                          Qty / MaxIcebergParts
+//	MinQty                    at most Qty; not on stops; not with FillOrKill, AllOrNone or post-only
+//	Budget                    only with FillOrKill; Price is at most Qty times the highest price
+//	StopPrice, Trail, Expire  only with a type or time in force that uses them
 //
-// Anything else is refused as UnsupportedOrder, a number out of its bounds with a reason of its
-// own.
+// Any other combination is rejected with UnsupportedOrder. A value that is out of range has its own
+// reject reason.
+//
+// To add a time in force, change these places:
+//
+//  1. command.go: append the constant to TimeInForce. Stored values never change.
+//  2. rules_version.go and rules_names.go: add a cluster version and a rule for it. Accept the
+//     value under that rule in knowsTIF (auction_call.go).
+//  3. This file: say what it combines with in conditionsReason, and whether it can rest in rests.
+//     livesOn (order_replace.go) must agree with rests.
+//  4. match.go: arrive decides what must trade at once, and settle what happens to the remainder.
+//  5. auction_call.go: phaseReason says which phases accept it. forAuction, collects and onlyFor
+//     describe auction orders. bindsToAuction treats every value from OnOpen up as an auction
+//     order.
+//  6. endsWithDay (session_ouch.go) says whether it outlives the day, and restated
+//     (order_replace.go) whether a replacement may change it.
+//  7. Outside this package: fix/terms.go, fix/execution_reports.go, ouch/orders.go,
+//     internal/gateway/web/new_order.go, internal/export/event.go and internal/client/desk.
+//  8. The naive book (naive_*_test.go), a story in testdata/stories, and docs/book.md.
 
-// typeSet is a set of order types, as bits.
+// typeSet is a bit set of order types.
 type typeSet uint32
 
 const (
-	// unpriced types trade at any price and never rest.
+	// unpriced holds the order types without a limit price. They never rest in the book.
 	unpriced typeSet = 1<<MarketOrder | 1<<Stop | 1<<TrailingStop | 1<<Budget
-	// stops wait for a price to be reached; of the trailing ones that price moves.
+	// stops holds the order types that wait for a stop price. trailing holds the types whose stop
+	// price follows the market.
 	stops            = 1<<Stop | 1<<StopLimit | trailing
 	trailing typeSet = 1<<TrailingStop | 1<<TrailingStopLimit
 )
@@ -35,10 +55,12 @@ func (c *Command) conditionsReason(now int64, ref *catalog) Reason {
 	case c.Conditions&^(conditions|Described) != 0 || c.SelfTrade >= selfTrades,
 		post == PostOnly|PostOnlySlide,
 		post != 0 && (c.Type != Limit || !rests(c.Type, c.TIF) || c.Conditions&AllOrNone != 0),
-		c.Conditions&AllOrNone != 0 && (c.Type != Limit && c.Type != StopLimit || c.Conditions&Hidden != 0 || c.Display != 0),
+		c.Conditions&AllOrNone != 0 && (c.Type != Limit && c.Type != StopLimit ||
+			c.Conditions&Hidden != 0 || c.Display != 0),
 		c.Conditions&Hidden != 0 && c.Display != 0,
 		c.Display != 0 && unpriced.has(c.Type),
-		c.MinQty != 0 && (stops.has(c.Type) || c.TIF == FillOrKill || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0),
+		c.MinQty != 0 && (stops.has(c.Type) || c.TIF == FillOrKill ||
+			c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0),
 		c.StopPrice != 0 && !stops.has(c.Type),
 		c.Trail != 0 && !trailing.has(c.Type),
 		c.Type == Budget && c.TIF != FillOrKill,
@@ -49,7 +71,7 @@ func (c *Command) conditionsReason(now int64, ref *catalog) Reason {
 	case c.TIF == GoodTillDate && c.Expire <= now:
 		return ExpireTimePast
 	case c.Type == Budget && (c.Price < 1 || c.Price > ref.Instruments[c.Instrument].MaxPrice*c.Qty):
-		// which Limits keeps below 2^63
+		// MaxFeedPrice and MaxShares keep the product above from overflowing.
 		return BudgetOutOfRange
 	case stops.has(c.Type):
 		return stopReason(ref, c)
@@ -57,7 +79,8 @@ func (c *Command) conditionsReason(now int64, ref *catalog) Reason {
 	return NoReason
 }
 
-// tooManyParts reports whether an iceberg shows too little at a time; display 0: it is none.
+// tooManyParts reports whether an iceberg's display size is too small for its quantity. An order
+// with display 0 is not an iceberg.
 func tooManyParts(display, qty int64) bool { return display != 0 && display*MaxIcebergParts < qty }
 
 // stopReason returns the reject reason if a stop's prices are invalid.
@@ -72,16 +95,17 @@ func stopReason(ref *catalog, c *Command) Reason {
 	return NoReason
 }
 
-// rests reports whether an order may come to lie in the book.
+// rests reports whether an order of this type and time in force can rest in the book.
 func rests(typ OrderType, tif TimeInForce) bool {
 	return tif != ImmediateOrCancel && tif != FillOrKill && !unpriced.has(typ)
 }
 
-// mayWait reports whether an order may need room: in the book, or among the stops.
+// mayWait reports whether such an order can stay open, either in the book or as a waiting stop.
 func mayWait(typ OrderType, tif TimeInForce) bool { return rests(typ, tif) || stops.has(typ) }
 
-// entryPrice returns the limit that an order gets on its way in: 0 if it has none; of a Budget its
-// sum, which limits all fills together.
+// entryPrice returns the limit price that a new order gets, or 0 if it has none. For a Budget order
+// it returns the budget, which limits the value of all fills together. It returns a reject reason
+// if a post-only order would trade.
 func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	switch {
 	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.venue.collects(c.Instrument, c.TIF):

@@ -8,10 +8,10 @@ import (
 )
 
 // From IsolationBehaviour on, the answer to an order that does not trade depends only on the
-// displayed book. Otherwise a firm could measure hidden orders without a risk. docs/security.md
-// lists the exceptions.
+// displayed book. Otherwise a firm could find hidden orders without the risk of trading with them.
+// docs/security.md lists the exceptions.
 
-// maxKnownLevels bounds the levels that the checks of one order look at.
+// maxKnownLevels is the maximum number of price levels that a check of one order examines.
 const maxKnownLevels = 128
 
 // knownLevels yields the best maxKnownLevels displayed levels of a side, best first.
@@ -30,8 +30,8 @@ func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Leve
 	}
 }
 
-// bestKnown returns the best displayed price of a side; 0: there is none. Under older rules hidden
-// orders count too.
+// bestKnown returns the best displayed price of a side, or 0 if there is none. Before
+// IsolationBehaviour, hidden orders count too.
 func (m *Market) bestKnown(instrument uint16, side Side) int64 {
 	if !m.rules.hidesOrders() || planted.Bug("hidden prices are known") {
 		return m.orders.Level(m.orders.Of(instrument)[side].Best).Price
@@ -42,8 +42,8 @@ func (m *Market) bestKnown(instrument uint16, side Side) int64 {
 	return 0
 }
 
-// shownCost returns the sum of price times quantity that an order without a limit would trade with
-// the displayed book.
+// shownCost returns the sum of price times quantity of the fills that an order without a limit
+// price would get from the displayed book.
 func (m *Market) shownCost(o *order) (sum int64) {
 	need, r := int64(o.Open), m.venue.reachOf(&m.ref, o)
 	for l := range m.knownLevels(o.Instrument, 1-o.side()) {
@@ -51,7 +51,8 @@ func (m *Market) shownCost(o *order) (sum int64) {
 			break
 		}
 		qty := min(need, l.Shown)
-		need, sum = need-qty, sum+qty*l.Price
+		need -= qty
+		sum += qty * l.Price
 	}
 	return sum
 }

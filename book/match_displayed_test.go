@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// hiddenMarket has FIRM's FIX and web sessions, and the session of OTHER.
+// hiddenMarket is a market with a FIX session and a web session of FIRM, and one session of OTHER.
 type hiddenMarket struct {
 	m   *Market
 	ids int
@@ -36,8 +36,9 @@ func (h *hiddenMarket) propose(r Record) {
 	}
 }
 
-// newHiddenMarket draws all that FIRM can know from public, and the rest from secret. The orders
-// that FIRM will meet are of one side, at prices from 96 to 112 ticks or the reverse.
+// newHiddenMarket returns a random market. The generator public decides everything that FIRM can
+// know, and secret decides the rest. The orders that FIRM will meet are all on one side, at prices
+// near 100 ticks.
 func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h := &hiddenMarket{m: NewMarket(Limits{Orders: 32, ClientIDs: 64, PriceNodes: 128, Instruments: 1, Participants: 2, Sessions: 3})}
 	for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour},
@@ -54,7 +55,8 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false})
 		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false})
 	}
-	h.apply(Command{Kind: Enter, Session: hiddenFIX, Side: 1 - side, Qty: 2, Price: 100 - 80*(2*int64(side)-1)}) // to be replaced
+	// an order that the probe can replace
+	h.apply(Command{Kind: Enter, Session: hiddenFIX, Side: 1 - side, Qty: 2, Price: 100 - 80*(2*int64(side)-1)})
 	for range public.IntN(3) {
 		c := Command{Kind: Enter, Session: uint16(1 + public.IntN(2)), Side: side, Price: price(public), Qty: 1 + public.Int64N(3)}
 		if c.Session == hiddenOther {
@@ -62,7 +64,7 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 		}
 		h.apply(c)
 	}
-	for range 2 { // as many orders in each market, since order ids count them
+	for range 2 { // the count is fixed, because order ids would reveal it
 		c := Command{Kind: Enter, Session: hiddenOther, Side: side, Price: price(secret), Qty: 1 + secret.Int64N(50),
 			Conditions: oneOf(secret, Hidden, Hidden, AllOrNone)}
 		if secret.IntN(3) == 0 {
@@ -75,7 +77,7 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	return h
 }
 
-// probeOf draws a request that is none of the exceptions of docs/security.md.
+// probeOf returns a random request that none of the exceptions in docs/security.md applies to.
 func probeOf(r *rand.Rand, side Side) Command {
 	c := Command{Kind: Enter, Session: hiddenFIX, Side: side, Qty: oneOf[int64](r, 1, 10, 30), Price: 88 + r.Int64N(25),
 		TIF: oneOf(r, Day, ImmediateOrCancel), SelfTrade: oneOf(r, SelfTradeAllowed, CancelNewest, CancelNewest, CancelOldest, DecrementAndCancel)}
@@ -93,8 +95,9 @@ func probeOf(r *rand.Rand, side Side) Command {
 	return c
 }
 
-// compareHiddenStates gives the same request to two markets that differ only in what another firm
-// hides. If it trades in neither, FIRM and the feed must get the same events.
+// compareHiddenStates sends the same request to two markets that differ only in another firm's
+// hidden orders. If the request trades in neither market, FIRM and the feed must get the same
+// events from both.
 func compareHiddenStates(saw map[string]int) error {
 	for seed := range uint64(4000) {
 		var answers [2][]Event
@@ -104,8 +107,8 @@ func compareHiddenStates(saw map[string]int) error {
 		for i := range answers {
 			h := newHiddenMarket(side, rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, uint64(3+i))))
 			answers[i] = h.apply(probe)
-			// A call begins if the order reaches a hidden one outside the corridor, and could rest
-			// or trade behind it.
+			// One exception is allowed. A hidden order outside the price band starts a call phase
+			// if the incoming order could rest, or could trade with a displayed order.
 			shown, has := h.m.Best(1, side)
 			mayCall := rests(probe.Type, probe.TIF) || has && h.m.venue.corridor(&h.m.ref, 1).Has(shown)
 			excepted = excepted || h.m.Trades() > 0 || mayCall && h.m.PhaseStatus(1).Phase.IsCall()

@@ -5,9 +5,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// fillable returns NoReason if so many lots of an order would trade now, within its budget if it
-// has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
-// if the order has to wait for a piece of its own. placed: the order is in a ladder.
+// Fill-or-kill, budget, all-or-none and minimum-quantity orders must trade a quantity at once or
+// not at all. A dry run finds out whether they can:
+//
+//  1. dryRun goes through the other side in the same order as match, and sums up the fills in a
+//     trial.
+//  2. trialReason checks the trial against the quantity, the buying power, the limits and the work
+//     budget.
+//
+// A dry run may meet void orders. These have expired or are waiting for a mass cancel or another
+// sweep, so they cannot trade (order_overdue.go).
+
+// fillable returns NoReason if the order could trade the given lots now, and a Budget order would
+// meet its budget. It returns lacking if the book does not have the quantity, and paused if the
+// order must wait for a later command's work budget. Any other result is the reason why the order
+// cannot trade. placed is true if the order is already resting.
 func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
 	t := m.dryRun(o, lots)
 	if t.stopped == TooManyFills && len(m.matching.voids) != 0 && !placed && m.rules.endsVoidsBeforeRefusing() {
@@ -21,8 +33,9 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Re
 	return why
 }
 
-// endVoids ends the void orders that the last dry run has met, if the budget covers that. They must
-// not count against the fills of an order that has to trade at once.
+// endVoids cancels the void orders (expired, or waiting to be cancelled) that the last dry run met,
+// if the budget covers that work. Otherwise they would count against MaxFillsAtOnce when the dry
+// run is repeated.
 func (m *Market) endVoids() {
 	steps := len(m.matching.voids) * m.work.fill
 	if !m.work.affords(steps) {
@@ -34,7 +47,7 @@ func (m *Market) endVoids() {
 	m.work.complete(steps)
 }
 
-// trialReason is fillable for an order whose dry run is done.
+// trialReason checks a finished dry run, and returns the result for fillable.
 func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool) Reason {
 	o := t.o
 	switch limit := m.fillsReason(o, placed, t.qty, t.notional); {
@@ -54,15 +67,16 @@ func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool)
 	return NoReason
 }
 
-// trial is a dry run of an order that is to trade goal lots. qty lots have traded so far, for the
-// sum notional. goalNotional is the part of that sum for the goal.
+// trial is the state of a dry run for an order that must trade goal lots. qty is the quantity that
+// would have traded so far, and notional is its sum of price times quantity. goalNotional is that
+// sum for the first goal lots only.
 type trial struct {
 	o                      *order
 	goal, qty              uint32
 	notional, goalNotional int64
-	// met counts the fills, and the orders that would end in place of a fill.
+	// met counts the fills, and the resting orders that would be cancelled instead of filled.
 	met int
-	// stopped is why the order would not go on; NoReason: it would.
+	// stopped is the reason why matching would stop early, or NoReason.
 	stopped Reason
 }
 
@@ -74,29 +88,29 @@ func (t *trial) fill(price, qty int64) {
 	t.qty, t.notional = t.qty+uint32(qty), t.notional+price*qty
 }
 
-// dryRun does what match would do until goal lots have traded, and changes nothing. It stops where
-// the order would be stopped.
+// dryRun simulates match until goal lots have traded, or until matching would stop. It uses steps
+// of the work budget, but changes no order.
 func (m *Market) dryRun(o *order, goal uint32) trial {
 	t := trial{o: o, goal: min(goal, o.Open)}
 	m.matching.voids = m.matching.voids[:0]
 	ladders, side, reach := m.orders.Of(o.Instrument), 1-o.Side, m.venue.reachOf(&m.ref, o)
-	index, whole := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
+	index, allOrNone := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
 	for t.goesOn() {
 		var decided bool
-		whole, decided = m.passOver(whole, o, o.Open-t.qty, &reach, true)
+		allOrNone, decided = m.passOver(allOrNone, o, o.Open-t.qty, &reach, true)
 		if !decided {
 			t.stopped = paused
 			break
 		}
-		lv, w := m.orders.Level(index), m.order(whole)
+		lv, w := m.orders.Level(index), m.order(allOrNone)
 		inBook := index != 0 && o.crosses(lv.Price)
 		switch {
-		case whole != 0 && (!inBook || levels.KeyOf(side, w.Price) < levels.KeyOf(side, lv.Price)):
+		case allOrNone != 0 && (!inBook || levels.KeyOf(side, w.Price) < levels.KeyOf(side, lv.Price)):
 			if !reach.has(w.Price) {
 				return t
 			}
-			m.meet(&t, whole, w.Open)
-			whole = m.orders.After(whole)
+			m.meet(&t, allOrNone, w.Open)
+			allOrNone = m.orders.After(allOrNone)
 		case !inBook || !reach.has(lv.Price):
 			return t
 		default:
@@ -107,7 +121,8 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 	return t
 }
 
-// meet lets a trial meet so many lots of a resting order, and reports whether they would trade.
+// meet simulates matching the trial's order with qty lots of a resting order. It reports whether
+// the two orders would trade.
 func (m *Market) meet(t *trial, slot, qty uint32) bool {
 	void := m.mayHaveVoid() && m.isVoid(slot)
 	own := void || m.own(t.o, slot)
@@ -130,14 +145,14 @@ func (m *Market) meet(t *trial, slot, qty uint32) bool {
 	return t.stopped == NoReason && !own
 }
 
-// reserve is the hidden part of an iceberg in a trial.
+// reserve is the hidden quantity that an iceberg has left during a dry run.
 type reserve struct{ slot, open uint32 }
 
-// dryRunAt takes a trial through one level: what is shown, then the further parts of icebergs in
-// turn, then the hidden orders.
+// dryRunAt simulates matching at one price level. The displayed quantities trade first, then the
+// further parts of the icebergs in rotation, and then the hidden orders.
 func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
 	if !m.rules.bounded() && t.o.selfTrade() == SelfTradeAllowed {
-		t.fill(lv.Price, lv.Qty) // the fills need not be counted
+		t.fill(lv.Price, lv.Qty) // these older rules do not limit the number of fills, so the total is enough
 		return
 	}
 	slot, reserves := lv.Head, m.matching.reserves[:0]

@@ -1,6 +1,7 @@
 package book
 
-// refresh shows the next part of an iceberg, at the back of those that are seen at its price.
+// refresh displays the next part of an iceberg. The part gets a new order reference, and goes after
+// the other displayed orders at its price.
 func (m *Market) refresh(slot uint32) {
 	o := m.order(slot)
 	behind := o.Next
@@ -20,8 +21,8 @@ func (m *Market) refresh(slot uint32) {
 	}
 }
 
-// shrink lowers a resting order's quantity where it stands, of an iceberg first what is not shown.
-// The event is to be sent by the caller.
+// shrink lowers a resting order's quantity by off, and keeps its time priority. An iceberg loses
+// hidden quantity first. The caller must send the returned event to the order's owner.
 func (m *Market) shrink(slot, off uint32) *Event {
 	seen := m.lowerOpen(slot, off, false)
 	m.order(slot).Qty -= off

@@ -5,9 +5,11 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// An order comes to rest, leaves its ladder, or ends.
+// This file puts orders into their ladders, takes them out, and cancels them. A ladder is a list of
+// orders sorted by price and time, such as an instrument's bids or its sell stops.
 
-// restAndShow puts an order into the book, and on the feed if it is seen.
+// restAndShow puts an order into the book, and publishes it on the feed unless it is hidden or
+// all-or-none.
 func (m *Market) restAndShow(slot uint32) {
 	o := m.order(slot)
 	m.rest(slot)
@@ -24,7 +26,9 @@ func (m *Market) restAndShow(slot uint32) {
 	}
 }
 
-// justAccepted returns the order's Accepted if nothing has happened since and it will be seen.
+// justAccepted returns the order's Accepted event if that is the command's latest event and the
+// order is displayed. That event can then be the feed message too, so no Rested event is needed.
+// Otherwise justAccepted returns nil.
 func (m *Market) justAccepted(o *order) *Event {
 	if len(m.out) == 0 || o.Marks&levels.Unseen != 0 {
 		return nil
@@ -42,7 +46,7 @@ func restingLadder(o *order) uint8 {
 	return levels.InBook + o.Side
 }
 
-// rest puts an order into the book.
+// rest puts an order into the book at its limit price, without an event.
 func (m *Market) rest(slot uint32) {
 	o := m.order(slot)
 	if o.Marks&levels.HasTerms != 0 {
@@ -52,7 +56,8 @@ func (m *Market) rest(slot uint32) {
 	m.place(slot, restingLadder(o), o.Price)
 }
 
-// place puts an order into a ladder and counts it.
+// place puts an order into a ladder at the given price. It adds the order to the counts of open
+// orders and to its participant's exposure.
 func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.orders.Enqueue(slot, ladder, price, m.counters.index)
 	o := m.order(slot)
@@ -61,7 +66,8 @@ func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.expose(o, 1)
 }
 
-// withdraw is place undone.
+// withdraw undoes place: it takes an order out of its ladder and out of the counts of open orders.
+// The order keeps its slot.
 func (m *Market) withdraw(slot uint32) {
 	o := m.order(slot)
 	if trailing.has(o.typ()) && m.orders.waiting(slot) {
@@ -75,7 +81,8 @@ func (m *Market) withdraw(slot uint32) {
 	m.sessions.All[o.Session].OpenOrders--
 }
 
-// dequeue takes an order out of its ladder, and out of the way of the passes.
+// dequeue takes an order out of its ladder and out of its participant's exposure. If a scan of the
+// open orders would visit this order next, dequeue first moves the scan to the following order.
 func (m *Market) dequeue(slot uint32) {
 	if len(m.sweeps.asked)|m.ids.Uncarried() != 0 {
 		m.passBy(slot)
@@ -84,7 +91,7 @@ func (m *Market) dequeue(slot uint32) {
 	m.orders.Dequeue(slot, m.counters.index)
 }
 
-// drop ends an order that is not in the book.
+// drop cancels an order that is not in any ladder, such as the remainder of an incoming order.
 func (m *Market) drop(slot uint32, why Reason) {
 	o := m.order(slot)
 	e := m.about(Cancelled, slot)
@@ -97,8 +104,8 @@ func (m *Market) drop(slot uint32, why Reason) {
 	m.forget(slot, why)
 }
 
-// end takes a resting order out of the book. request is the id of the request for it (empty if that
-// had none), nil if nobody asked.
+// end cancels an order that is in a ladder. request is the client order id of the cancel request,
+// which is empty if the request had no id. request is nil if the owner did not ask for the cancel.
 func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
@@ -120,7 +127,8 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	m.forget(slot, why)
 }
 
-// forget gives the order's slot back; what became of it, and why, stays known.
+// forget frees the slot of an order that has ended. It first stores the order's outcome and the
+// reason, for later requests about the order.
 func (m *Market) forget(slot uint32, why Reason) {
 	m.keepOutcome(slot, why)
 	if o := m.order(slot); trailing.has(o.typ()) {

@@ -9,24 +9,32 @@ import (
 	"exchange/internal/planted"
 )
 
-// Bands are an instrument's price ranges in ticks, edges included. A range that is not set is from
-// 0 to math.MaxInt64.
+// Two kinds of price range limit trading. A trade outside a price band (a Corridor in exported
+// names) does not take place, and a volatility call phase begins instead. A collar rejects a limit
+// order that is priced too far away, and stops a market order at its edge. At the end of a call
+// phase, the price bands also decide whether the phase is extended.
+
+// Bands are an instrument's price ranges in ticks, including their edges. A range that is not
+// configured reaches from 0 to math.MaxInt64.
 type Bands struct {
-	// Reference is the last price, or else that of the listing; 0: there is none.
+	// Reference is the last price, or else the instrument's configured reference price. It is 0 if
+	// the instrument has neither.
 	Reference int64
-	// A trade outside the corridors begins a volatility call.
+	// CorridorLow and CorridorHigh are the edges of the price band. If a trade would be outside
+	// them, a volatility call phase begins instead.
 	CorridorLow, CorridorHigh int64
-	// A sell below CollarLow is refused, and so is a buy above CollarHigh.
+	// A sell order priced below CollarLow is rejected, and so is a buy order priced above
+	// CollarHigh.
 	CollarLow, CollarHigh int64
 }
 
-// Bands returns an instrument's price ranges as they are now.
+// Bands returns an instrument's current price ranges.
 func (m *Market) Bands(instrument uint16) Bands {
 	corridor, collar := m.venue.corridor(&m.ref, instrument), m.venue.collar(&m.ref, instrument)
 	return Bands{m.ref.referencePrice(instrument), corridor.Low, corridor.High, collar.Low, collar.High}
 }
 
-// corridor has the prices that are inside both the dynamic and the static corridor.
+// corridor returns the range of prices that are inside both the dynamic and the static price band.
 func (ve *venue) corridor(ref *catalog, number uint16) risk.Band {
 	v := ve.of[number]
 	band := risk.Around(ref.referencePrice(number), v.DynamicCorridor, 0)
@@ -41,7 +49,8 @@ func (ve *venue) collar(ref *catalog, number uint16) risk.Band {
 	return risk.Around(ref.referencePrice(number), v.Collar, v.CollarTicks)
 }
 
-// collarOf has the prices that the collar allows a side.
+// collarOf returns the prices that the collar allows for one side. A buy has only an upper edge,
+// and a sell only a lower edge.
 func (ve *venue) collarOf(ref *catalog, number uint16, side Side) risk.Band {
 	if side == Buy {
 		return risk.Band{High: ve.collar(ref, number).High}
@@ -49,8 +58,8 @@ func (ve *venue) collarOf(ref *catalog, number uint16, side Side) risk.Band {
 	return risk.Band{Low: ve.collar(ref, number).Low, High: risk.Any.High}
 }
 
-// reach says at which prices an incoming order may trade. It is fixed before the order's first
-// trade.
+// reach is the range of prices at which an incoming order may trade: inside the price bands and the
+// collar. It is fixed before the order's first trade.
 type reach struct {
 	corridor, collar risk.Band
 	reference        int64
@@ -58,7 +67,8 @@ type reach struct {
 
 func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar.Has(price) }
 
-// reachOf returns that of an order. The collar of a limit order was checked at its entry.
+// reachOf returns the range of prices at which an order may trade. The collar is included only for
+// orders without a limit price, because a limit price was checked against the collar on entry.
 func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	r := reach{corridor: risk.Any, collar: risk.Any}
 	if ve.of[o.Instrument].limited && !(planted.Bug("sells pass the corridor") && o.side() == Sell) {
@@ -70,8 +80,11 @@ func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	return r
 }
 
-// stopAt stops an incoming order at a resting one whose price is beyond its reach. It gives the
-// reason if the order ends.
+// stopAt is called when an incoming order meets a resting order whose price is outside the collar
+// or the price band. In the second case it begins a volatility call phase. It returns the reason to
+// cancel the incoming order's remainder, or NoReason. If the resting order is hidden and the
+// incoming order cannot rest, the best displayed price decides, so that the answer does not reveal
+// the hidden order.
 func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument
@@ -99,7 +112,7 @@ func (ve *venue) outsideCollar(ref *catalog, number uint16, side Side, collar ri
 	return ve.breach(OutsideCollar, [...]int64{Buy: collar.High, Sell: collar.Low}[side]*ref.Instruments[number].Tick)
 }
 
-// extensions are the reasons for which a call was extended, as bits.
+// extensions is a bit set of the reasons for which a call phase was extended.
 type extensions uint8
 
 const (
@@ -111,7 +124,10 @@ const (
 
 func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
 
-// extend extends a call that would end with a result, and reports whether it did.
+// extend extends a call phase if the auction result r requires it, and reports whether the phase
+// goes on. The phase is extended once for a price outside the price band, and once for market
+// orders that would stay unfilled. After that, a price outside the wide band keeps it open for an
+// operator.
 func (m *Market) extend(number uint16, r auction.Result) bool {
 	v := m.venue.of[number]
 	endsAt := m.counters.time + cmp.Or(v.ExtensionSeconds*second, v.callLength())
@@ -120,10 +136,12 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 		return true
 	case v.extended&forPrice == 0 && r.Price != 0 && !m.venue.corridor(&m.ref, number).Has(r.Price):
 		v.extended |= forPrice
-	case v.extended&forMarketOrders == 0 && max(m.orders.marketQty(number, Buy), m.orders.marketQty(number, Sell)) > r.Volume:
+	case v.extended&forMarketOrders == 0 &&
+		max(m.orders.marketQty(number, Buy), m.orders.marketQty(number, Sell)) > r.Volume:
 		v.extended |= forMarketOrders
 	case m.venue.needsOperator(&m.ref, number, r):
-		v.extended, endsAt = v.extended|forOperator, 0
+		v.extended |= forOperator
+		endsAt = 0
 	default:
 		return false
 	}
@@ -132,16 +150,18 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 	return true
 }
 
-// needsOperator reports whether an auction's price is outside the wide corridor.
+// needsOperator reports whether an auction's price is outside the wide price band.
 func (ve *venue) needsOperator(ref *catalog, number uint16, r auction.Result) bool {
 	return r.Price != 0 && !risk.Around(ref.referencePrice(number), ve.of[number].WideCorridor, 0).Has(r.Price)
 }
 
-// showCorridor publishes the corridor that has begun a volatility call, or that of an extension.
+// showCorridor publishes the price band and the end time of a call phase. It is called when a
+// volatility call phase begins, and when any call phase is extended.
 func (m *Market) showCorridor(number uint16, reference int64, band risk.Band) {
 	v, e := m.venue.of[number], m.event(CallTimed)
 	e.Instrument, e.Code = number, v.cross()
-	e.setCallTiming(CallTiming{Reference: reference, Low: band.Low, High: min(band.High, m.ref.Instruments[number].MaxPrice),
+	e.setCallTiming(CallTiming{Reference: reference, Low: band.Low,
+		High:       min(band.High, m.ref.Instruments[number].MaxPrice),
 		Extensions: int64(v.extended.count()), EndsAt: v.endsAt})
 	m.onFeed(e, feedAuctionCollar)
 }

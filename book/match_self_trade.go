@@ -1,33 +1,37 @@
 package book
 
-// own reports whether two orders belong to one group and the incoming one asks that they do not
-// trade.
+// own reports whether self-trade prevention applies: the incoming order has a prevention mode, and
+// the owners of both orders are in the same group.
 func (m *Market) own(in *order, resting uint32) bool {
 	return in.Marks >= 1<<selfTradeShift && m.sameGroup(in.Session, m.order(resting).Session)
 }
 
 func (m *Market) sameGroup(session, other uint16) bool {
-	a, b := &m.ref.Participants[m.sessions.All[session].Participant], &m.ref.Participants[m.sessions.All[other].Participant]
+	a := &m.ref.Participants[m.sessions.All[session].Participant]
+	b := &m.ref.Participants[m.sessions.All[other].Participant]
 	return a.Group == b.Group || a.Label != "" && a.Label == b.Label
 }
 
-// prevented is a trade that decrement had in its hands last: what its events, of which the incoming
-// order's may come later, have to say.
+// prevented is the quantity and price of the last trade that the mode DecrementAndCancel prevented.
+// The market keeps them because the incoming order's Cancelled event is made later, and may report
+// them.
 type prevented struct {
 	qty   uint32
-	price int64 // 0: it was prevented in another way
+	price int64 // 0 if another mode prevented the last self-trade
 }
 
-// tellPrevented adds to an event, already sent, what would have traded, at which price, and whether
-// its order rested.
+// tellPrevented adds the quantity and price of the prevented trade to a report, if the session's
+// protocol reports them. resting says whether the report is about the resting order. send must
+// already have set the event's Session.
 func (m *Market) tellPrevented(e *Event, resting bool) {
 	if m.has(e.Session, reportsDecrement) {
 		e.LastQty, e.LastPrice, e.Resting = int64(m.kept.qty), m.kept.price, resting
 	}
 }
 
-// prevent does what the incoming order asks for in place of a trade. It returns the reason if the
-// incoming order ends.
+// prevent applies the incoming order's self-trade prevention mode instead of a trade. It returns
+// SelfTradePrevented if the incoming order must be cancelled, and NoReason if it continues to
+// match.
 func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 	in := m.order(incoming)
 	m.kept = prevented{}
@@ -44,7 +48,8 @@ func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 	return m.decrement(incoming, resting, price)
 }
 
-// cancelOldest ends the resting order. The report may say what would have traded.
+// cancelOldest cancels the resting order. If the owner's protocol needs it, the report includes the
+// quantity and price of the prevented trade.
 func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 	rest := m.order(resting)
 	qty, told := min(m.order(incoming).Open, rest.Open), m.has(rest.Session, reportsCancelOldest)
@@ -55,7 +60,9 @@ func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 	}
 }
 
-// decrement takes the smaller open quantity off both orders; what has nothing left is cancelled.
+// decrement reduces both orders by the smaller of their open quantities. If that leaves nothing of
+// the resting order, decrement cancels it. If it leaves nothing of the incoming order, decrement
+// returns SelfTradePrevented, and the caller cancels that order.
 func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	in, rest := m.order(incoming), m.order(resting)
 	off := min(in.Open, rest.Open)

@@ -9,58 +9,67 @@ import (
 	"exchange/internal/planted"
 )
 
-// From TurnsBehaviour on, what one firm has stored up puts only so much work in front of the
-// requests that wait in an instrument:
+// From TurnsBehaviour on, three rules limit how much work one firm's orders can put before the
+// requests that wait in a busy instrument:
 //
-//   - Stops. A participant has a share of them in each instrument, and more are rejected.
-//   - Work that concerns nobody else: a firm's trades with itself, its orders' looks at its own
-//     all-or-none orders, and the dry runs of its orders that then do not trade. It is charged to
-//     the firm while requests or triggered stops wait. Past its share the firm's orders give way:
-//     they go behind those. Only the firm's own orders cause a charge, so no firm can make another
-//     give way.
-//   - Icebergs that another firm's order meets. After many parts they trade several parts at a
-//     time. Every order gets the quantity that it would get part by part, in fewer fills.
+//   - Each participant may have only a limited number of stop orders in an instrument. Further
+//     stops are rejected.
+//   - Work that concerns no other firm is charged to the firm, while requests or triggered stops
+//     wait. This covers the firm's trades with itself, examining its own all-or-none orders, and
+//     dry runs that lead to no trade. When the firm has used up its share, its orders give way:
+//     they move after the waiting requests and stops. Only a firm's own orders cause a charge, so
+//     no firm can force another firm to give way.
+//   - After an order has traded with many parts of other firms' icebergs, each iceberg trades
+//     several parts in one fill. Every order gets the same quantity as it would part by part.
 
 const (
 	// stopsPerFirm is how many stop orders a participant may have open in an instrument.
 	stopsPerFirm = 1 << 14
-	// chargedSteps is a participant's share of the work in front of a line: 16 pieces.
+	// chargedSteps is how much work may be charged to a participant before its orders give way to
+	// waiting requests. It equals the budget of 16 Ticks.
 	chargedSteps = 16 * savedSteps
-	// singleParts is how many parts of other firms' icebergs an order meets one by one.
+	// singleParts is how many parts of other firms' icebergs an order trades one by one, before
+	// several parts are merged into one fill.
 	singleParts = 1024
 )
 
-// shareSizes are the constants of the shares. Tests make them smaller.
+// shareSizes holds the limits for one firm in a busy instrument. They are variables so that tests
+// can make them smaller.
 type shareSizes struct{ stops, charged, parts, waiting, waitingPerFirm int }
 
 var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaiting, waitingPerFirm}
 
-// stopsUsed reports whether the participant of a session has its share of an instrument's stops.
+// stopsUsed reports whether a session's participant already has the maximum number of stop orders
+// in an instrument.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
 	return m.rules.sharesStops() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
 }
 
-// charge is the work of one participant since the line was last served.
+// charge is the work, in budget steps, that has been charged to one participant while others
+// waited. nextRequest resets the charges.
 type charge struct {
 	participant uint16
 	steps       int64
 }
 
-// findCharge returns where a participant's charge is, or would be.
+// findCharge returns the position of a participant's charge in b.charges, or the position at which
+// to insert it.
 func (b *backlog) findCharge(participant uint16) (at int, found bool) {
 	return slices.BinarySearchFunc(b.charges, participant, func(c charge, p uint16) int {
 		return cmp.Compare(c.participant, p)
 	})
 }
 
-// isAwaited reports whether requests or triggered stops wait in an instrument.
+// isAwaited reports whether requests or triggered stops are waiting in a busy instrument. It is
+// always false before TurnsBehaviour.
 func (m *Market) isAwaited(instrument uint16) bool {
 	b := &m.venue.of[instrument].backlog
 	return b.busy && m.rules.sharesWork() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
 }
 
-// charge counts steps against the owner of an order, if others wait in the order's instrument.
+// charge charges steps to an order's participant, if requests or triggered stops are waiting in the
+// order's instrument.
 func (m *Market) charge(o *order, steps int) {
 	if steps == 0 || !m.isAwaited(o.Instrument) {
 		return
@@ -73,28 +82,31 @@ func (m *Market) charge(o *order, steps int) {
 	b.charges[at].steps += int64(steps)
 }
 
-// chargeOwnFill charges a firm's trade with itself. At a new price that may move all trailing
-// stops.
+// chargeOwnFill charges a firm for a trade with itself. If the trade's price may move trailing
+// stops, the charge includes the cost of checking all of them.
 func (m *Market) chargeOwnFill(o *order, price int64) {
 	steps, t := m.work.fill, &m.trails[o.Instrument]
-	if price != m.ref.Instruments[o.Instrument].Day.Last && (t.mayMove(uint8(Buy), price) || t.mayMove(uint8(Sell), price)) {
+	if price != m.ref.Instruments[o.Instrument].Day.Last &&
+		(t.mayMove(uint8(Buy), price) || t.mayMove(uint8(Sell), price)) {
 		steps += t.all * moveSteps * m.work.look
 	}
 	m.charge(o, steps)
 }
 
-// chargeRetry charges the looks at a firm's own all-or-none orders, if its order has come to rest
-// and they are tried again for that.
+// chargeRetry is called when the order o has come to rest, so that the all-or-none orders are tried
+// again. It charges o's participant one step for each of its own all-or-none orders.
 func (m *Market) chargeRetry(o *order) {
 	if v := m.venue.of[o.Instrument]; v.backlog.retry[1-o.Side] {
 		m.charge(o, int(v.positions.Get(m.sessions.All[o.Session].Participant).AllOrNone)*m.work.look)
 	}
 }
 
-// isCharged is false for most orders, and then mustGiveWay is false too.
+// isCharged reports whether any participant has a charge in the order's instrument. It is a cheap
+// test that saves the call of mustGiveWay for most orders.
 func (m *Market) isCharged(o *order) bool { return len(m.venue.of[o.Instrument].backlog.charges) != 0 }
 
-// mustGiveWay reports whether others wait, and the owner of an order has used up its share.
+// mustGiveWay reports whether an order must let the waiting requests and triggered stops go first,
+// because its participant has used up its share of the work.
 func (m *Market) mustGiveWay(o *order) bool {
 	b := &m.venue.of[o.Instrument].backlog
 	at, found := b.findCharge(m.sessions.All[o.Session].Participant)
@@ -102,8 +114,9 @@ func (m *Market) mustGiveWay(o *order) bool {
 		!planted.Bug("no firm gives way")
 }
 
-// giveWay puts an incoming order behind the requests that wait now, and returns paused. The rest of
-// the order then comes in like a new order.
+// giveWay queues an incoming order after the requests that are waiting now, and returns paused. The
+// order's remainder is later matched like a new order. giveWay returns BookFull if no more orders
+// may be open.
 func (m *Market) giveWay(slot, minimum uint32) Reason {
 	if m.Resting() >= m.most {
 		return BookFull
@@ -114,8 +127,9 @@ func (m *Market) giveWay(slot, minimum uint32) Reason {
 	return paused
 }
 
-// nextRequest returns the waiting request that comes before the queue Arrived; nil: none does. When
-// all have passed to whom orders gave way, the participants have their whole shares again.
+// nextRequest returns the first waiting request. It returns nil if no request waits, or if an order
+// in the queue Arrived must go first. Once all the requests to which orders gave way have been
+// executed, nextRequest resets the participants' charges.
 func (m *Market) nextRequest(number uint16) *waitingRequest {
 	b := &m.venue.of[number].backlog
 	r := b.line.first
@@ -129,21 +143,24 @@ func (m *Market) nextRequest(number uint16) *waitingRequest {
 	return r
 }
 
-// rounds follows an incoming order through the icebergs at a price. In a round each of them trades
-// one part, and then goes to the back with a new reference. Snapshots have it as it lies in memory.
+// rounds tracks an incoming order's progress through the icebergs at one price. In one round, each
+// iceberg trades one part, and then moves to the back of the queue with a new order reference.
+// Snapshots store this struct in its memory layout.
 type rounds struct {
-	// of is the incoming order's reference, and met counts its parts at all prices.
+	// of is the order reference of the incoming order. met counts the iceberg parts that the order
+	// has traded with, at all prices.
 	of  uint64
 	met int64
-	// The orders at price with references up to lastRef are in the present round, which stands for
-	// so many rounds.
+	// The current round consists of the orders at price whose references are at most lastRef.
+	// standsFor is the number of rounds that are merged into the current round.
 	price, standsFor int64
 	lastRef          uint64
 }
 
-// furtherLots counts the part of an iceberg that an incoming order takes. It returns how many lots
-// of the iceberg's reserve trade together with that part. A round stands only for rounds that the
-// order would complete, and never the first one at a price: so nobody loses its place.
+// furtherLots is called when an incoming order takes the displayed part of an iceberg. It counts
+// that part, and returns how many lots of the iceberg's reserve trade together with it. It merges
+// only rounds that the order is certain to complete, and never the first round at a price. So no
+// resting order loses its time priority.
 func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	resting := m.order(iceberg)
 	if !m.rules.mergesIcebergParts() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
@@ -171,12 +188,13 @@ func (m *Market) sameFirm(a, b *order) bool {
 	return m.sessions.All[a.Session].Participant == m.sessions.All[b.Session].Participant
 }
 
-// sharesSection has what the busy instruments and the sessions have used of their shares.
+// sharesSection returns the snapshot section for the used shares: the iceberg rounds and charges of
+// each busy instrument, and each session's count of former UserRefNums.
 func (m *Market) sharesSection() state.Section {
 	return state.Section{Name: "shares", Empty: !m.rules.sharesWork(), Code: func(c *state.Codec) {
 		for _, number := range m.matching.busy {
 			if !m.ref.Has(number) {
-				return // codeMatching has failed
+				return // codeMatching has already reported the error
 			}
 			b := &m.venue.of[number].backlog
 			c.Values(&b.rounds, &b.wayUntil)

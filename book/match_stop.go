@@ -2,19 +2,26 @@ package book
 
 import "exchange/book/internal/levels"
 
-// Stops. A stop waits in a ladder of its own, by stop price, until a trade is at that price or
-// beyond; where there was no trade yet, it waits for one. Every trade counts, also one in the
-// middle of an order's way through the book. What was reached comes in one after the other when the
-// order that caused it is done: the buys before the sells, of each the price reached first before
-// the others, of one price the longest waiting; and what their trades reach comes in behind them. A
-// stop whose price was reached before it was entered comes in at once.
+// A stop order waits outside the book, in a ladder that is sorted by stop price:
+//
+//  1. A trade at or beyond the stop price triggers the stop. Every trade counts, also a trade in
+//     the middle of an order's matching. If the instrument has no last price, the stop waits for a
+//     trade.
+//  2. The triggered stops enter the book one by one, after the order that triggered them has
+//     finished matching. Buy stops enter before sell stops. On each side, the stop price that was
+//     reached first goes first, and at equal prices the oldest order.
+//  3. The trades of those stops may trigger further stops, which enter after them.
+//
+// A new stop order triggers at once if the last price has already reached its stop price.
 
-// untriggered reports whether an order that lies in a ladder is a stop that has had no Triggered.
+// untriggered reports whether a waiting or queued order is a stop that has not had its Triggered
+// event yet.
 func (t *matching) untriggered(orders *openOrders, slot uint32) bool {
 	return orders.waiting(slot) || t.arrivalOf(orders.order(slot)).untriggered
 }
 
-// reached reports whether the last trade was at the order's stop price or beyond.
+// reached reports whether the last price is at or beyond the order's stop price. It is always false
+// outside continuous trading.
 func (ve *venue) reached(ref *catalog, orders *openOrders, slot uint32) bool {
 	o := orders.order(slot)
 	last, stop := ref.LastPrice(o.Instrument), orders.Terms(slot).Stop*ref.Instruments[o.Instrument].Tick
@@ -27,7 +34,7 @@ func (ve *venue) reached(ref *catalog, orders *openOrders, slot uint32) bool {
 	return last <= stop
 }
 
-// wait puts a stop among those that wait.
+// wait puts a stop order into the ladder of untriggered stops, at its stop price.
 func (m *Market) wait(slot uint32) {
 	o := m.order(slot)
 	t := m.orders.Terms(slot)
@@ -38,7 +45,8 @@ func (m *Market) wait(slot uint32) {
 	}
 }
 
-// waitAnew is wait for a stop that has had no place at its stop price for a while.
+// waitAnew makes a stop order wait after it was queued or being matched. The room for its price
+// level may have been used up meanwhile, and the order is then cancelled.
 func (m *Market) waitAnew(slot uint32) {
 	switch {
 	case !m.orders.LastRoom():
@@ -50,7 +58,8 @@ func (m *Market) waitAnew(slot uint32) {
 	}
 }
 
-// traded notes a trade: statistics first, then what follows from its price.
+// traded adds a trade to the instrument's statistics, and then applies its price to the stops. From
+// IsolationBehaviour on, that second part goes into the backlog.
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
@@ -62,7 +71,8 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	}
 }
 
-// trigger lets a stop come in, under a reference that tells when it did.
+// trigger reports that a stop order has triggered, and gives it a new order reference. It checks
+// the collar, the buying power and the risk limits again, and then matches or cancels the order.
 func (m *Market) trigger(slot uint32) {
 	m.counters.ref++
 	m.order(slot).Ref = m.counters.ref
@@ -86,15 +96,17 @@ func (m *Market) trigger(slot uint32) {
 	m.arrive(slot, 0)
 }
 
-// takesStop reports whether an instrument is in a call in which a stop that was reached before the
-// call can take part. A buy with funds cannot without a limit: the auction's price has no bound.
+// takesStop reports whether a stop that was triggered just before a call phase can join that call
+// phase. A pre-funded buy without a limit price cannot join, because the auction price, and so its
+// cost, has no upper bound.
 func (m *Market) takesStop(o *order) bool {
 	return m.venue.of[o.Instrument].phase.IsCall() && m.live(o.Instrument) && livesOn(o.tif()) &&
 		o.conditions()&AllOrNone == 0 && !m.buysWithoutCover(o)
 }
 
-// joinCall keeps a triggered stop without a limit whose trading a call has interrupted. A buy with
-// funds waits for its stop price again, if it has the cover.
+// joinCall handles a triggered stop without a limit price whose matching a call phase has
+// interrupted. The order joins the call phase, unless it is a pre-funded buy. Such a buy waits for
+// its stop price again, or is cancelled if its owner lacks the buying power.
 func (m *Market) joinCall(slot uint32) {
 	switch o := m.order(slot); {
 	case !m.buysWithoutCover(o):

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// TestEventsAreWrittenWhole: an event may be put where another one was, and nothing of that one
-// may be left in it.
+// A new event may reuse the memory of an earlier event. No field of the earlier event may remain in
+// it.
 func TestEventsAreWrittenWhole(t *testing.T) {
 	for seed := range testnet.Share(uint64(8)) {
 		clean, commands := recorded(t, seed, 3000, 60)
@@ -27,7 +27,8 @@ func TestEventsAreWrittenWhole(t *testing.T) {
 	}
 }
 
-// soil gives events in which something is left, in all that there is room for.
+// soil fills the whole capacity of an event slice with garbage, and returns the slice with length
+// 0.
 func soil(events []Event) []Event {
 	whole := events[:cap(events)]
 	bytes := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(whole))), len(whole)*int(unsafe.Sizeof(Event{})))
@@ -35,13 +36,13 @@ func soil(events []Event) []Event {
 		bytes[k] = 0xa5
 	}
 	for k := range whole {
-		whole[k].Resting = false // only 0 and 1 are values of it
+		whole[k].Resting = false // 0xa5 is not a valid value of a bool
 	}
 	return events[:0]
 }
 
-// TestTrailingStopsTakeTheRoom: what is left of an order finds no room for its price, since its own
-// trade made a stop trail to a price of its own.
+// An order's trade moves a trailing stop to a new price, which takes the last free price nodes. The
+// order's remainder then has no room to rest, and is cancelled.
 func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 3, 4)
 	seq := uint64(1)
@@ -53,11 +54,11 @@ func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	play(Command{Side: Sell, Price: 1000, Qty: 10})
 	play(Command{Side: Buy, Price: 1000, Qty: 10})
 	play(Command{Side: Sell, Price: 100_000, Qty: 5})
-	// so that nothing becomes free where the one before lay
+	// This order keeps the price nodes in use after the previous order is filled.
 	play(Command{Side: Sell, Price: 100_001, Qty: 5})
 	play(Command{Side: Sell, Type: Stop, StopPrice: 990, Qty: 5})
 	play(Command{Side: Sell, Type: TrailingStop, Trail: 10, Qty: 5})
-	for kept := oracleLimits.PriceNodes; ; kept-- { // down to the last nodes for which there is room
+	for kept := oracleLimits.PriceNodes; ; kept-- { // leave just enough nodes for one more level
 		m.orders.KeepNodes(kept)
 		if m.orders.HasRoom() {
 			break

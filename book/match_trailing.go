@@ -7,22 +7,25 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// Trailing stops. Each trade that is further away from them than any before moves all those of its
-// side, so there are only so many in an instrument: more would have everybody wait for whoever
-// entered them. Of these places a participant has a share, as of those for open orders
-// (order_quota.go).
+// A trailing stop keeps its stop price at a fixed distance from the best trade price since its
+// entry: the highest price for a sell, and the lowest for a buy. One trade may move all trailing
+// stops of a side, and other orders wait meanwhile. So an instrument may have only mostTrailing of
+// them. Each participant has a share of that limit, as it has of the open orders (order_quota.go).
 
 // mostTrailing is how many trailing stops may wait in an instrument, from answersBehaviour on.
 const mostTrailing = 4096
 
-// trails lists an instrument's trailing stops, and counts them: all, and by participant.
+// trails lists an instrument's untriggered trailing stops. It counts them in total and by
+// participant.
 type trails struct {
-	// oldest and newest are the ends of the list of each side (slots, 0: none).
+	// oldest and newest are the slots at the ends of each side's list, or 0 if the list is empty.
 	oldest, newest [2]uint32
 	all            int
-	of             []uint32 // empty before the first
-	// still is, as away gives it, a price up to which no stop of a side moves. It stays when stops
-	// leave, and decides what a trade costs. So from IsolationBehaviour on it is part of the state.
+	of             []uint32 // the counts, indexed by participant; grown on demand
+	// still is a threshold for each side, on the scale of the function away. A trade price up to
+	// the threshold moves no stop. The threshold is not raised when a stop leaves, and it decides
+	// how much of the work budget a trade uses. So it is part of the replicated state from
+	// IsolationBehaviour on.
 	still [2]int64
 }
 
@@ -34,8 +37,9 @@ func (t *trails) count(participant uint16, more int) {
 	t.all += more
 }
 
-// trailingUsed reports whether the participant of a session has its share of an instrument's
-// trailing stops: as many as there are places left.
+// trailingUsed reports whether a session's participant has used up its share of an instrument's
+// trailing stops. The share is used up when the participant has as many trailing stops as there are
+// free places.
 func (m *Market) trailingUsed(instrument, session uint16) bool {
 	b, own, participant := &m.trails[instrument], 0, int(m.sessions.All[session].Participant)
 	if participant < len(b.of) {
@@ -44,7 +48,8 @@ func (m *Market) trailingUsed(instrument, session uint16) bool {
 	return m.rules.sharesTrailingStops() && own >= mostTrailing-b.all
 }
 
-// trailFrom returns the stop price at a distance from a trade.
+// trailFrom returns the stop price at the given distance from the last price: above it for a buy,
+// and below it for a sell.
 func trailFrom(side Side, last, distance int64) int64 {
 	if side == Buy {
 		return last + distance
@@ -52,7 +57,7 @@ func trailFrom(side Side, last, distance int64) int64 {
 	return last - distance
 }
 
-// startTrailing adds a stop to its instrument's trailing ones.
+// startTrailing adds an order to its instrument's list of trailing stops.
 func (m *Market) startTrailing(slot uint32) {
 	o := m.order(slot)
 	b := &m.trails[o.Instrument]
@@ -62,12 +67,14 @@ func (m *Market) startTrailing(slot uint32) {
 	b.link(&m.orders, o.Side, slot, 0)
 }
 
-// noteStill lowers still to the furthest price that leaves a stop where it is.
+// noteStill lowers a side's threshold if necessary, so that any trade price that would move this
+// stop is beyond the threshold.
 func (t *trails) noteStill(side uint8, stop *levels.Terms) {
 	t.still[side] = min(t.still[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
 }
 
-// away rises as a price gets further away from the stops of a side.
+// away maps a price to a value that rises as the price moves away from a side's stops. It negates
+// the price for buy stops, so that both sides can use the same comparisons.
 func away(side uint8, price int64) int64 {
 	if Side(side) == Buy {
 		return -price
@@ -75,19 +82,20 @@ func away(side uint8, price int64) int64 {
 	return price
 }
 
-// mayMove reports whether a price may move trailing stops of a side.
+// mayMove reports whether a trade at this price may move any trailing stop of a side.
 func (t *trails) mayMove(side uint8, price int64) bool {
 	return t.oldest[side] != 0 && away(side, price) > t.still[side]
 }
 
-// stopTrailing takes a stop out of its instrument's trailing ones.
+// stopTrailing removes an order from its instrument's list of trailing stops.
 func (m *Market) stopTrailing(slot uint32) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	m.trails[o.Instrument].count(m.sessions.All[o.Session].Participant, -1)
 	m.trails[o.Instrument].link(&m.orders, o.Side, t.Older, t.Newer)
 }
 
-// link makes two stops neighbours in the list of a side; 0 is the list's end.
+// link makes two trailing stops neighbours in a side's list. The slot 0 stands for either end of
+// the list.
 func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
 	orders.Terms(older).Newer = newer
 	if older == 0 {
@@ -99,9 +107,10 @@ func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
 	}
 }
 
-// trail moves the trailing stops that a trade's price has got further away from, in the order of
-// their ids. It takes time in proportion to their number, unless none can move. One for which there
-// is no room at its new price is cancelled.
+// trail moves each trailing stop that is further from the trade price than its trailing distance.
+// It moves the stops of each side in the order of their order ids, and cancels a stop if there is
+// no room at its new price. It examines every trailing stop of a side, unless mayMove shows that
+// none can move.
 func (m *Market) trail(instrument uint16, price int64) {
 	b := &m.trails[instrument]
 	for side := range uint8(2) {
@@ -127,7 +136,8 @@ func (m *Market) trail(instrument uint16, price int64) {
 	}
 }
 
-// moveStop puts a trailing stop at its distance from a price.
+// moveStop moves a trailing stop to its trailing distance from the given price. It cancels the
+// order if there is no room for the new price level.
 func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)
@@ -148,8 +158,8 @@ func (m *Market) moveStop(slot uint32, price int64) {
 	}
 }
 
-// trailedLimit returns the limit of a trailing stop-limit order whose stop price moves by so many
-// ticks.
+// trailedLimit returns the new limit price of a trailing stop-limit order whose stop price moves by
+// the given ticks.
 func trailedLimit(ref *catalog, o *order, ticks int64) int64 {
 	return min(max(o.Price+ticks, 1), ref.Instruments[o.Instrument].MaxPrice)
 }

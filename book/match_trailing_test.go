@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestShareOfTrailingStops: each trade may move all trailing stops of an instrument, so nobody has
-// more than his share of them. Those of another instrument do not count, a cancelled one gives its
-// place back, and a market that comes out of its snapshot knows the shares.
+// One trade may move all trailing stops of an instrument, so each participant may have only a share
+// of them. Stops in another instrument do not count, a cancelled stop frees its place, and a
+// restored market still knows the shares.
 func TestShareOfTrailingStops(t *testing.T) {
 	l := Limits{Orders: 2 * mostTrailing, ClientIDs: 8 * mostTrailing, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)
@@ -42,7 +42,8 @@ func TestShareOfTrailingStops(t *testing.T) {
 			t.Errorf("session %d in instrument %d: %q", other[0], other[1], e.Reason)
 		}
 	}
-	for _, cancelled := range []string{"id-1", "id-2"} { // the other's order has taken a place
+	// two cancels, because the other firm's order has taken a place
+	for _, cancelled := range []string{"id-1", "id-2"} {
 		ask(1, Command{Kind: Cancel, OrigID: name(cancelled), ClientID: name("c" + cancelled)})
 	}
 	if e := enter(1, 1); e.Kind != Accepted {

@@ -6,29 +6,35 @@ import (
 	"exchange/internal/planted"
 )
 
-// From TurnsBehaviour on, a request that meets a busy instrument waits for its turn:
+// An instrument is busy while a large order is matched over several commands (match_backlog.go).
+// From TurnsBehaviour on, a request for a busy instrument waits for its turn:
 //
-//  1. waitsForTurn consumes its sequence number, counts it against the rate, and keeps the command
-//     (match_waiting.go). Nothing else is checked, and nothing is answered.
-//  2. When the work in front of it is done, serve executes the command as if it had just come. So
-//     the request never sees a book that is half swept.
+//  1. waitsForTurn consumes the request's sequence number, counts the request against the order
+//     rate, and stores it in the instrument's line, a queue of waiting requests (match_waiting.go).
+//     The other checks and the answer come later.
+//  2. When the earlier work is done, serve executes the request as if it had just arrived. So the
+//     request never sees a book in which a large order is only partly matched.
 //
-// A request that withdraws or protects does not wait: a cancel, a mass cancel, a reduction. If it
-// means an order that waits itself, it keeps that order from trading:
+// Cancels, mass cancels and reductions of open orders do not wait. If they apply to an order that
+// is itself waiting, they take effect before that order can trade:
 //
-//   - A cancel or a sweep has the order accepted at once, but not matched, and then ends it.
-//   - A reduction waits behind the order, and is made between its acceptance and its matching.
+//   - A cancel or a sweep (such as a mass cancel) accepts the order at once without matching it,
+//     and then cancels it.
+//   - A reduction waits after the order. It is executed between the order's acceptance and its
+//     matching.
 
-// turn is the waiting request that is being executed.
+// turn describes the waiting request that the market is executing now.
 type turn struct {
-	// request is nil outside a turn.
+	// request is nil unless a waiting request is being executed.
 	request *waitingRequest
-	// unmatched: the order is accepted, and then stays in the queue Arrived. slot is that order.
+	// If unmatched is true, the request's order is accepted but not matched, and stays in the queue
+	// Arrived. slot is then set to that order's slot.
 	unmatched bool
 	slot      uint32
 }
 
-// queues reports whether the command's order goes into the queue Arrived, and is not matched now.
+// queues reports whether the command's order must go into the queue Arrived instead of being
+// matched now.
 func (m *Market) queues(instrument uint16) bool {
 	if m.turn.request != nil {
 		return m.turn.unmatched
@@ -48,8 +54,9 @@ func mayWaitInLine(kind CommandKind) bool {
 	return kind == Enter || kind == Replace || kind == Reduce || kind == Cancel || kind == Status
 }
 
-// waitsForTurn keeps the command if it has to wait, and reports whether nothing more is to be done
-// with it now. It may put a changed copy in the command's place.
+// waitsForTurn stores the command as a waiting request if it has to wait for a busy instrument. It
+// returns true if the command was stored or has been answered, and false if the caller must execute
+// it. It may replace m.cmd with a changed copy.
 func (m *Market) waitsForTurn() bool {
 	c := m.cmd
 	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted.Bug("a new order passes the backlog") {
@@ -75,14 +82,15 @@ func (m *Market) waitsForTurn() bool {
 		why, _ := m.accountOf(c.Session).countRate(m.counters.time)
 		r.overRate = why != NoReason
 	}
-	kept := r // only a request that waits is allocated
+	kept := r // this copy escapes to the heap, so r itself needs no allocation
 	m.addWaiting(&kept)
 	m.shortenLine(r.instrument)
 	return true
 }
 
-// freeNumber lets an OUCH request use the number of a waiting Replace whose order has ended. Such a
-// Replace does nothing, and the client may know that from the order's last report.
+// freeNumber lets an OUCH request reuse the UserRefNum of a waiting Replace whose order has ended.
+// It executes that Replace at once. Such a Replace has no effect and consumes no UserRefNum, and
+// the client may know that from the order's last report.
 func (m *Market) freeNumber() {
 	c := m.cmd
 	if c.Protocol != OUCH || c.InSeq == 0 || m.connection() == nil {
@@ -94,8 +102,9 @@ func (m *Market) freeNumber() {
 	}
 }
 
-// isNextRequest reports whether the command's session takes it: it comes from the present
-// connection under the right number, or has a valid key. It makes no event.
+// isNextRequest reports whether the session would accept the command. A FIX or OUCH command must
+// come from the current connection and have a valid sequence number or UserRefNum. A REST command
+// must have a valid API key. isNextRequest produces no event.
 func (m *Market) isNextRequest() bool {
 	c, s := m.cmd, m.sessionOf()
 	switch {
@@ -116,16 +125,18 @@ func (m *Market) isNextRequest() bool {
 		(channel == 0 || m.sessions.OpenChannels(s))
 }
 
-// consumeNumber uses up the sequence number of a command that isNextRequest.
+// consumeNumber consumes the command's sequence number or UserRefNum. isNextRequest must have
+// returned true for the command.
 func (m *Market) consumeNumber() {
 	if c := m.cmd; c.InSeq != 0 && c.Protocol != Web {
 		*c.nextNumber(m.sessionOf()) = c.InSeq + 1
 	}
 }
 
-// findPlace reports whether the command has to wait, and gives it its line and its chain if so.
-// Whatever names the id of a waiting request waits behind it, even if its answer is certain to be a
-// reject: the book does not know that id yet, so an answer now would deny the order.
+// findPlace reports whether the command has to wait, and if so sets r's instrument and chain. A
+// request that refers to the client order id of a waiting request always waits after that request,
+// even if it is certain to be rejected. The book does not know that id yet, so an immediate answer
+// would wrongly say that the order is unknown.
 func (m *Market) findPlace(r *waitingRequest) bool {
 	c := m.cmd
 	before := m.requestBefore()
@@ -141,8 +152,8 @@ func (m *Market) findPlace(r *waitingRequest) bool {
 	return true
 }
 
-// requestBefore returns the waiting request whose id the command names, or uses again; nil: there
-// is none.
+// requestBefore returns the waiting request whose client order id the command refers to or reuses.
+// It returns nil if there is none.
 func (m *Market) requestBefore() *waitingRequest {
 	c := m.cmd
 	if c.Kind != Enter && (c.Kind != Status || c.Code != StatusOfAll) {
@@ -156,8 +167,9 @@ func (m *Market) requestBefore() *waitingRequest {
 	return m.waiting.named(c.Session, &c.ClientID)
 }
 
-// orderWaits is findPlace for an Enter. An order does not wait if its answer is certain, or depends
-// on ids that were recalled for this command alone.
+// orderWaits does the work of findPlace for an Enter. The order does not wait if its answer is
+// already certain, as for a duplicate id. The answer may also depend on an id that was recalled
+// from disk, and such an id is known only during this command.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
@@ -167,21 +179,23 @@ func (m *Market) orderWaits(r *waitingRequest) bool {
 	return m.hasNewID() && !m.repeatsEarlierDay()
 }
 
-// hasLine reports whether new requests wait in an instrument. Those that come after the end of a
-// call was due are refused, or the auction would never begin.
+// hasLine reports whether new requests for an instrument have to wait. Once the end of a call phase
+// is due, new requests are rejected instead. Otherwise they could delay the auction for ever.
 func (m *Market) hasLine(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.busy(instrument) && !v.frozen() && !v.deferred.due
 }
 
-// hasNewID reports whether neither the book nor a waiting request has the command's own id.
+// hasNewID reports whether the command's client order id is unused, both in the book and among the
+// waiting requests.
 func (m *Market) hasNewID() bool {
 	c := m.cmd
 	return m.ids.Look(c.Session, c.ClientID.raw()).State == clientid.NeverSeen &&
 		(c.ClientID[0] == NumberedID || m.waiting.named(c.Session, &c.ClientID) == nil)
 }
 
-// repeatsEarlierDay reports whether an Enter is sent again, and was accepted on an earlier day.
+// repeatsEarlierDay reports whether an Enter is a resend of an order that was accepted on an
+// earlier day.
 func (m *Market) repeatsEarlierDay() bool {
 	if m.cmd.Protocol == Web {
 		return m.pastOutcome(&m.cmd.ClientID) != nil
@@ -189,8 +203,8 @@ func (m *Market) repeatsEarlierDay() bool {
 	return m.cmd.Flags&PossResend != 0 && m.repeatsPastOrder()
 }
 
-// requestWaits is findPlace for a request about an open order. The requests about one order keep
-// their order, except for a cancel.
+// requestWaits does the work of findPlace for a request about an open order. The requests about one
+// order are executed in the sequence of their arrival, except that a cancel never waits.
 func (m *Market) requestWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.cancelsWhole() || c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
@@ -209,17 +223,19 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 	}
 	r.chain = o.ID
 	if c.Kind == Replace && len(m.Forgotten()) != 0 {
-		r.OrigID = o.Name // an older id may have been recalled for this command alone
+		r.OrigID = o.Name // use the current id, since an older id from disk is known only during this command
 	}
 	return follows || m.hasLine(o.Instrument) && !m.reduces(c, slot)
 }
 
-// cancelsWhole reports whether a request is a Cancel that leaves nothing of its order.
+// cancelsWhole reports whether the command cancels its whole order. An OUCH Cancel with a quantity
+// only reduces the order.
 func (c *Command) cancelsWhole() bool {
 	return c.Kind == Cancel && (c.Protocol != OUCH || c.Qty == 0)
 }
 
-// reduces reports whether a request about an open order can only lower its quantity.
+// reduces reports whether the request c cannot add risk to an open order: it is no Replace, or it
+// is a Replace that only lowers the quantity. An OUCH Replace never counts as a reduction.
 func (m *Market) reduces(c *Command, slot uint32) bool {
 	if c.Kind != Replace || c.Protocol == OUCH {
 		return c.Kind != Replace
@@ -236,8 +252,9 @@ func (m *Market) reduces(c *Command, slot uint32) bool {
 	return total >= 1 && (total <= int64(o.cum()) || total < int64(o.Qty) && keepsPlace)
 }
 
-// mayCancel reports whether the command is a Cancel that is sure to end the order of a waiting
-// request. A Cancel that would be refused has to wait, or it would take the order out of its line.
+// mayCancel reports whether the command is a Cancel that is certain to cancel the order of a
+// waiting request. A Cancel that would be rejected has to wait. Executing it now would accept the
+// order before its turn.
 func (m *Market) mayCancel(named *waitingRequest) bool {
 	c, first := m.cmd, firstOf(m.waiting.byChain[named.chain])
 	if !c.cancelsWhole() || c.Reason != NoReason || !m.hasNewID() || c.ClientID[0] == NumberedID && !m.numbers() {
@@ -245,13 +262,14 @@ func (m *Market) mayCancel(named *waitingRequest) bool {
 	}
 	kind := first.kind()
 	if c.Protocol == Web {
-		kind.Side = uint8(c.Side) // a cancel over REST names no side
+		kind.Side = uint8(c.Side) // a cancel over REST has no side
 	}
 	return first.Kind != Enter || !c.differs(&m.ref, kind, 0)
 }
 
-// cancelAtOnce executes such a Cancel. The oldest waiting request about the order has an id that
-// leads to it.
+// cancelAtOnce executes a Cancel for which mayCancel returned true. If the order itself is still
+// waiting, cancelAtOnce first accepts it without matching it. The Cancel then identifies the order
+// in the same way as the oldest waiting request about that order.
 func (m *Market) cancelAtOnce(named *waitingRequest) {
 	first := firstOf(m.waiting.byChain[named.chain])
 	if first.Kind == Enter {
@@ -270,8 +288,9 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	m.dispatch()
 }
 
-// shortenLine spends the steps that the command has earned on the line, if only that is left of a
-// backlog. So a line shrinks however fast requests come.
+// shortenLine executes waiting requests with the budget steps that the current command has added,
+// if the instrument has no other work left. So the number of waiting requests falls, however fast
+// new requests arrive.
 func (m *Market) shortenLine(number uint16) {
 	b := &m.venue.of[number].backlog
 	if b.prices > 0 || b.retry != [2]bool{} || m.orders.firstQueued(number) != 0 {
@@ -286,13 +305,14 @@ func (m *Market) shortenLine(number uint16) {
 	}
 }
 
-// serve gives the first request of a line its turn, and reports whether the backlog can go on.
+// serve executes an instrument's first waiting request. It returns false if the budget does not
+// cover the request, or if the matching of its order was paused.
 func (m *Market) serve(number uint16, r *waitingRequest) bool {
 	if !m.work.affords(m.work.fill) {
 		return false
 	}
 	m.work.looked++
-	if m.reference.sessions[r.Session].closed { // it was removed, and can get no answer
+	if m.reference.sessions[r.Session].closed { // the session was removed, so it can get no answer
 		m.removeWaiting(r)
 		return true
 	}
@@ -305,8 +325,8 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 	return m.orders.Of(number)[levels.Paused].Best == 0
 }
 
-// reduceAndMatch makes the reductions that wait behind an order which was accepted and is not
-// matched yet. Then it lets the order come in.
+// reduceAndMatch executes the waiting reductions of an order that was just accepted and has not
+// been matched. If the order is still open and unmatched after them, reduceAndMatch matches it.
 func (m *Market) reduceAndMatch(slot uint32) {
 	o := m.order(slot)
 	id, session := o.ID, o.Session
@@ -327,15 +347,18 @@ func (m *Market) reduceAndMatch(slot uint32) {
 	m.comeIn(slot, a.minimum, a.untriggered)
 }
 
-// execute takes a request out of its line, and executes it in the place of the command. If the
-// request's order is to stay unmatched and was accepted, execute returns its slot.
+// execute removes a request from the waiting requests and executes it. The request replaces the
+// current command during that time. If unmatched is true, the request's order is queued instead of
+// matched, and execute returns its slot. Otherwise, or if no order was queued, execute returns 0.
 func (m *Market) execute(r *waitingRequest, unmatched bool) (slot uint32) {
 	m.removeWaiting(r)
 	m.endRequest()
 	command, copied, revised, sizing, outer := m.cmd, m.request, m.revised, m.sizing, m.turn
 	s := &m.sessions.All[r.Session]
 	details, orders := s.Details, m.counters.order
-	m.cmd, m.turn, s.Details = &r.Command, turn{request: r, unmatched: unmatched}, r.details
+	m.cmd = &r.Command
+	m.turn = turn{request: r, unmatched: unmatched}
+	s.Details = r.details
 	if m.ref.Revised {
 		m.followRevision()
 	}
@@ -349,18 +372,21 @@ func (m *Market) execute(r *waitingRequest, unmatched bool) (slot uint32) {
 		m.waiting.rechain(r.chain, m.counters.order)
 	}
 	slot = m.turn.slot
-	m.cmd, m.request, m.revised, m.sizing, m.turn, s.Details = command, copied, revised, sizing, outer, details
+	m.cmd, m.request, m.revised, m.sizing, m.turn = command, copied, revised, sizing, outer
+	s.Details = details
 	return slot
 }
 
-// endRequest finishes what belongs to the command, before another one takes its place.
+// endRequest stores the reports and charges the order details of the current command. It must run
+// before another command replaces m.cmd.
 func (m *Market) endRequest() {
 	m.keepReports()
 	m.chargeDetails()
 }
 
-// executeNumbered executes an OUCH request that has a UserRefNum. A Replace that fails may leave
-// its number free, as long as the client has used no higher one.
+// executeNumbered executes a waiting OUCH request that has a UserRefNum. The number was consumed on
+// arrival, so executeNumbered sets the expected number back during the call. A Replace that fails
+// may leave its UserRefNum unused, unless the client has used a higher one since.
 func (m *Market) executeNumbered(r *waitingRequest) {
 	next := r.nextNumber(&m.sessions.All[r.Session])
 	reached := *next
@@ -371,7 +397,7 @@ func (m *Market) executeNumbered(r *waitingRequest) {
 	}
 }
 
-// waitsForClose reports whether an on-close order waits in an instrument's line.
+// waitsForClose reports whether an on-close order is among an instrument's waiting requests.
 func (m *Market) waitsForClose(number uint16) bool {
 	for r := m.venue.of[number].backlog.line.first; r != nil; r = r.links[ofInstrument].behind {
 		if r.Kind == Enter && r.TIF == OnClose {

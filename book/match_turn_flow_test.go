@@ -12,7 +12,8 @@ import (
 	"exchange/testnet"
 )
 
-// checkWaiting says what is wrong with the lines and their indexes.
+// checkWaiting returns an error if the lists of waiting requests and their indexes are
+// inconsistent.
 func (m *Market) checkWaiting() error {
 	all, inLines, ofFirms, named, chained := &m.waiting, 0, 0, 0, 0
 	for _, b := range m.Backlogs(nil) {
@@ -40,17 +41,19 @@ func (m *Market) checkWaiting() error {
 	return nil
 }
 
-// The web sessions of a turnFlow.
+// These are the numbers of the web sessions in a turnFlow.
 const firmsWeb, othersWeb = 6, 7
 
-// turnFlow makes random requests of all types and protocols for a market with the smallest budget.
+// turnFlow generates random requests of all types and protocols, for a market with a very small
+// work budget.
 type turnFlow struct {
 	*story
 	r     *rand.Rand
 	step  int
-	ids   map[string][]string // by session, the newest last
+	ids   map[string][]string // each session's client order ids, newest last
 	fresh uint32              // the last UserRefNum
-	// symbols has one instrument if firms have limits or funds, which tie instruments together.
+	// symbols has only one instrument if the firms have limits or funds. These make the results in
+	// one instrument depend on the other instruments.
 	symbols  []string
 	hasFunds bool
 	hasRate  bool
@@ -96,7 +99,7 @@ func (f *turnFlow) line(line string) {
 	}
 }
 
-// newID gives a session its next id, and oldID returns one of its last.
+// newID returns a new client order id for a session, and remembers it for oldID.
 func (f *turnFlow) newID(session string) string {
 	id := fmt.Sprint("o", f.step)
 	if session == "O" {
@@ -115,12 +118,13 @@ func (f *turnFlow) oldID(session string) string {
 	return ids[len(ids)-1-f.r.IntN(min(len(ids), oneOf(f.r, 2, 12)))]
 }
 
-// request sends an order, a replacement that is no reduction, or a status request.
+// request sends a new order, a replacement that is not a reduction, or a status request.
 func (f *turnFlow) request() {
 	r, symbol := f.r, oneOf(f.r, f.symbols...)
 	session, larger := oneOf(r, "A", "B", "C"), 40+f.step
 	switch k := r.IntN(20); {
-	case k < 2 && !(f.hasRate && session == "C"): // a replacement counts against the rate even if it comes too late
+	// A replacement counts against the order rate even if its order has already ended.
+	case k < 2 && !(f.hasRate && session == "C"):
 		old := f.oldID(session)
 		f.line(fmt.Sprintf("%s replace %s %s %d@%d", session, f.newID(session), old, larger, oneOf(r, 0, 97, 100, 103)))
 	case k < 3:
@@ -163,7 +167,8 @@ func (f *turnFlow) webOrder(symbol string) Command {
 	return c
 }
 
-// withdrawal sends a request that acts at once in a busy instrument.
+// withdrawal sends a cancel, a reduction or a similar request that does not wait in a busy
+// instrument.
 func (f *turnFlow) withdrawal() {
 	r, session := f.r, oneOf(f.r, "A", "B", "C")
 	switch old := f.oldID(session); r.IntN(12) {
@@ -188,7 +193,7 @@ func (f *turnFlow) withdrawal() {
 	}
 }
 
-// event lets time pass, or has an operator act.
+// event advances the time, or performs an operator's action.
 func (f *turnFlow) event() {
 	switch r := f.r; r.IntN(16) {
 	case 0, 1, 2:
@@ -215,7 +220,7 @@ func (f *turnFlow) event() {
 	}
 }
 
-// reportsByOrder has what each firm learns of each of its client ids.
+// reportsByOrder collects the reports that the firms receive, separately for each client order id.
 type reportsByOrder map[string][]string
 
 func (all reportsByOrder) note(m *Market, events []Event) {
@@ -233,8 +238,9 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 	}
 }
 
-// The same requests go to a market with the smallest budget, and to one with an endless budget.
-// What acts at once is sent only when no instrument is busy.
+// The same requests go to a market with a very small work budget, and to a market with an unlimited
+// budget. Each firm must get the same reports from both. Requests that never wait, such as cancels,
+// are sent only when no instrument is busy.
 func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	waited, seen := map[string]int{}, map[Reason]bool{}
 	for seed := range testnet.Share(uint64(120)) {
@@ -309,16 +315,19 @@ func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	}
 }
 
-// promises follows the requests of a turnFlow whose withdrawals meet busy instruments.
+// promises tracks what the market owes the clients of a turnFlow in which cancels and reductions
+// meet busy instruments.
 type promises struct {
-	// unanswered has the new orders without an answer, and withdrawn those that must not trade.
+	// unanswered holds the new orders that have no answer yet. withdrawn holds the orders that must
+	// not trade any more.
 	unanswered, withdrawn map[requestKey]bool
-	// entered has the orders by their first ids, and firstID that id by the order's id.
+	// entered holds each order's command by its original client order id. firstID maps an order id
+	// to that client order id.
 	entered map[requestKey]Command
 	firstID map[uint64]requestKey
 }
 
-// sent notes what a command that is about to be applied promises.
+// sent records what the market must do for a command that is about to be applied.
 func (p *promises) sent(m *Market, c *Command) {
 	switch {
 	case c.Kind == Enter:
@@ -353,8 +362,9 @@ func (p *promises) follow(events []Event) error {
 	return nil
 }
 
-// playWithdrawals lets cancels, reductions, halts, phases and days meet busy instruments, with
-// small shares. A twin is restored now and then.
+// playWithdrawals sends cancels, reductions, halts, changes of phase and new days to busy
+// instruments, with small limits for each firm. A second market is restored from a snapshot now and
+// then, and must behave the same.
 func playWithdrawals(t *testing.T, seed uint64) error {
 	f := newTurnFlow(t, seed)
 	f.m.shares = shareSizes{stops: 20, charged: 6, parts: 3, waiting: 40, waitingPerFirm: 15}

@@ -6,12 +6,14 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file answers waiting requests before their turns: past a firm's share, at a reset of a
-// session's numbers, and for a sweep.
+// This file answers requests that cannot wait for their turn in a busy instrument (match_turn.go).
+// There are three causes: the firm has too many waiting requests, the session's sequence numbers
+// are reset, or a sweep such as a mass cancel applies to the waiting order.
 
-// refuseToWait deals with a request that is past its participant's share of the waiting requests,
-// and reports whether it is answered. If it would wait for other requests about its order, those
-// are refused, so that its own answer is true.
+// refuseToWait handles a request whose participant already has too many waiting requests. It
+// returns true if the request needs nothing more, and false if the caller must execute it, usually
+// as a reject. If other requests about the same order are waiting, refuseToWait answers them first
+// and then tries the request again. So the answer reflects the order's true state.
 func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	chain := r.chain
 	if before := m.requestBefore(); before != nil {
@@ -31,14 +33,15 @@ func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 	return false
 }
 
-// refuseChain answers all waiting requests about an order now.
+// refuseChain answers all waiting requests about one order at once, with refuseWaiting.
 func (m *Market) refuseChain(chain uint64, why Reason) {
 	for _, r := range slices.Clone(m.waiting.byChain[chain]) {
 		m.refuseWaiting(r, why)
 	}
 }
 
-// refuseWaiting answers a waiting request now. What can only lower an order is executed.
+// refuseWaiting answers a waiting request at once. It rejects a new order or a replacement with the
+// given reason. It executes any other request, such as a reduction.
 func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	if r.givesID() {
 		r.Reason = why
@@ -46,8 +49,8 @@ func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	m.execute(r, false)
 }
 
-// refuseSession answers all waiting requests of a session now, because none may be executed after
-// the session's numbers are reset.
+// refuseSession answers all waiting requests of a session at once. No such request may be executed
+// after the session's sequence numbers are reset.
 func (m *Market) refuseSession(session uint16) {
 	var requests []*waitingRequest
 	for r := m.waiting.ofFirm[m.sessions.All[session].Participant].first; r != nil; r = r.links[ofFirm].behind {
@@ -60,8 +63,9 @@ func (m *Market) refuseSession(session uint16) {
 	}
 }
 
-// acceptSwept has the waiting orders that a sweep means accepted, so that the sweep ends them. The
-// sweeps of a phase or of the day need not: such an order is rejected at its turn.
+// acceptSwept accepts the waiting orders that a sweep selects, without matching them, so that the
+// sweep can cancel them. Sweeps for a change of phase or for the end of the day do not need this,
+// because such a waiting order is rejected when its turn comes.
 func (m *Market) acceptSwept(s *sweep) {
 	firms := m.waiting.ofFirm
 	if s.whose > ofAll || planted.Bug("a waiting order outlives its mass cancel") {
@@ -80,7 +84,7 @@ func (m *Market) acceptSwept(s *sweep) {
 	}
 	for _, r := range meant {
 		switch {
-		case m.waiting.named(r.Session, &r.ClientID) != r: // it was refused with its chain
+		case m.waiting.named(r.Session, &r.ClientID) != r: // refuseChain has already answered r
 		case r.Kind == Enter:
 			m.execute(r, true)
 		default:
@@ -89,8 +93,8 @@ func (m *Market) acceptSwept(s *sweep) {
 	}
 }
 
-// meansWaiting is means for an order that waits for its turn. It is also true for a Replace that
-// would move an order into the account that the sweep empties.
+// meansWaiting reports whether a sweep selects the order of a waiting Enter. It is also true for a
+// waiting Replace that would move its order into the account whose orders the sweep cancels.
 func (m *Market) meansWaiting(s *sweep, r *waitingRequest) bool {
 	var o order
 	o.Kind, o.Name = r.kind(), *r.ClientID.raw()

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// lineStory has FIRM's buy in the middle of 1,000 fills at 100, behind which it takes an offer of
-// OTHER at 120. OTHER also has the OUCH account O.
+// lineStory returns a market in which ABC is busy: a buy order of FIRM is in the middle of 1,000
+// fills at 100. After those fills, the order will trade with an offer of OTHER at 120. OTHER also
+// has the OUCH account O.
 func lineStory(t *testing.T) webStory {
 	s := backlogStory(t, TurnsBehaviour)
 	s.play("session O of=OTHER ouch; O logon; A enter s sell 1000@100 ABC show=1; B enter high sell 1@120 ABC")
@@ -18,8 +19,9 @@ func lineStory(t *testing.T) webStory {
 	return s
 }
 
-// reportsOfOther plays lines and then all pieces, each in a restored market. It returns what OTHER
-// gets for each line, and then for the pieces.
+// reportsOfOther plays the lines, and then applies Ticks until no work is left. It restores the
+// market from a snapshot before each Tick. It returns OTHER's reports for the lines, the word
+// "then", and OTHER's reports for the Ticks.
 func (s webStory) reportsOfOther(lines string) string {
 	var parts []string
 	note := func(events []Event) {
@@ -48,36 +50,36 @@ func (s webStory) reportsOfOther(lines string) string {
 func TestWhatMeetsABusyInstrument(t *testing.T) {
 	const high = "high filled 0/1"
 	for lines, want := range map[string]string{
-		// It waits.
+		// These requests wait for their turn.
 		"B enter b buy 5@110 ABC post":                              "then, " + high + ", b accepted 5/5",
 		"B replace more high 2@120":                                 "then, " + high + ", more cancel-rejected 0/1 too late to cancel",
 		"B enter b buy 5@90 ABC; B status q b":                      "then, " + high + ", b accepted 5/5, b told 5/5",
 		"B enter b buy 5@90 ABC; B enter b buy 5@90 ABC possresend": "then, " + high + ", b accepted 5/5, b told 5/5",
 		"B enter b buy 5@90 ABC; B enter x buy 1@90 XYZ":            "x accepted 1/1, then, " + high + ", b accepted 5/5",
-		// It acts at once.
+		// These requests take effect at once.
 		"B cancel c high": "c cancelled 0/1 cancelled on request, then",
 		"B replace more high 2@120; B cancel c more":              "c cancelled 0/1 cancelled on request, then, more cancel-rejected 0/1 too late to cancel",
 		"B enter b sell 5@1 ABC; B cancel c b":                    "b accepted 5/5, c cancelled 0/5 cancelled on request, then, " + high,
 		"O enter 1 sell 5@1 ABC; O replace 2 1 6@1; O cancel 2 0": "1 accepted 5/5, 1 cancelled 0/5 cancelled on request, then, " + high,
 		"B enter b buy 5@200 ABC; B mass-cancel m session buy":    "b accepted 5/5, b cancelled 0/5 cancelled on request, m mass-cancelled 0/1, then, " + high,
 		"O enter 1 buy 5@200 ABC; O disconnect; O cancel-session": "1 accepted 5/5, 1 cancelled 0/5 session disconnected, then, " + high,
-		// A cancel that is refused must not take its order to the front.
+		// A cancel that is rejected must not make its order skip the queue.
 		"B enter b buy 5@100 ABC; B cancel c b is=sell": "then, " + high + ", b accepted 5/5, c cancel-rejected 5/5 " + OrderDiffers.String(),
 		"B enter b buy 5@100 ABC; B cancel b b":         "then, " + high + ", b accepted 5/5, b cancel-rejected 5/5 duplicate ClOrdID",
-		// A waiting request holds its id, and no answer denies its order.
+		// A waiting request reserves its client order id, and no answer calls its order unknown.
 		"B enter b buy 5@90 ABC; B enter b buy 1@90 XYZ": "then, " + high + ", b accepted 5/5, b rejected 0/1 duplicate ClOrdID",
 		"B enter b buy 5@90 ABC; B replace c b 5@91 reason=2; B cancel d c": "b accepted 5/5, d cancelled 0/5 cancelled on request, then, " +
 			high + ", c cancel-rejected 0/5 " + PriceOffTick.String(),
 		"B replace more high 2@120; B status q high": "then, " + high + ", more cancel-rejected 0/1 too late to cancel, high told 0/1",
-		// The number of a Replace whose order has ended is free.
+		// If a waiting Replace's order has ended, the client can reuse the Replace's UserRefNum.
 		"O enter 1 buy 1@1 ABC; O replace 2 1 2@1; O cancel 1 0; O enter 2 buy 1@1 XYZ": "1 accepted 1/1, 1 cancelled 0/1 cancelled on request, " +
 			"2 accepted 1/1, then, " + high,
-		// A reduction comes before the order's trades.
+		// A reduction is executed before the order trades.
 		"A enter o sell 9@130 ABC; B enter b buy 5@130 ABC; B replace less b 2@130": "then, " + high + ", b accepted 5/5, less reduced 2/2, less filled 0/2",
 		"A enter o sell 9@130 ABC; O enter 1 buy 5@130 ABC; O cancel 1 2":           "then, " + high + ", 1 accepted 5/5, 1 reduced 2/2, 1 filled 0/2",
-		// Requests about one order keep their order.
+		// The requests about one order are executed in sequence.
 		"B enter b buy 5@90 ABC; B replace c b 7@91; B replace d b 3@90": "then, " + high + ", b accepted 5/5, c replaced 7/7, d replaced 3/3",
-		// The close comes first, and waits for the orders that take part in its auction.
+		// The close overtakes the waiting order, but its auction waits until that order has joined.
 		"B enter b buy 5@130 ABC on-close; phase ABC closed": "then, b accepted 5/5, b filled 0/5, " + high,
 	} {
 		if got := lineStory(t).reportsOfOther(lines); got != want {
@@ -94,7 +96,8 @@ func TestATrailingStopBeginsAtThePriceOfItsTurn(t *testing.T) {
 	}
 }
 
-// Orders that come within the rate are not refused because their turns fall into one second.
+// The order rate counts a request when it arrives. Orders that arrived in different seconds are not
+// rejected just because they are executed in the same second.
 func TestTheRateCountsARequestWhenItComes(t *testing.T) {
 	s := lineStory(t)
 	s.now = 5 * second
@@ -125,7 +128,8 @@ func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
 	}
 }
 
-// Each resting order gets what it would get part by part.
+// When iceberg parts are merged into fewer fills, each resting order still gets the quantity that
+// it would get part by part.
 func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 78))
@@ -165,8 +169,8 @@ func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
 	}
 }
 
-// Past the share, a request about a waiting order refuses that order, so that its own answer is
-// true.
+// A firm has too many waiting requests, and asks for the status of a waiting order. The market
+// first rejects that order, so that the status answer is true.
 func TestARequestPastTheShareDeniesNoOrder(t *testing.T) {
 	s := lineStory(t)
 	s.m.shares.waitingPerFirm = 2
@@ -186,7 +190,8 @@ func TestNoRequestWaitsAcrossAReset(t *testing.T) {
 	}
 }
 
-// FIRM's orders have OTHER's all-or-none order tried again and again. That is not OTHER's work.
+// FIRM's orders make the market try OTHER's all-or-none order again and again. OTHER must not be
+// charged for that work.
 func TestNoFirmMakesAnotherGiveWay(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
 	s.many(900, "A enter s# sell 1@100 ABC")
@@ -228,7 +233,8 @@ func TestMovingTrailingStopsLeavePriceNodesForOthers(t *testing.T) {
 	}
 }
 
-// An auction waits for each mass cancel that may mean its orders, for no other, and not for ever.
+// An auction waits for each mass cancel that may cancel orders in its instrument, and for no other
+// mass cancel. Repeated mass cancels cannot delay it for ever.
 func TestAnAuctionAndMassCancels(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
 	s.many(3000, "A enter a# buy 1@1 ABC; B enter b# buy 1@1 ABC")
@@ -253,8 +259,8 @@ func TestAnAuctionAndMassCancels(t *testing.T) {
 	}
 }
 
-// Requests of FIX, OUCH and REST wait behind an order that has used a part of its firm's share.
-// KEEP_VERSION=testdata/v15 writes the file anew.
+// In the stored snapshot, FIX, OUCH and REST requests wait after a large order that has used part
+// of its firm's share of work. Set KEEP_VERSION=testdata/v15 to write the file again.
 func TestReadsWhatTheFifteenthVersionWrote(t *testing.T) {
 	s := lineStory(t)
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {

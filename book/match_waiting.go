@@ -7,45 +7,51 @@ import (
 	"exchange/book/internal/state"
 )
 
-// This file stores the requests that wait for their turn (match_turn.go). A request is in the line of its
-// instrument and in that of its participant, both in the order of arrival.
+// This file stores the requests that wait for their turn in a busy instrument (match_turn.go). A
+// line is a linked list of such requests, in the order of their arrival. Each request is in two
+// lines: its instrument's and its participant's.
 
 const (
-	// mostWaiting is how many requests may wait in the whole market. A participant may have as many
-	// as there are places left, and at most waitingPerFirm.
+	// mostWaiting is how many requests may wait in the whole market. A participant may add a
+	// request while it has fewer than waitingPerFirm, and fewer than there are free places.
 	mostWaiting    = 1 << 16
 	waitingPerFirm = 1 << 12
 )
 
-// waitingRequest is a command whose sequence number is consumed, and that has had no answer yet.
+// waitingRequest is a command that waits for a busy instrument. Its sequence number has been
+// consumed, but it has not been answered yet.
 type waitingRequest struct {
 	Command
-	// index is that of the command, so it gives the order of arrival.
+	// index is the command's index in the log, which gives the order of arrival.
 	index uint64
-	// chain is equal for all requests about one order: the order's id, or chainOfWaiting while the
-	// order itself waits. A request that can change nothing has the chain 0.
+	// chain groups the requests about one order. It is the order id, or the result of
+	// chainOfWaiting while the order itself waits. It is 0 for a request that cannot change any
+	// order.
 	chain uint64
-	// details is what the session had described when the request came.
+	// details identifies the optional fields that the session's Describe commands had given when
+	// the request arrived.
 	details    uint32
 	instrument uint16
-	// overRate: the request came past its participant's max_orders_per_second.
+	// overRate is true if the request exceeded its participant's max_orders_per_second when it
+	// arrived.
 	overRate bool
 
 	participant uint16
 	links       [lineKinds]struct{ before, behind *waitingRequest }
 }
 
-// chainOfWaiting returns the chain of an order that waits since a command. No order has such an id.
+// chainOfWaiting returns a temporary chain for a waiting order, from the index of its command. The
+// highest bit is set, so the value cannot be a real order id.
 func chainOfWaiting(index uint64) uint64 { return 1<<63 | index }
 
-// The kinds of line.
+// These constants index a request's links in the two lines that it belongs to.
 const (
 	ofInstrument = iota
 	ofFirm
 	lineKinds
 )
 
-// line is a list of waiting requests, the oldest first.
+// line is a linked list of waiting requests, oldest first.
 type line struct {
 	first, last *waitingRequest
 	len         int
@@ -77,7 +83,8 @@ func (l *line) remove(kind int, r *waitingRequest) {
 	l.len--
 }
 
-// requestKey is a session's client id. Of an OUCH id only the number and the channel count.
+// requestKey identifies a request by its session and client order id. Of an OUCH id, the key has
+// only the UserRefNum and the channel.
 type requestKey struct {
 	session uint16
 	id      ClientID
@@ -91,13 +98,14 @@ func keyOf(session uint16, id *ClientID) requestKey {
 	return k
 }
 
-// waitingRequests finds the requests in all lines. All its fields follow from the requests.
+// waitingRequests indexes the waiting requests of all instruments. All its fields are derived from
+// the requests, so snapshots store only the requests.
 type waitingRequests struct {
 	len int
-	// ofFirm is by participant, and ofSession counts by session.
+	// ofFirm holds each participant's line of requests. ofSession counts each session's requests.
 	ofFirm    []line
 	ofSession []int
-	// byID has the requests that give their order a new id.
+	// byID holds the new orders and the replacements, by their own client order ids.
 	byID    map[requestKey]*waitingRequest
 	byChain map[uint64][]*waitingRequest
 }
@@ -109,12 +117,12 @@ func newWaitingRequests(l *Limits) waitingRequests {
 	}
 }
 
-// hasShare reports whether a participant has all the waiting requests that it may have.
+// hasShare reports whether a participant already has as many waiting requests as it may have.
 func (all *waitingRequests) hasShare(participant uint16, shares *shareSizes) bool {
 	return all.ofFirm[participant].len >= min(shares.waitingPerFirm, shares.waiting-all.len)
 }
 
-// named returns the waiting request that has an id of a session as its own; nil: none has.
+// named returns the session's waiting order or replacement with the given client order id, or nil.
 func (all *waitingRequests) named(session uint16, id *ClientID) *waitingRequest {
 	if all.ofSession[session] == 0 || id[0] == 0 {
 		return nil
@@ -129,12 +137,13 @@ func firstOf(requests []*waitingRequest) *waitingRequest {
 	return requests[0]
 }
 
-// givesID reports whether later requests can name the order by this request's id.
+// givesID reports whether the request gives its order a client order id that later requests can
+// refer to.
 func (r *waitingRequest) givesID() bool {
 	return (r.Kind == Enter || r.Kind == Replace) && r.ClientID[0] != 0 && r.Reason != DuplicateClientID
 }
 
-// addWaiting puts a request at the end of its lines.
+// addWaiting appends a request to its instrument's and its participant's lines, and indexes it.
 func (m *Market) addWaiting(r *waitingRequest) {
 	all := &m.waiting
 	r.participant = m.sessions.All[r.Session].Participant
@@ -150,7 +159,7 @@ func (m *Market) addWaiting(r *waitingRequest) {
 	}
 }
 
-// removeWaiting takes a request out of its lines.
+// removeWaiting removes a request from its two lines and from the indexes.
 func (m *Market) removeWaiting(r *waitingRequest) {
 	all := &m.waiting
 	m.venue.of[r.instrument].backlog.line.remove(ofInstrument, r)
@@ -170,7 +179,8 @@ func (m *Market) removeWaiting(r *waitingRequest) {
 	}
 }
 
-// rechain moves the requests about an order that has waited to the id which the order has got.
+// rechain moves the waiting requests about an order from its temporary chain to the order id that
+// it got when it was accepted.
 func (all *waitingRequests) rechain(from, to uint64) {
 	requests := all.byChain[from]
 	if len(requests) == 0 {
@@ -183,8 +193,9 @@ func (all *waitingRequests) rechain(from, to uint64) {
 	all.byChain[to] = requests
 }
 
-// waitingSection has the waiting requests in the order of their arrival. It follows the section of
-// the backlogs.
+// waitingSection returns the snapshot section of the waiting requests, in the order of their
+// arrival. It must come after the section of the backlogs, because reading checks that each
+// request's instrument is busy.
 func (m *Market) waitingSection() state.Section {
 	return state.Section{Name: "waiting", Empty: m.waiting.len == 0, Code: func(c *state.Codec) {
 		var all []*waitingRequest

@@ -8,9 +8,11 @@ import (
 	"time"
 )
 
-// Cases in which two rules meet, with the values that must come out. table_test.go has the cell.
+// This file tests cases in which two rules interact, against expected values. table_test.go defines
+// the type cell, a small market with one order under test, called x.
 
-// fills lists the fills of x as quantity@price, and the reason if it was cancelled or rejected.
+// fills lists the fills of the order x as quantity@price, followed by the reason if x was cancelled
+// or rejected.
 func (c *cell) fills() string {
 	var all []string
 	for _, e := range c.events {
@@ -23,8 +25,9 @@ func (c *cell) fills() string {
 	return strings.Join(all, ", ")
 }
 
-// playLines plays story lines with ";" between them. "trade N" is a trade at a price, and a line
-// that begins with "buy" or "sell" is an order of B. The market is restored after each line.
+// playLines plays story lines that are separated by "; ". The line "trade N" makes a trade at the
+// price N. A line that begins with "buy" or "sell" is an order of the session B. The market is
+// restored from a snapshot after each line.
 func (c *cell) playLines(lines string) *cell {
 	for line := range strings.SplitSeq(lines, "; ") {
 		switch word, rest, _ := strings.Cut(line, " "); word {
@@ -161,7 +164,8 @@ func TestAnOutageHoldsAnAuction(t *testing.T) {
 	}
 }
 
-// A reader counts volume by Nasdaq's rules.
+// A subscriber that counts volume by Nasdaq's rules gets the correct volume after trades of an
+// auction are cancelled or corrected.
 func TestTheFeedHasTheVolumeThatStands(t *testing.T) {
 	c, printed := newCell(t), map[uint64]int64{1: 2}
 	for _, line := range []string{"phase ABC opening", "A enter a buy 100@100", "B enter b sell 70@100", "B enter h sell 30@100 hidden",

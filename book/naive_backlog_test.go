@@ -7,22 +7,22 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The naive market's budget and backlogs, from docs/book.md. Its budget counts only fills and
-// turns: to look at an order is free.
+// This file has the naive market's work budget and backlogs, written from docs/book.md. Its budget
+// counts only fills and queued orders. Examining an order costs nothing.
 
 type naiveWork struct {
-	on                    bool // IsolationBehaviour is in force
+	on                    bool // true from IsolationBehaviour on
 	left                  int
 	earned, saved, atOnce int
 	first                 bool
 	busy                  []uint16
-	firm                  int // of the command
-	met                   int // by a dry run
+	firm                  int // the participant that sent the current command
+	met                   int // how many orders the current dry run has met
 	goal                  int64
 }
 
 type naiveBacklog struct {
-	prices []naivePrice // of every trade
+	prices []naivePrice // one price for every trade
 	retry  [2]bool
 	owner  int
 }
@@ -32,13 +32,14 @@ type naivePrice struct {
 	moved, trailed bool
 }
 
-// naiveReach is fixed before an order's first trade.
+// naiveReach is the range of prices at which an order may trade. It is fixed before the order's
+// first trade.
 type naiveReach struct {
 	reference        int64
 	corridor, collar band
 }
 
-// The queues, as values of naiveOrder.held.
+// These values of naiveOrder.held stand for the three queues of a backlog.
 const (
 	inPaused = forClose + 1 + iota
 	inElected
@@ -74,7 +75,7 @@ func (n *naive) pause(o *naiveOrder, minimum int64, reach *naiveReach) Reason {
 	return paused
 }
 
-// followUp begins the backlog of each instrument that has got one.
+// followUp starts to work on each backlog that the current command has created.
 func (n *naive) followUp() {
 	n.runElected()
 	for i := uint16(1); n.work.on && int(i) < len(n.listings); i++ {
@@ -87,7 +88,7 @@ func (n *naive) followUp() {
 	}
 }
 
-// matchingOn is what a Tick does for the backlogs.
+// matchingOn does a Tick's piece of work on the backlog of the first busy instrument.
 func (n *naive) matchingOn() {
 	w := &n.work
 	if len(w.busy) == 0 {
@@ -166,7 +167,7 @@ func (n *naive) followPrice(i uint16, b *naiveBacklog) bool {
 		n.remove(o)
 		n.enqueue(o, inElected)
 	}
-	if last := len(b.prices) - 1; p.moved && last > 0 { // the trailing stops now go all the way
+	if last := len(b.prices) - 1; p.moved && last > 0 { // move the trailing stops by all remaining prices at once
 		for _, q := range b.prices[1:] {
 			if q.moved {
 				n.trail(i, q.price)
@@ -199,7 +200,7 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 	return NotFillable
 }
 
-// fillable is why so many lots of an order cannot trade at once now.
+// fillable returns the reason why the given lots of an order cannot trade at once now, or NoReason.
 func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 	filled, met := n.triedFor(o, lots)
 	switch {
@@ -289,7 +290,7 @@ func (n *naive) shown(i uint16, side Side) []*naiveOrder {
 	return slices.DeleteFunc(book, (*naiveOrder).secret)
 }
 
-// bestKnown is the best price of a side that answers may depend on.
+// bestKnown returns the best price of a side. From IsolationBehaviour on, it ignores hidden orders.
 func (n *naive) bestKnown(i uint16, side Side) int64 {
 	if !n.work.on {
 		return n.best(i, side)
@@ -299,7 +300,7 @@ func (n *naive) bestKnown(i uint16, side Side) int64 {
 	return 0
 }
 
-// shownCost is what a market buy would pay for the displayed orders.
+// shownCost returns what a market buy would pay if it traded only with the displayed orders.
 func (n *naive) shownCost(o *naiveOrder) (sum int64) {
 	need := o.open()
 	for _, r := range n.shown(o.Instrument, o.Side) {
@@ -312,7 +313,8 @@ func (n *naive) shownCost(o *naiveOrder) (sum int64) {
 	return sum
 }
 
-// rateFault counts a request of an order's participant, unless it is beyond the rate.
+// rateFault counts a request against its participant's order rate. If the rate is used up, it
+// returns the reject reason instead.
 func (n *naive) rateFault(o *naiveOrder) Reason {
 	f, now := n.firmOf(o), n.time/second
 	if f.MaxOrdersPerSecond == 0 {

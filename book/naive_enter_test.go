@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// why is what is wrong with an order's terms; room tells whether it may need some.
+// why returns the reject reason for an order's instrument, price or quantity, or NoReason. room is
+// true if the order may need room in the book.
 func (n *naive) why(instrument uint16, typ OrderType, price, qty int64, room bool) Reason {
 	probe := naiveOrder{Command: Command{Type: typ}}
 	switch {
@@ -23,7 +24,7 @@ func (n *naive) why(instrument uint16, typ OrderType, price, qty int64, room boo
 	return NoReason
 }
 
-// conditions is what is wrong with an order's conditions.
+// conditions returns the reject reason if an order's conditions are invalid, or NoReason.
 func (n *naive) conditions(c *Command) Reason {
 	o := &naiveOrder{Command: *c}
 	is := func(x Conditions) bool { return c.Conditions&x != 0 }
@@ -53,7 +54,7 @@ func (n *naive) conditions(c *Command) Reason {
 	return NoReason
 }
 
-// best is the best price in the book of one side, 0 if there is none.
+// best returns the best price in one side of the book, or 0 if that side is empty.
 func (n *naive) best(instrument uint16, side Side) int64 {
 	probe := &naiveOrder{Command: Command{Instrument: instrument, Side: 1 - side, Type: MarketOrder}}
 	if book, _ := n.opposite(probe); len(book) > 0 {
@@ -62,7 +63,7 @@ func (n *naive) best(instrument uint16, side Side) int64 {
 	return 0
 }
 
-// post is the price of a post-only order.
+// post returns the price at which a post-only order can rest, or the reason to reject it.
 func (n *naive) post(o *naiveOrder, price int64) (int64, Reason) {
 	best := n.best(o.Instrument, 1-o.Side)
 	if best == 0 || o.Side == Buy && price < best || o.Side == Sell && price > best {
@@ -106,7 +107,7 @@ func (n *naive) enter(c *Command) {
 	}
 	if why == NoReason {
 		switch {
-		case o.Type == Budget: // its price bounds no single trade
+		case o.Type == Budget: // Price is the budget, not a limit price
 		case o.anyPrice(), o.Type == MarketToLimit && n.collects(o):
 			o.Price = 0
 		case o.Type == MarketToLimit:
@@ -136,7 +137,7 @@ func (n *naive) enter(c *Command) {
 	n.remember(c, o)
 	if why != NoReason {
 		*o = naiveOrder{Command: *c, over: true, why: why}
-		if c.Qty < 1 || c.Qty > MaxShares { // of what cannot be a quantity none is kept
+		if c.Qty < 1 || c.Qty > MaxShares { // an invalid quantity is remembered as 0
 			o.Qty = 0
 		}
 		e := n.event(Rejected)
@@ -169,7 +170,8 @@ func (n *naive) enter(c *Command) {
 	}
 }
 
-// entryLimitFault gives a trailing stop its first stop price, and checks the limits.
+// entryLimitFault gives a trailing stop its initial stop price, and checks a new order against the
+// risk limits.
 func (n *naive) entryLimitFault(o *naiveOrder) Reason {
 	n.startsFrom(o)
 	o.waits = o.isStop()
@@ -184,7 +186,7 @@ func (n *naive) wait(o *naiveOrder) {
 	n.orders = append(n.orders, o)
 }
 
-// arrive lets an order come in, and rests or ends what is left of it.
+// arrive matches an incoming order, and rests or cancels its remainder.
 func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	why, atOnce := NoReason, minimum
 	switch {
@@ -214,7 +216,7 @@ func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	n.settleOrder(o, why)
 }
 
-// settleOrder rests or ends what is left of an incoming order.
+// settleOrder rests or cancels the remainder of an incoming order.
 func (n *naive) settleOrder(o *naiveOrder, why Reason) {
 	switch {
 	case o.open() == 0:
@@ -236,7 +238,7 @@ func (n *naive) settleOrder(o *naiveOrder, why Reason) {
 
 func (n *naive) restAndShow(o *naiveOrder) {
 	n.rest(o)
-	// accepted and at rest are one event if nothing was between
+	// A displayed order needs no Rested event if its Accepted is the latest event.
 	if last := len(n.events) - 1; !o.visible() || last < 0 || n.events[last].Kind != Accepted || n.events[last].OrderID != o.id {
 		n.of(Rested, o)
 	}
@@ -246,7 +248,7 @@ func (n *naive) restAndShow(o *naiveOrder) {
 	}
 }
 
-// affords tells whether a budget is met by the sum that all fills would come to.
+// affords reports whether the total value of a Budget order's fills would meet its budget.
 func (n *naive) affords(o *naiveOrder) bool {
 	sum := n.tried(o).notional
 	met := o.Side == Buy && sum <= o.Price || o.Side == Sell && sum >= o.Price
@@ -260,7 +262,8 @@ func (n *naive) rest(o *naiveOrder) {
 	n.orders = append(n.orders, o)
 }
 
-// retry tries the all-or-none orders of a side once each.
+// retry tries once to fill each all-or-none order of a side. With a work budget, it only adds that
+// work to the backlog.
 func (n *naive) retry(instrument uint16, side Side) {
 	if !n.continuous(instrument) {
 		return

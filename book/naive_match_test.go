@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// all lists every open order: by instrument; book, all-or-none, stops, held; buys, sells; as they
-// would trade.
+// all returns every open order, sorted by instrument, then by kind (book, all-or-none, stops, held
+// orders), then by side, and then by priority.
 func (n *naive) all() []*naiveOrder { return ranked(slices.Clone(n.orders)) }
 
 func ranked(list []*naiveOrder) []*naiveOrder {
@@ -33,7 +33,8 @@ func ranked(list []*naiveOrder) []*naiveOrder {
 	return list
 }
 
-// rank orders two orders of one side and kind: who trades, or is reached, first.
+// rank compares two orders of the same side and kind. The order that trades or triggers first sorts
+// first.
 func rank(a, b *naiveOrder) int {
 	if a.held != 0 {
 		return cmp.Compare(a.place, b.place)
@@ -57,7 +58,8 @@ func rank(a, b *naiveOrder) int {
 	return cmp.Or(cmp.Compare(pa, pb), cmp.Compare(hidden(a), hidden(b)), cmp.Compare(a.place, b.place))
 }
 
-// opposite lists what o could trade with, book and all-or-none apart, as they would trade.
+// opposite returns the orders that o could trade with, in priority order. The all-or-none orders
+// are returned separately, in wholes.
 func (n *naive) opposite(o *naiveOrder) (book, wholes []*naiveOrder) {
 	for _, r := range n.orders {
 		switch {
@@ -73,8 +75,8 @@ func (n *naive) opposite(o *naiveOrder) (book, wholes []*naiveOrder) {
 	return book, wholes
 }
 
-// next is whom o trades with next: the book before what waits as all-or-none at the same price, of
-// those the first that is not too large.
+// next returns the order that o trades with next. At the same price, ordinary orders come before
+// all-or-none orders. It skips the all-or-none orders that o cannot fill.
 func (n *naive) next(o *naiveOrder, reach *naiveReach) *naiveOrder {
 	book, wholes := n.opposite(o)
 	candidates := len(wholes)
@@ -98,19 +100,20 @@ func (n *naive) next(o *naiveOrder, reach *naiveReach) *naiveOrder {
 	return b
 }
 
-// available tries it out: how much o would trade, up to where it would be stopped.
+// available returns how many lots o would trade now, by matching it in a copy of the market.
 func (n *naive) available(o *naiveOrder) int64 {
 	filled := n.tried(o)
 	return filled.cum - o.cum
 }
 
-// tried is o as it would be when it had traded as far as it can.
+// tried returns a copy of o in the state that it would have after trading as much as it can.
 func (n *naive) tried(o *naiveOrder) *naiveOrder {
 	filled, _ := n.triedFor(o, o.open())
 	return filled
 }
 
-// triedFor is tried until so many lots have traded. met is how many orders o would meet for them.
+// triedFor is like tried, but stops when the given lots have traded. met is the number of resting
+// orders that o would meet on the way.
 func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
 		nextOut: slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
@@ -135,8 +138,8 @@ func (n *naive) reachOf(o *naiveOrder) *naiveReach {
 
 func (r *naiveReach) has(price int64) bool { return r.corridor.has(price) && r.collar.has(price) }
 
-// trade lets o trade as far as it goes, and tells why it may not go on. It pauses only behind
-// atOnce lots. reach is nil unless it has paused before.
+// trade matches o as far as possible, and returns the reason if it has to stop. The order can pause
+// only after its first atOnce lots. reach is nil unless the order has paused before.
 func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	if reach == nil {
 		reach = n.reachOf(o)
@@ -194,7 +197,7 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	return NoReason
 }
 
-// stopAt ends an order's trades at a price beyond its reach.
+// stopAt handles an incoming order whose next trade would be outside the price band or the collar.
 func (n *naive) stopAt(o, r *naiveOrder, price int64, reach *naiveReach) Reason {
 	i := o.Instrument
 	if shown := n.bestKnown(i, r.Side); n.work.on && r.secret() && !o.canRest() {
@@ -249,7 +252,8 @@ func (n *naive) prevent(o, r *naiveOrder) Reason {
 	return NoReason
 }
 
-// slice is how much of a resting order trades at once.
+// slice returns how much of a resting order can trade in one fill: the displayed part of an
+// iceberg, or else the open quantity.
 func (o *naiveOrder) slice() int64 {
 	if o.Display != 0 {
 		return o.shown
@@ -292,7 +296,7 @@ func (n *naive) fill(o, r *naiveOrder, qty int64) {
 	n.elect(o.Instrument)
 }
 
-// filled fills an order in the last trade.
+// filled applies the latest trade to one of its orders, and returns the order's Filled event.
 func (n *naive) filled(o *naiveOrder, price, qty int64) *Event {
 	o.cum += qty
 	o.notional, o.lastPrice = o.notional+qty*price, price
@@ -316,7 +320,7 @@ func (n *naive) place() uint64 {
 	return n.places
 }
 
-// trail moves the stops that follow a price.
+// trail moves the trailing stops after a trade at the given price.
 func (n *naive) trail(instrument uint16, price int64) {
 	stops := n.in(instrument, func(o *naiveOrder) bool { return o.waits && o.trails() && o.held == 0 })
 	slices.SortFunc(stops, func(a, b *naiveOrder) int { return cmp.Or(cmp.Compare(a.Side, b.Side), cmp.Compare(a.id, b.id)) })
@@ -335,7 +339,7 @@ func (n *naive) trail(instrument uint16, price int64) {
 	}
 }
 
-// elect takes out the stops that the last price has reached.
+// elect moves the stops that the last price has reached to the list of triggered stops.
 func (n *naive) elect(instrument uint16) {
 	for _, o := range n.in(instrument, func(o *naiveOrder) bool { return o.waits && n.reached(o) }) {
 		n.flow.saw(fmt.Sprintf("reached: %s %v, in a chain: %v", o.name(), o.Side, n.chained))
@@ -389,7 +393,7 @@ func (n *naive) trigger(o *naiveOrder) {
 	}
 }
 
-// unasked says in an event that nobody asked for whether the order was amended before.
+// unasked sets the flag Amended in an unsolicited report, if the order was amended earlier.
 func (n *naive) unasked(e *Event, o *naiveOrder) {
 	if n.newest && o.amended {
 		e.Flags = Amended

@@ -6,10 +6,12 @@ import (
 	"slices"
 )
 
-// The naive market's rules for where features meet, from docs/book.md: the last price, void orders,
-// the limits on values, and the end of a day's close. They hold while naiveWork.on.
+// This file has the naive market's rules for cases in which features interact, written from
+// docs/book.md. They cover the last price, void orders, value limits, and the end of the closing
+// call phase. They apply from IsolationBehaviour on (naiveWork.on).
 
-// lastPrice is 0 while a reference price stands in its place.
+// lastPrice returns the last price, or 0 while a reference price that an operator has set replaces
+// it.
 func (n *naive) lastPrice(i uint16) int64 {
 	if n.listings[i].setHolds {
 		return 0
@@ -33,12 +35,14 @@ func (n *naive) changeReferencePrice(i uint16, price int64) {
 	}
 }
 
-// standing lists the day's trades that stand, by the time of their first trades.
+// standing returns the day's trades that are not cancelled. A correction is at the position of its
+// original trade.
 func (n *naive) standing(i uint16) []*naiveTrade {
 	return slices.DeleteFunc(slices.Clone(n.day[i]), func(t *naiveTrade) bool { return t.cancelled })
 }
 
-// recount works the last price and the static corridor out again.
+// recount computes the last price again, and also the centre of the static price band if static is
+// true.
 func (n *naive) recount(i uint16, static bool) {
 	l := &n.listings[i]
 	n.last[i], n.lastQty[i], l.setHolds = n.closes[i].price, n.closes[i].qty, l.set
@@ -60,7 +64,7 @@ func (n *naive) recount(i uint16, static bool) {
 	}
 }
 
-// reprint takes a cancelled trade off its auction's print.
+// reprint publishes an auction's volume again without the cancelled trade t.
 func (n *naive) reprint(i uint16, t *naiveTrade) {
 	if p := t.print; p != nil {
 		n.flow.saw("an auction is printed again")
@@ -79,12 +83,13 @@ type naivePrint struct {
 	code   byte
 }
 
-// startsFrom notes that a trailing stop starts from its present stop price.
+// startsFrom records a trailing stop's current stop price as its starting point.
 func (n *naive) startsFrom(o *naiveOrder) {
 	o.floor, o.fromLast, o.since = o.StopPrice, false, n.lastMatch
 }
 
-// retrail plays the trades that stand to each trailing stop again.
+// retrail computes each trailing stop's price again, by replaying the trades that are not
+// cancelled.
 func (n *naive) retrail(i uint16) {
 	l := &n.listings[i]
 	stops := n.in(i, func(o *naiveOrder) bool { return o.waits && o.trails() })
@@ -129,13 +134,15 @@ func (n *naive) retrail(i uint16) {
 	}
 }
 
-// void tells whether an open order has expired, or the exchange is ending it.
+// void reports whether an open order must not trade, because it has expired or the exchange is
+// about to cancel it.
 func (n *naive) void(o *naiveOrder) bool {
 	return n.work.on && (o.Expire != 0 && o.Expire <= n.time || slices.ContainsFunc(n.pieces.sweeps,
 		func(s *naiveSweep) bool { return s.why != UserRequest && o.id <= s.last && s.means(o) }))
 }
 
-// purge takes the next step before an auction, and tells whether it has to wait.
+// purge cancels one expired order before an auction, if there is any. It returns the steps that it
+// used, and whether the auction still has to wait.
 func (n *naive) purge(i uint16) (steps int, waits bool) {
 	if open := len(n.orders); slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Expire != 0 && o.Expire <= n.time }) {
 		n.expire(1)
@@ -153,7 +160,7 @@ func (n *naive) purge(i uint16) (steps int, waits bool) {
 	return 0, waits
 }
 
-// finishClose ends a closing call for good.
+// finishClose ends a closing call phase without any further extension.
 func (n *naive) finishClose(i uint16) {
 	l := &n.listings[i]
 	if !n.work.on || l.phase != PhaseClosingCall || !n.finishWork(i, PhaseClosed, true) {
@@ -168,7 +175,7 @@ func (n *naive) finishClose(i uint16) {
 	}
 }
 
-// joinCall keeps a triggered stop that a call has interrupted.
+// joinCall handles a triggered stop whose matching a call phase has interrupted.
 func (n *naive) joinCall(o *naiveOrder) {
 	n.flow.saw("a triggered stop joins a call")
 	if o.Side == Sell || !n.firmOf(o).funded {
@@ -183,7 +190,7 @@ func (n *naive) joinCall(o *naiveOrder) {
 	}
 }
 
-// valuedAt is the price at which an order counts when it is entered or replaced.
+// valuedAt returns the price at which the risk limits value a new or replaced order.
 func (n *naive) valuedAt(o *naiveOrder) int64 {
 	own, reference := cmp.Or(o.Price, min(max(o.StopPrice, 0), n.maxPrice)), n.reference(o.Instrument)
 	switch bid := n.bestKnown(o.Instrument, Buy); {
@@ -200,7 +207,7 @@ func (n *naive) valuedAt(o *naiveOrder) int64 {
 	return cmp.Or(own, n.likelyPrice(o))
 }
 
-// entryValue is the value of so many shares of an order that is entered or replaced.
+// entryValue returns the value of qty shares of a new or replaced order.
 func (n *naive) entryValue(o *naiveOrder, qty int64) int64 {
 	switch {
 	case o.Type == Budget && o.Side == Sell && n.work.on:
@@ -219,8 +226,9 @@ func (n *naive) keepValuation(o *naiveOrder) {
 	}
 }
 
-// valueFault is the limit that an order would pass if so many of its shares traded for a sum of
-// ticks, and its remainder at its limit. shared: the other order of the trade is of the same firm.
+// valueFault returns the value limit that an order would exceed, or NoReason. It assumes that qty
+// shares trade for a total of sum ticks, and values the remainder at the limit price. shared is
+// true if both orders of the trade belong to the same firm.
 func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
 	limit, l, f := int64(0), &n.listings[o.Instrument], n.firmOf(o)
 	if o.canRest() {
@@ -246,7 +254,8 @@ func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
 	return NoReason
 }
 
-// within returns how many of qty shares an order may trade at a price, and why not one more.
+// within returns how many of qty shares an order may trade at a price. If that is less than qty, it
+// also returns the limit that one more share would exceed.
 func (n *naive) within(o *naiveOrder, price, qty int64, shared bool) (int64, Reason) {
 	if n.valueFault(o, qty, qty*price, shared) == NoReason {
 		return qty, NoReason
@@ -262,8 +271,8 @@ func (n *naive) within(o *naiveOrder, price, qty int64, shared bool) (int64, Rea
 	return may, n.valueFault(o, mayNot, mayNot*price, shared)
 }
 
-// auctionCollar has the prices at which an auction's market orders may trade: a buy up to high, and
-// a sell down to low.
+// auctionCollar returns the prices at which an auction's market orders may trade: a buy up to high,
+// and a sell down to low.
 func (n *naive) auctionCollar(i uint16) band {
 	if l := &n.listings[i]; n.work.on {
 		return around(n.reference(i), l.Collar, l.CollarTicks)
@@ -275,7 +284,8 @@ func (b band) allows(side Side, price int64) bool {
 	return side == Buy && price <= b.high || side == Sell && price >= b.low
 }
 
-// auctionPrice counts the market orders at the edges of the collar, if they would pass it.
+// auctionPrice returns the auction's result. If market orders would trade outside the collar, it
+// treats them as limit orders at the collar's edges.
 func (n *naive) auctionPrice(i uint16) Indication {
 	r, collar := n.unboundedPrice(i), n.auctionCollar(i)
 	markets := n.in(i, func(o *naiveOrder) bool { return o.held == atMarket })
@@ -291,7 +301,7 @@ func (n *naive) auctionPrice(i uint16) Indication {
 	return n.unboundedPrice(i)
 }
 
-// limitsValues tells whether a limit on values may end an order in an instrument's auction.
+// limitsValues reports whether a value limit could cancel an order in an instrument's auction.
 func (n *naive) limitsValues(i uint16) bool {
 	return n.work.on && (n.listings[i].MaxValue != 0 ||
 		slices.ContainsFunc(n.accounts[:], func(f naiveFirm) bool { return f.MaxDayValue != 0 }))

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// naiveChain is an order of OUCH with its replacements, by the text of the specification.
+// naiveChain is an OUCH order together with its replacements, modelled on the text of the
+// specification.
 type naiveChain struct {
 	*naiveOrder
 	entered  Command
@@ -16,10 +17,10 @@ type naiveChain struct {
 	trimmed  bool
 }
 
-// naiveOUCH gives requests of OUCH to the naive market, whose lots are shares.
+// naiveOUCH translates OUCH requests for the naive market, in which one lot is one share.
 type naiveOUCH struct {
 	*naive
-	chains map[naiveID]*naiveChain // by every number that a chain has had
+	chains map[naiveID]*naiveChain // indexed by every UserRefNum that a chain has had
 }
 
 func (n *naiveOUCH) apply(c *Command) []Event {
@@ -42,7 +43,8 @@ func (n *naiveOUCH) apply(c *Command) []Event {
 	return n.events
 }
 
-// trim is Cancel and Modify, whose quantity is what the chain may execute in all.
+// trim executes an OUCH Cancel or Modify. The request's quantity is the total that the order may
+// execute, including earlier fills.
 func (n *naiveOUCH) trim(o *naiveChain, c *Command) {
 	present, modifies := c.OrigID.Number() == o.number, c.Kind == Reduce
 	if c.Qty != 0 && !present && o.trimmed {
@@ -120,7 +122,8 @@ func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 	}
 }
 
-// randomOUCH is a request with a number, or about one of the session's last numbers.
+// randomOUCH returns a random OUCH request. The request either uses the given UserRefNum, or refers
+// to one of the session's recent UserRefNums.
 func randomOUCH(r *rand.Rand, session uint16, number uint32, now int64) Command {
 	c := Command{Protocol: OUCH, Session: session, Epoch: 1, Time: now, Qty: 1 + r.Int64N(30), Price: 95 + r.Int64N(10),
 		OrigID: NumberID(number - r.Uint32N(min(number, 12)))}
@@ -170,14 +173,14 @@ func randomOUCH(r *rand.Rand, session uint16, number uint32, now int64) Command 
 	return c
 }
 
-// ofMatching is what an event says of its order's place in the market.
+// ofMatching formats the fields of an event that matching determines, for comparison.
 func ofMatching(e *Event) string {
 	return fmt.Sprintf("%v order=%d ref=%d %d@%d cum=%d open=%d shown=%d %v conditions=%d match=%d %q feed=%d%q", e.Kind,
 		e.OrderID, e.Ref, e.Qty, e.Price, e.Cum, e.Leaves, e.Shown, e.TIF, e.Conditions, e.Match, e.Reason, e.FeedSeq, e.Feed)
 }
 
-// TestOUCHAgainstTheNaiveMarket plays random requests of OUCH to the market and to the naive one,
-// with restores in between.
+// TestOUCHAgainstTheNaiveMarket sends random OUCH requests to the real market and to the naive
+// market, and compares their events. It restores the real market from a snapshot now and then.
 func TestOUCHAgainstTheNaiveMarket(t *testing.T) {
 	const sessions = 4
 	_, plain := openMarket(t, oracleLimits, 1, sessions)

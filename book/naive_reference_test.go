@@ -7,14 +7,15 @@ import (
 	"slices"
 )
 
-// naiveReference is the rules of reference data written from docs/book.md alone. It knows entries
-// by name, and orders in true prices and quantities: no numbers, ticks or lots. It does not match;
-// it follows the market's reports, and says what a change must do to them.
+// naiveReference models the rules of reference data, written from docs/book.md alone. It identifies
+// entries by name, and keeps orders in real prices and quantities, without internal numbers, ticks
+// or lots. It does no matching. It follows the market's reports, and predicts what each change of
+// reference data must do to the orders.
 type naiveReference struct {
 	instruments map[string]*naiveInstrument
 	firms       map[string]bool
 	sessions    map[string]SessionSpec
-	orders      map[uint64]*trueOrder // by id, also those that are over
+	orders      map[uint64]*trueOrder // indexed by order id; includes orders that have ended
 	halted      bool
 }
 
@@ -23,13 +24,14 @@ type naiveInstrument struct {
 	halted                       bool
 }
 
-// trueOrder is what the last report said of an order.
+// trueOrder is an order's state according to its last report.
 type trueOrder struct {
 	instrument, session, firm string
 	price, stop, qty, cum     int64
 	value                     int64
 	open, trails              bool
-	// ends is the reason for which it must be cancelled, unless something else ends it first.
+	// ends is the reason with which the order must be cancelled, unless something else ends it
+	// first.
 	ends Reason
 }
 
@@ -48,7 +50,7 @@ func (n *naiveReference) end(why Reason, of func(*trueOrder) bool) {
 	}
 }
 
-// change gives the answer to a record, and does what it says.
+// change applies a record to the model, and returns the answer that the market must give.
 func (n *naiveReference) change(r Record) Reason {
 	fault := func(op Op, exists bool) Reason {
 		if exists && op == OpAdd {
@@ -105,14 +107,14 @@ func (n *naiveReference) change(r Record) Reason {
 	return NoReason
 }
 
-// inUnits is an order as a report gives it.
+// inUnits returns the order that a report describes, in real prices and quantities.
 func inUnits(m *Market, e *Event) trueOrder {
 	in, s := m.InstrumentEntry(e.Instrument), m.SessionEntry(e.Session)
 	return trueOrder{instrument: in.Name, session: s.Name, firm: s.Participant, price: e.Price * in.Tick, stop: e.StopPrice * in.Tick,
 		qty: e.Qty * in.Lot, cum: e.Cum * in.Lot, value: e.Notional * in.Tick * in.Lot, open: e.Leaves > 0, trails: trailing.has(e.Type)}
 }
 
-// report checks a report against what was said of its order before.
+// report checks a report against the earlier reports of its order.
 func (n *naiveReference) report(m *Market, e *Event) error {
 	o, now := n.orders[e.OrderID], inUnits(m, e)
 	if e.Kind == Accepted && o == nil {
@@ -154,7 +156,7 @@ func (n *naiveReference) report(m *Market, e *Event) error {
 	return nil
 }
 
-// trueBook lists an instrument's open orders by priority, in true prices and quantities.
+// trueBook returns an instrument's open orders by priority, in real prices and quantities.
 func trueBook(m *Market, name string) (all []RestingOrder) {
 	number, _ := m.InstrumentBySymbol(name)
 	in := m.Instrument(number)
@@ -169,8 +171,8 @@ func trueBook(m *Market, name string) (all []RestingOrder) {
 	return all
 }
 
-// nextDay brings the pending ticks and lots into force, when the day's orders have ended. It gives
-// the books that the next day must begin with.
+// nextDay puts the pending tick and lot sizes into effect. Call it after the day orders have ended.
+// It returns the books that the next day must begin with.
 func (n *naiveReference) nextDay(m *Market) map[string][]RestingOrder {
 	books := map[string][]RestingOrder{}
 	for name, in := range n.instruments {
@@ -187,7 +189,8 @@ func (n *naiveReference) nextDay(m *Market) map[string][]RestingOrder {
 	return books
 }
 
-// compare compares the entries and the open orders with those of a market that has no work left.
+// compare checks the model's reference data and open orders against the market, which must have no
+// unfinished work.
 func (n *naiveReference) compare(m *Market) error {
 	for _, name := range referenceInstruments {
 		number, listed := m.InstrumentBySymbol(name)

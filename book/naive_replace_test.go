@@ -6,8 +6,8 @@ import (
 	"math/big"
 )
 
-// renewed is an order as a replace wants it, or why it cannot be had. A value that is
-// the present one, or the one last reported to the owner, changes nothing.
+// renewed returns the order with the terms that a Replace asks for, or the reject reason. A value
+// changes nothing if it equals the current value, or the value that was last reported to the owner.
 func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 	r = *o
 	said := func(what uint16) bool { return c.RefTag&what != 0 }
@@ -62,7 +62,7 @@ func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 	return r, NoReason
 }
 
-// newPrice is the price that an order gets by a replace, or why it cannot be done.
+// newPrice returns the price that an order gets from a Replace, or the reject reason.
 func (n *naive) newPrice(o, r *naiveOrder, c *Command) (int64, Reason) {
 	typ := o.Type
 	if typ == MarketToLimit && (o.Price != 0 || r.Price != 0) {
@@ -190,7 +190,8 @@ func (n *naive) replace(c *Command) {
 	}
 }
 
-// rename gives the order the request's id, if that has one, and tells the old one then.
+// rename gives the order the request's client order id, and returns the previous id. If the request
+// has no id, the order keeps its id and rename returns an empty id.
 func (n *naive) rename(o *naiveOrder, c *Command) (old ClientID) {
 	o.amended = true
 	if c.ClientID == (ClientID{}) {

@@ -13,7 +13,8 @@ func (n *naive) gone(o *naiveOrder, why Reason) {
 	o.ends(why)
 }
 
-// takenOut ends an open order that nobody asked to end by its id.
+// takenOut cancels an open order without a cancel request for that order, for example at its
+// expiry.
 func (n *naive) takenOut(o *naiveOrder, why Reason) {
 	visible := o.visible()
 	n.remove(o)
@@ -34,7 +35,7 @@ func (n *naive) remove(o *naiveOrder) {
 	n.orders = slices.Delete(n.orders, i, i+1)
 }
 
-// lookup is the open order that an id leads to.
+// lookup returns the open order that a client order id identifies, or nil.
 func (n *naive) lookup(session uint16, id ClientID) *naiveOrder {
 	if o := n.leads[naiveID{session, id}]; o != nil && !o.over {
 		return o
@@ -42,12 +43,12 @@ func (n *naive) lookup(session uint16, id ClientID) *naiveOrder {
 	return nil
 }
 
-// differs tells whether a request says of an order what is not so.
+// differs reports whether a request's instrument, side or order id contradicts the order.
 func (o *naiveOrder) differs(c *Command) bool {
 	return c.Instrument != 0 && (c.Instrument != o.Instrument || c.Side != o.Side) || c.NextIn != 0 && c.NextIn != o.id
 }
 
-// tell answers with an order's state, or with what became of it.
+// tell answers with an open order's state, or with the outcome of an order that has ended.
 func (n *naive) tell(c *Command, id, request ClientID) {
 	o := n.lead(c.Session, id)
 	if c.Kind == Status {
@@ -78,7 +79,8 @@ func (n *naive) tell(c *Command, id, request ClientID) {
 	n.send(e, c.Session)
 }
 
-// named is the order that a request names. The request gets from it what it has left out.
+// named returns the order that a request refers to. It fills in the terms that the request has left
+// out from that order.
 func (n *naive) named(c *Command) *naiveOrder {
 	id := c.OrigID
 	if n.newest && id == (ClientID{}) && c.NextIn != 0 {
@@ -123,7 +125,8 @@ func (n *naive) named(c *Command) *naiveOrder {
 	return o
 }
 
-// find gives the order that a request means, nil after having refused it.
+// find returns the open order that a request refers to. If the request is invalid, find answers it
+// and returns nil.
 func (n *naive) find(c *Command) *naiveOrder {
 	o := n.named(c)
 	switch {
@@ -163,7 +166,7 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 	case o.over:
 		e = n.ofOver(CancelRejected, o)
 	default:
-		stop, price := o.toldStop, o.toldPrice // of these it says nothing
+		stop, price := o.toldStop, o.toldPrice // a reject does not report these prices
 		e = n.of(CancelRejected, o)
 		o.toldStop, o.toldPrice = stop, price
 		e.Conditions, e.StopPrice = 0, 0
@@ -194,7 +197,7 @@ func (n *naive) cancel(o *naiveOrder, c *Command) {
 	o.ends(UserRequest)
 }
 
-// lower takes quantity off an order where it stands: of an iceberg first what is not shown.
+// lower reduces an order's quantity and keeps its priority. An iceberg loses hidden quantity first.
 func (n *naive) lower(o *naiveOrder, off int64) *Event {
 	seen := off
 	if o.Display != 0 && !o.waits && !o.queued() {
@@ -232,8 +235,8 @@ func (n *naive) reduce(c *Command) {
 	}
 }
 
-// lowered gives an all-or-none order that has become smaller, and then those of the other side,
-// another try.
+// lowered tries again to fill an all-or-none order whose quantity was reduced, and then the
+// all-or-none orders of the other side.
 func (n *naive) lowered(o *naiveOrder) {
 	if !o.whole() || o.waits || o.queued() || !n.continuous(o.Instrument) {
 		return
@@ -276,7 +279,8 @@ func (n *naive) massCancel(c *Command) {
 	n.sweep(s)
 }
 
-// reportAgain gives a mass cancel that was sent again the report that it got, or is still to get.
+// reportAgain handles a mass cancel that was sent again. It repeats the original report, or does
+// nothing if that report is still to come. It returns false if there was no such mass cancel.
 func (n *naive) reportAgain(c *Command) bool {
 	of := naiveID{c.Session, c.ClientID}
 	if slices.ContainsFunc(n.pieces.sweeps, func(s *naiveSweep) bool { return s.of == of }) {

@@ -10,21 +10,22 @@ import (
 	"strconv"
 )
 
-// The naive market's limits, funds and trade cancels, from docs/book.md and docs/funds.md. It keeps
-// no sums: each check goes through all open orders and all trades of the day. Values are in
-// 1/10,000 of a dollar, so a tick is worth 100.
+// This file has the naive market's limits, funds and trade cancels, written from docs/book.md and
+// docs/funds.md. It keeps no running totals: each check goes through all open orders and all trades
+// of the day. Values are in 1/10,000 of a dollar, so a tick is worth 100.
 
 const naiveTick = 100
 
 type naiveFirm struct {
 	ParticipantLimits
-	passed   []int64 // the seconds in which orders have passed a limit of the rate
+	passed   []int64 // the second of each request that was counted against the order rate
 	funded   bool
 	since    uint64           // the last match number before the first deposit
-	balances map[uint16]int64 // by instrument; 0: money
+	balances map[uint16]int64 // indexed by instrument; the key 0 is for money
 }
 
-// naiveTrade has its orders with the resting one, or an auction's buy, first.
+// naiveTrade is a trade. The first element of each array is for the resting order, or for the buy
+// order in an auction.
 type naiveTrade struct {
 	price, qty   int64
 	match, index uint64
@@ -33,16 +34,17 @@ type naiveTrade struct {
 	reports      [2]uint64
 	cancelled    bool
 	inAuction    bool
-	// place is the match number of the first trade, if this one corrects it.
+	// place is the trade's own match number. For a correction, it is the match number of the
+	// original trade.
 	place uint64
-	print *naivePrint // of its auction
+	print *naivePrint // the Cross Trade message of the trade's auction, or nil
 }
 
 func (n *naive) firmOf(o *naiveOrder) *naiveFirm { return &n.accounts[n.firm[o.Session]] }
 
 func plus(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
 
-// count notes a trade. Its reports follow at once.
+// count records a trade. The caller must send the trade's two reports next.
 func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 	n.lastMatch++
 	t := &naiveTrade{price: price, qty: qty, match: n.lastMatch, place: n.lastMatch, index: n.index, orders: [2]*naiveOrder{first, second},
@@ -59,7 +61,8 @@ func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 	return t
 }
 
-// settle moves shares and a sum of ticks between the funds of a trade's owners.
+// settle moves qty shares, and money worth sum ticks, between the balances of a trade's buyer and
+// seller.
 func (n *naive) settle(t *naiveTrade, qty, sum int64) {
 	for _, o := range t.orders {
 		if f := n.firmOf(o); f.funded && t.match > f.since {
@@ -73,7 +76,8 @@ func (n *naive) likelyPrice(o *naiveOrder) int64 {
 	return cmp.Or(n.reference(o.Instrument), n.bestKnown(o.Instrument, 1-o.Side))
 }
 
-// valueOf is that of so many shares of an order. otherwise is the price if it has none.
+// valueOf returns the value of qty shares of an order. It uses the price otherwise if the order has
+// no limit price and no stop price.
 func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
 	if o.Type == Budget {
 		return o.Price * naiveTick
@@ -91,7 +95,7 @@ func (n *naive) openValue(o *naiveOrder) int64 {
 	return max(value, o.valued*naiveTick*o.open())
 }
 
-// collar has the prices that an order's side may have.
+// collar returns the range of prices that the collar allows for the order's side.
 func (n *naive) collar(o *naiveOrder) band {
 	l := &n.listings[o.Instrument]
 	b := around(n.reference(o.Instrument), l.Collar, l.CollarTicks)
@@ -106,7 +110,7 @@ func (n *naive) outsideCollar(o *naiveOrder, collar band) Reason {
 	return OutsideCollar
 }
 
-// because gives an event a reason, and the value of a limit.
+// because sets an event's reason. If the reason is a limit, it also sets the limit's value.
 func (n *naive) because(e *Event, why Reason) {
 	e.Reason = why
 	if why.IsLimit() {
@@ -117,8 +121,8 @@ func (n *naive) because(e *Event, why Reason) {
 	}
 }
 
-// limitFault is the first limit that an order breaches, in the place of an old one if that is not
-// nil.
+// limitFault returns the first limit that the order o exceeds, or NoReason. If old is not nil, o
+// replaces old, so old does not count.
 func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	l, f := &n.listings[o.Instrument], n.firmOf(o)
 	above := func(is, limit int64) bool {
@@ -158,8 +162,8 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	return NoReason
 }
 
-// usedBy is what an order's participant has used without an old order. The position is in the
-// order's instrument and direction.
+// usedBy returns how much of each limit o's participant has used, not counting the order old. The
+// position is for o's instrument and side.
 func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, position int64 }) {
 	f := n.firmOf(o)
 	for _, x := range n.orders {
@@ -185,7 +189,7 @@ func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, p
 	return used
 }
 
-// cover is what an order needs, and in which currency.
+// cover returns the buying power that an order needs, and its currency.
 func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
 	switch {
 	case o.Side == Sell:
@@ -204,7 +208,8 @@ func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
 	return 0, n.tried(o).notional * naiveTick
 }
 
-// availableTo is a balance less what all open orders but one hold.
+// availableTo returns a firm's balance minus the holds of its open orders. It ignores the hold of
+// the order but.
 func (n *naive) availableTo(f *naiveFirm, currency uint16, but *naiveOrder) int64 {
 	amount := f.balances[currency]
 	for _, o := range slices.Concat(n.orders, n.elected) {
@@ -222,7 +227,8 @@ func (n *naive) covered(o, old *naiveOrder) bool {
 	return amount <= n.availableTo(n.firmOf(o), currency, old)
 }
 
-// record applies the records that the flow makes.
+// record applies a change record. It supports only the kinds of record that the random flow
+// generates.
 func (n *naive) record(c *Command) {
 	record, last := n.records.Read(c)
 	if !last {
@@ -279,7 +285,8 @@ func (n *naive) record(c *Command) {
 	}
 }
 
-// transfer knows whole amounts, and ids that are used once.
+// transfer applies a deposit or a withdrawal. It supports only whole amounts, and assumes that no
+// transfer id is used twice.
 func (n *naive) transfer(r *Transfer) Reason {
 	f, currency := &n.accounts[slices.Index(n.firms, name(r.Participant))], uint16(0)
 	amount, _ := strconv.ParseInt(r.Amount, 10, 64)
@@ -357,7 +364,8 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	return NoReason
 }
 
-// allowsPrice asks the order against which a correction moves the price.
+// allowsPrice reports whether a correction's price is acceptable for the order that the new price
+// is worse for.
 func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	day := n.day[t.orders[0].Instrument]
 	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]
@@ -378,7 +386,8 @@ func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	return true
 }
 
-// reversalFault tries the change on the funds, and takes it back.
+// reversalFault returns the reject reason if the balances do not allow a trade cancel or
+// correction. It applies the change to the balances, checks them, and undoes the change.
 func (n *naive) reversalFault(t *naiveTrade, price, qty int64) Reason {
 	if qty != 0 && slices.ContainsFunc(t.orders[:], func(o *naiveOrder) bool { return n.firmOf(o).funded && t.match <= n.firmOf(o).since }) {
 		return TradeBeforeFunds
@@ -393,7 +402,8 @@ func (n *naive) reversalFault(t *naiveTrade, price, qty int64) Reason {
 	return NoReason
 }
 
-// amend adds a quantity to the fills and the totals of a trade's orders, and reports that.
+// amend adds qty to the filled and total quantities of a trade's two orders, and sends their
+// reports.
 func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) {
 	for k, o := range t.orders {
 		n.flow.saw(fmt.Sprintf("amended by %v: over %v", kind, o.over))
@@ -418,7 +428,8 @@ func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) 
 	}
 }
 
-// compareAccounts compares what the participants have used of their limits, and their funds.
+// compareAccounts checks that both markets agree on each participant's use of its limits, and on
+// its funds.
 func compareAccounts(m *Market, n *naive) error {
 	for session := 1; m.Behaviour() >= VenueBehaviour && session < len(n.firm); session++ {
 		probe, number := &naiveOrder{Command: Command{Session: uint16(session), Instrument: 1}}, uint16(n.firm[session])

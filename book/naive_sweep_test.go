@@ -5,18 +5,22 @@ import (
 	"slices"
 )
 
-// The naive market's sweeps. It searches all orders for the next one that a sweep means, so it
-// would notice one that came to lie where the market has looked already.
+// This file has the naive market's sweeps, which cancel many orders in batches. The naive market
+// searches all orders for each next order to cancel. So the comparison fails if the real market
+// misses an order that has moved to a place which its scan has already passed.
 
-// naivePieces says how many orders end at a time; 0: all.
+// naivePieces is the state of the work that is done in batches. most is the number of orders in one
+// batch, or 0 for no limit.
 type naivePieces struct {
 	most   int
 	sweeps []*naiveSweep
 	busy   [passes]bool
 	turn   int
-	// working are the instruments with unfinished auctions, in the order of their turns.
+	// working lists the instruments with unfinished auctions. The first instrument gets the next
+	// batch.
 	working []uint16
-	// swept has the first order id behind the cancels on disconnect that have ended meanwhile.
+	// swept records the cancels on disconnect that have finished during an auction. For each, it
+	// has the first order id that was too new for it.
 	swept map[naiveAbsence]uint64
 }
 
@@ -28,17 +32,17 @@ type naiveAbsence struct {
 type naiveSweep struct {
 	means  func(*naiveOrder) bool
 	saw    func(*naiveOrder) string
-	answer func(Reason) // nil: nobody asked
+	answer func(Reason) // nil if the sweep needs no answer
 	why    Reason
 	last   uint64
 	count  int64
-	pass   int // from 1, 0: it waits for one
+	pass   int // the scan that serves the sweep, from 1; 0 while the sweep waits for a scan
 	of     naiveID
 	epoch  uint32
 	absent naiveAbsence
-	// instrument is set if a phase has asked for it.
+	// instrument is set if a change of phase has started the sweep.
 	instrument uint16
-	only       uint16 // the instrument that the exchange has named
+	only       uint16 // the instrument of a mass cancel by the exchange, or 0
 }
 
 func (p *naivePieces) expiring(kind CommandKind) int {
@@ -51,8 +55,8 @@ func (p *naivePieces) expiring(kind CommandKind) int {
 	return expireByAny
 }
 
-// placesUsed tells whether a session's participant has as many open orders as there are places
-// left.
+// placesUsed reports whether a session's participant has used up its share of open orders, which
+// means that it has as many open orders as there are free places.
 func (n *naive) placesUsed(session uint16) bool {
 	open := 0
 	for _, o := range n.orders {
@@ -65,7 +69,7 @@ func (n *naive) placesUsed(session uint16) bool {
 
 func (n *naive) sweep(s *naiveSweep) {
 	p := &n.pieces
-	if s.epoch != 0 { // of a session that stays away
+	if s.epoch != 0 { // the sweep is a cancel on disconnect
 		open := slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Session == s.of.session })
 		if !open || slices.ContainsFunc(p.sweeps, func(w *naiveSweep) bool { return w.of == s.of && w.epoch == s.epoch }) {
 			return
@@ -79,7 +83,7 @@ func (n *naive) sweep(s *naiveSweep) {
 	}
 }
 
-// join has all that wait looked for by a pass.
+// join assigns all waiting sweeps to the scan k.
 func (n *naive) join(k int) {
 	n.pieces.busy[k] = true
 	for _, s := range n.pieces.sweeps {
@@ -89,7 +93,8 @@ func (n *naive) join(k int) {
 	}
 }
 
-// endSome ends the next orders that a pass looks for.
+// endSome cancels the next orders that the sweeps of scan k select. It cancels up to most orders,
+// or all of them if most is 0.
 func (n *naive) endSome(k, most int) {
 	for ended := 0; most == 0 || ended < most; ended++ {
 		var next *naiveOrder
@@ -134,7 +139,7 @@ func (n *naive) endPass(k int) {
 	}
 }
 
-// sweepOn is what a Tick does.
+// sweepOn does one Tick's batch of the unfinished work.
 func (n *naive) sweepOn() {
 	for range n.pieces.busy {
 		n.pieces.turn = (n.pieces.turn + 1) % passes
@@ -158,7 +163,8 @@ func (n *naive) sweepOn() {
 	n.matchingOn()
 }
 
-// atOnce does whole sweeps and auctions, in turn, as long as something is unfinished.
+// atOnce does sweeps and auctions without a limit on the batch size, as long as unfinished returns
+// true.
 func (n *naive) atOnce(unfinished func() bool) {
 	most := n.pieces.most
 	n.pieces.most = 0
@@ -168,7 +174,8 @@ func (n *naive) atOnce(unfinished func() bool) {
 	n.pieces.most = most
 }
 
-// meant is the first sweep of a pass that means an order; of pass 0: of all.
+// meant returns the first sweep of the given scan that selects an order, or nil. With pass 0 it
+// looks at all sweeps.
 func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 	for _, s := range n.pieces.sweeps {
 		if (pass == 0 || s.pass == pass) && o.id <= s.last && s.means(o) {
@@ -180,7 +187,8 @@ func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 
 func (n *naive) sweepOf(o *naiveOrder) *naiveSweep { return n.meant(o, 0) }
 
-// ending is why an open order ends as soon as anything is asked of it.
+// ending returns the reason why an open order is due to be cancelled: it has expired, or a sweep
+// selects it. Otherwise it returns NoReason.
 func (n *naive) ending(o *naiveOrder) Reason {
 	if o.Expire != 0 && o.Expire <= n.time {
 		return Expired
@@ -192,7 +200,8 @@ func (n *naive) ending(o *naiveOrder) Reason {
 	return NoReason
 }
 
-// lead is the order that an id leads to. If that is to end, it has ended.
+// lead returns the order that a client order id identifies. If that order is due to be cancelled,
+// lead cancels it first.
 func (n *naive) lead(session uint16, id ClientID) *naiveOrder {
 	o := n.leads[naiveID{session, id}]
 	if o != nil && !o.over && !n.allocated(o) {

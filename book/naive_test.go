@@ -6,50 +6,51 @@ import (
 	"slices"
 )
 
-// naive is the market written from the rules alone, with slices and searches: what Apply is
-// compared with. It knows sessions 1…n that were connected under epoch 1 at the start, and logons
-// with the number that is expected; of the bounds it knows those of orders and ids.
+// naive is a second, simple market, written from the rules alone with slices and linear searches.
+// The tests compare its events with those of Market.Apply. It assumes that the sessions 1 to n
+// start connected with epoch 1, and that each Logon has the expected sequence number. Of the
+// bounds, it models only those on orders and client order ids.
 type naive struct {
 	orders  []*naiveOrder // every open order
-	elected []*naiveOrder // stops that were reached
+	elected []*naiveOrder // triggered stops that have not entered the book yet
 	seen    map[naiveID]bool
-	leads   map[naiveID]*naiveOrder // what an id leads to, open or over
-	says    []Details               // what events say by their numbers of details
+	leads   map[naiveID]*naiveOrder // the order of each client order id, open or ended
+	says    []Details               // the optional fields that the current events refer to
 	nextIn  []uint64
 	nextOut []uint64
 	halted  map[uint16]bool
-	group   []int // by session
-	firm    []int // by session
+	group   []int // the self-trade prevention group, indexed by session
+	firm    []int // the participant, indexed by session
 	last    map[uint16]int64
 	lastQty map[uint16]int64
 	closed  bool
 	phase   byte
-	dry     bool // a copy in which something is tried out
+	dry     bool // true in a copy that is used for a dry run
 	epoch   []uint32
-	away    []bool // by session: not connected
-	chained bool   // what trades now was a stop
+	away    []bool // whether the session is disconnected, indexed by session
+	chained bool   // true while a triggered stop is being matched
 	firms   []ClientID
 	day     map[uint16][]*naiveTrade
-	flow    *happened // nil in a copy
+	flow    *happened // counts the cases that have occurred; nil in a dry run
 
-	// Of naive_venue_test.go and naive_risk_test.go.
+	// naive_venue_test.go and naive_risk_test.go use the next fields.
 	listings    [4]naiveListing // by instrument
 	closes      [4]naiveTrade   // the last trade before today
 	accounts    [4]naiveFirm
-	deposited   [10]int64 // by currency, as a firm's balances
+	deposited   [10]int64 // indexed by currency, like naiveFirm.balances
 	hasCalendar bool
 	records     RecordReader
 	breached    int64 // the value of the limit that was checked last
 	trades      uint64
 	heldUntil   int64
-	fault       error // what must not be
+	fault       error // an invariant that the naive market found violated
 
 	maxOrders, maxIDs int
-	shared            bool              // the ids of a day are
-	boundsChanges     bool              // the orders' limits hold for corrections
-	newest            bool              // the rules in force are
+	shared            bool              // true if each session has only a share of the day's ids
+	boundsChanges     bool              // true if corrections must respect the orders' limit prices
+	newest            bool              // true from VenueBehaviour on
 	reports           map[naiveID]Event // the answers to mass cancels of the day
-	requests          []int             // of a day, by session
+	requests          []int             // today's count of requests, indexed by session
 	pieces            naivePieces
 	work              naiveWork
 
@@ -65,30 +66,31 @@ type naiveID struct {
 }
 
 type naiveOrder struct {
-	Command   // as entered; Price, Qty, StopPrice, Trail, Display and ClientID follow what happens
+	Command   // the Enter command; its prices, Qty, Trail, Display and ClientID are kept current
 	id, ref   uint64
 	cum       int64
 	notional  int64
 	lastPrice int64
-	shown     int64 // of an iceberg
-	waits     bool  // a stop that was not reached
-	held      int   // atMarket, forClose or a queue; 0: it is not held
+	shown     int64 // the displayed quantity of an iceberg
+	waits     bool  // true for an untriggered stop
+	held      int   // atMarket, forClose or a queue; 0 if the order is not held outside the book
 	over      bool
-	why       Reason // for which it ended or was refused, NoReason if it was filled
+	why       Reason // why the order was cancelled or rejected; NoReason if it was filled
 	amended   bool
-	// prevented is what self-trade prevention has taken off it.
+	// prevented is the quantity that self-trade prevention has taken off the order.
 	prevented int64
-	// What its owner was told last.
+	// toldStop and toldPrice are the prices in the last report to the order's owner.
 	toldStop, toldPrice int64
-	place               uint64 // when it came to where it stands
-	// What a queued order needs for its turn.
+	place               uint64 // the order's time priority; a lower value comes first
+	// minimum and reach are kept for a queued order until its matching continues.
 	minimum int64
 	reach   *naiveReach
-	// A trailing stop has started from floor, or from the last price, after the match number since.
+	// A trailing stop follows the trades after the match number since. It started at the stop price
+	// floor, or from the last price if fromLast is true.
 	floor    int64
 	fromLast bool
 	since    uint64
-	valued   int64 // the least price at which it counts as open value
+	valued   int64 // the lowest price at which the order counts towards the open value
 }
 
 func (o *naiveOrder) open() int64  { return o.Qty - o.cum }
@@ -107,7 +109,7 @@ func (o *naiveOrder) canRest() bool {
 	return !o.anyPrice() && o.TIF != ImmediateOrCancel && o.TIF != FillOrKill
 }
 
-// reaches tells whether the order may trade at a price.
+// reaches reports whether the order's limit allows a trade at the price.
 func (o *naiveOrder) reaches(price int64) bool {
 	if o.anyPrice() {
 		return true
@@ -143,7 +145,7 @@ func (n *naive) of(kind EventKind, o *naiveOrder) *Event {
 	return e
 }
 
-// describe gives an event what an order has besides.
+// describe attaches the order's optional fields to an event.
 func (n *naive) describe(e *Event, c *Command) {
 	if d := (Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade}); d != (Details{}) {
 		n.says = append(n.says, d)
@@ -151,7 +153,7 @@ func (n *naive) describe(e *Event, c *Command) {
 	}
 }
 
-// ofOver is an event about an order that is over.
+// ofOver returns a new event about an order that has ended.
 func (n *naive) ofOver(kind EventKind, o *naiveOrder) *Event {
 	e := n.of(kind, o)
 	e.Ref, e.Leaves, e.Seconds = 0, 0, uint16(o.why)
@@ -161,14 +163,15 @@ func (n *naive) ofOver(kind EventKind, o *naiveOrder) *Event {
 	return e
 }
 
-// part notes what the feed shows of an iceberg.
+// part sets an event's Shown if its order is an iceberg that displays less than its open quantity.
 func (n *naive) part(e *Event, o *naiveOrder) {
 	if o.Display != 0 && o.shown != o.open() {
 		e.Shown = o.shown
 	}
 }
 
-// remember keeps the command's id, which leads to the order that it is about, if there is one.
+// remember marks the command's client order id as used, and links it to the order o, which may be
+// nil.
 func (n *naive) remember(c *Command, o *naiveOrder) {
 	id := naiveID{c.Session, c.ClientID}
 	if c.ClientID != (ClientID{}) && !n.seen[id] && n.noMoreIDs(c.Session) == NoReason {
@@ -176,7 +179,7 @@ func (n *naive) remember(c *Command, o *naiveOrder) {
 	}
 }
 
-// noMoreIDs is why a session may use no further id today.
+// noMoreIDs returns the reason why a session may use no more client order ids today, or NoReason.
 func (n *naive) noMoreIDs(session uint16) Reason {
 	switch left := n.maxIDs - len(n.seen); {
 	case left <= 0:
@@ -187,7 +190,7 @@ func (n *naive) noMoreIDs(session uint16) Reason {
 	return NoReason
 }
 
-// ends notes what became of an order.
+// ends marks an order as ended, and keeps the reason unless the order was filled.
 func (o *naiveOrder) ends(why Reason) {
 	o.over = true
 	if o.open() > 0 {
@@ -272,7 +275,7 @@ func (n *naive) apply(c *Command) []Event {
 	return n.events
 }
 
-// connection opens and closes a session's connection, and ends the orders of one that stayed away.
+// connection applies a Logon, a Disconnect or a CancelSession.
 func (n *naive) connection(c *Command) {
 	switch {
 	case c.Kind == Logon:
@@ -301,7 +304,7 @@ func (n *naive) connection(c *Command) {
 }
 
 func (n *naive) exchangeCancels(c *Command) {
-	firm, m := slices.Index(n.firms, c.OrigID), *c // the first has no name: everybody
+	firm, m := slices.Index(n.firms, c.OrigID), *c // an empty name gives firm 0, which means all firms
 	why := NotAuthorized
 	if n.work.on {
 		why = CancelledByExchange
@@ -313,7 +316,7 @@ func (n *naive) exchangeCancels(c *Command) {
 		}})
 }
 
-// listed tells whether an order is in the instrument and on the side that a mass cancel names.
+// listed reports whether an order is in the instrument and on the side that a mass cancel selects.
 func (o *naiveOrder) listed(c *Command) bool {
 	return (c.Instrument == 0 || o.Instrument == c.Instrument) && (c.Flags&OneSide == 0 || o.Side == c.Side)
 }
@@ -337,7 +340,8 @@ func (n *naive) expire(most int) {
 	}
 }
 
-// system knows the way from Q over M to the next day's O and Q.
+// system applies a SystemEvent. It supports only the cycle Q (market hours begin), M (market hours
+// end), O (the next day begins).
 func (n *naive) system(code byte) {
 	if !n.work.on || n.phase == 'M' && code == 'O' {
 		n.atOnce(func() bool { return (n.phase == 'M' || code == 'M') && len(n.pieces.working)+len(n.work.busy) > 0 })

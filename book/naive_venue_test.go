@@ -7,38 +7,41 @@ import (
 	"slices"
 )
 
-// The naive market's phases, auctions and corridors, from docs/book.md. Like a sweep, an auction is
-// done in pieces of naivePieces.most fills or orders.
+// This file has the naive market's phases, auctions and price bands, written from docs/book.md. An
+// auction is done in batches of naivePieces.most fills or orders.
 
-// naiveListing is an instrument's rules, and where it is in its day.
+// naiveListing holds an instrument's rules and its current trading phase.
 type naiveListing struct {
 	InstrumentLimits
 	calendar bool
-	// Prices: of the listing, the centre of the static corridor, and that of held market orders.
+	// listed is the configured reference price, and static is the centre of the static price band.
+	// valuation is the price at which market orders are valued while they wait for an auction.
 	listed, static, valuation int64
 	phase, next               TradingPhase
 	point, endsAt             int64
 	extended                  map[string]bool
-	indicated                 *Indication // nil: not since the call began
-	// work is what is left to do: "joining", or a step of an auction; empty: nothing.
+	indicated                 *Indication // nil if nothing was published in this call phase
+	// work is the current step: "joining" or a step of an auction. It is empty if no work is left.
 	work   string
 	result Indication
 	left   int64
-	// An auction that is under way has a collar and a print.
+	// collar and print belong to the auction that is in progress.
 	collar band
 	print  *naivePrint
-	// set: an operator has set the price of the listing after the match number setAfter. setHolds:
-	// no later trade stands.
+	// set is true if an operator has set the reference price, after the match number setAfter.
+	// setHolds is true while that price replaces the last price. complete is true once a record has
+	// described the instrument.
 	complete, set, setHolds bool
 	setAfter                uint64
 
 	backlog  naiveBacklog
 	deferred phaseChange
-	// frozenFrom is the first order id since the auction began to wait for void orders.
+	// frozenFrom is the next order id at the time when the auction began to wait for expiries and
+	// cancels.
 	frozenFrom uint64
 }
 
-// Where an order waits for an auction outside the book.
+// These values of naiveOrder.held say where an order waits for an auction outside the book.
 const (
 	atMarket = 1 + iota
 	forClose
@@ -58,17 +61,18 @@ func (l *naiveListing) cross() byte {
 
 func (n *naive) live(i uint16) bool { return !n.closed && !n.halted[i] }
 
-// continuous tells whether an instrument's orders can trade now.
+// continuous reports whether an instrument's orders can trade now.
 func (n *naive) continuous(i uint16) bool {
 	return n.live(i) && n.listings[i].phase == PhaseContinuous && !n.listings[i].frozen()
 }
 
-// collects tells whether an order that comes in now waits for an auction.
+// collects reports whether an incoming order must wait for an auction.
 func (n *naive) collects(o *naiveOrder) bool {
 	return n.listings[o.Instrument].phase != PhaseContinuous || o.TIF == OnClose
 }
 
-// in lists an instrument's open orders of some kind, in the order of all.
+// in returns the instrument's open orders for which the function is returns true, sorted as by the
+// method all.
 func (n *naive) in(i uint16, is func(*naiveOrder) bool) (list []*naiveOrder) {
 	for _, o := range n.orders {
 		if o.Instrument == i && is(o) {
@@ -80,7 +84,7 @@ func (n *naive) in(i uint16, is func(*naiveOrder) bool) (list []*naiveOrder) {
 
 func (n *naive) reference(i uint16) int64 { return cmp.Or(n.lastPrice(i), n.listings[i].listed) }
 
-// band is a range of prices, with its edges.
+// band is a range of prices that includes both edges.
 type band struct{ low, high int64 }
 
 func (b band) has(price int64) bool { return b.low <= price && price <= b.high }
@@ -99,7 +103,8 @@ func (n *naive) corridor(i uint16) band {
 	return band{max(a.low, b.low), min(a.high, b.high)}
 }
 
-// phaseFault is the table of the requests that each phase takes.
+// phaseFault returns the reject reason if the instrument's phase does not accept the order or
+// replacement.
 func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
 	l := &n.listings[o.Instrument]
 	conditional := o.whole() || o.postOnly() || !replacing && o.MinQty != 0
@@ -120,7 +125,7 @@ func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
 	return NoReason
 }
 
-// collect puts an order where it waits for its auction.
+// collect stores an order until its auction.
 func (n *naive) collect(o *naiveOrder) {
 	l := &n.listings[o.Instrument]
 	o.held = 0
@@ -185,7 +190,8 @@ func (n *naive) enterPhase(i uint16, phase TradingPhase) {
 	}
 }
 
-// sweepOut ends an instrument's orders of some kind, if it has any of a wider kind.
+// sweepOut starts a sweep that cancels the instrument's orders for which means returns true. It
+// starts no sweep unless has returns true for one of the instrument's orders.
 func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool) {
 	if len(n.in(i, has)) > 0 {
 		n.sweep(&naiveSweep{why: why, instrument: i, means: func(o *naiveOrder) bool { return o.Instrument == i && means(o) },
@@ -244,7 +250,8 @@ func (n *naive) changePhase(i uint16, to TradingPhase, byOperator bool) {
 	}
 }
 
-// callTimer ends a call, or indicates its price. The flow lets a second pass before an indication.
+// callTimer ends a call phase, or publishes its indicative price. It does not model the limit of
+// one publication a second, because the random flow always lets a second pass first.
 func (n *naive) callTimer(c *Command) {
 	switch i, l := c.Instrument, &n.listings[c.Instrument]; {
 	case c.Code == finishesClose:
@@ -343,12 +350,13 @@ func (n *naive) showCorridor(i uint16, reference int64, corridor band) {
 	n.feed(e, 'J')
 }
 
-// takesPart tells whether an order would be filled in an auction at a price, if enough is there.
+// takesPart reports whether an order is eligible for a fill in an auction at the given price.
 func (o *naiveOrder) takesPart(price int64) bool {
 	return o.held == atMarket || o.held == 0 && !o.waits && !o.whole() && o.reaches(price)
 }
 
-// demand is a side's quantity that would trade at a price.
+// demand returns the total quantity of a side's orders that could trade in an auction at the given
+// price.
 func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
 	for _, o := range n.orders {
 		if o.Instrument == i && o.Side == side && o.takesPart(price) {
@@ -358,7 +366,7 @@ func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
 	return qty
 }
 
-// unboundedPrice takes the four steps one after the other.
+// unboundedPrice computes the auction price by the four steps in docs/book.md, without the collar.
 func (n *naive) unboundedPrice(i uint16) Indication {
 	reference := n.reference(i)
 	prices := []int64{reference}
@@ -392,13 +400,14 @@ func (n *naive) unboundedPrice(i uint16) Indication {
 	return all[0]
 }
 
-// allocated tells whether an order may still get a fill of an auction whose price is fixed.
+// allocated reports whether an order may still get a fill from an auction whose price is fixed.
 func (n *naive) allocated(o *naiveOrder) bool {
 	l := &n.listings[o.Instrument]
 	return l.work == "filling" && o.takesPart(l.result.Price)
 }
 
-// leave begins the way to the next phase, with an auction's result or without one.
+// leave starts the work that leads to the next phase. r is the auction's result, or zero if there
+// is no auction.
 func (n *naive) leave(i uint16, next TradingPhase, work string, r Indication) {
 	l := &n.listings[i]
 	l.next, l.endsAt, l.extended, l.result, l.left = next, 0, nil, r, r.Volume
@@ -410,7 +419,8 @@ func (n *naive) begin(i uint16, work string) {
 	n.workOn(i)
 }
 
-// finishWork reports whether a change of phase can happen now. If not, it is kept for later.
+// finishWork reports whether a change of phase can happen now. If not, it stores the change as
+// deferred.
 func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
 	l := &n.listings[i]
 	n.atOnce(func() bool { return l.work != "" && !n.work.on })
@@ -420,7 +430,8 @@ func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
 	return l.work == ""
 }
 
-// workOn does a piece of an instrument's work. If some is left, the instrument waits for its turn.
+// workOn does one batch of an instrument's auction work. If work remains, the instrument is queued
+// for a later Tick.
 func (n *naive) workOn(i uint16) {
 	l := &n.listings[i]
 	clears := func(s *naiveSweep) bool { return s.instrument == i && (s.why == AuctionEnded || s.why == NoAuction) }
@@ -441,7 +452,8 @@ func (n *naive) workOn(i uint16) {
 	}
 }
 
-// workOnce does the next thing, and tells how much of a piece that took.
+// workOnce does the next action of an instrument's auction, and returns how many steps of the batch
+// it used.
 func (n *naive) workOnce(i uint16) (steps int) {
 	l := &n.listings[i]
 	switch l.work {
@@ -469,7 +481,8 @@ func (n *naive) workOnce(i uint16) (steps int) {
 	return steps
 }
 
-// release collects a held order again, as the newest at a price.
+// release takes an order that was held outside the book, and collects it again as the newest order
+// at the given price.
 func (n *naive) release(o *naiveOrder, price int64) {
 	if why := n.ending(o); why != NoReason {
 		n.takenOut(o, why)
@@ -567,7 +580,8 @@ func (n *naive) endFills(i uint16) {
 	l.static = price
 	n.trail(i, price)
 	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.held == 0 && o.takesPart(price) && o.Price != price }) {
-		// Only market orders that are left may keep a better limit of their side from its fill.
+		// An order whose limit is better than the auction price must be filled, unless market
+		// orders of its side are left too, or value limits apply.
 		if n.demand(i, o.Side, max(o.sign(), 0)*math.MaxInt64) == 0 && !n.limitsValues(i) {
 			n.fault = fmt.Errorf("order %d at %d is left by an auction at %d", o.id, o.Price, price)
 		}

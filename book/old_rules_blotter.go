@@ -1,17 +1,18 @@
 package book
 
-// Only cluster version 13, and the change from it to a newer one, reach this file. That version has
-// blotters, but does not keep how far back they reach (keepsHorizons).
+// Only cluster version 13, and the upgrade from it, reach this file. That version has blotters (the
+// lists of orders and fills for REST), but does not record what they have dropped (keepsHorizons).
 
-// presumedHorizon is for older rules, which keep none. Only a blotter that is among the fullest at
-// the bound can have dropped something, and that has ended before all that it still has.
+// presumedHorizon estimates what a blotter has dropped, for rules that do not record it. A blotter
+// can have dropped entries only if the market is near its bound and this blotter is among the
+// fullest. Each dropped entry ended before all the entries that the blotter still has.
 func (all *blotters) presumedHorizon(b *blotter) (h WebHorizon) {
 	const near = 2 * droppedAtOnce
 	ended := func(b *blotter) int { return b.ended.Len() }
 	if all.ended > KeptWebOrders-near && ended(b) > max(ended(all.fullest(ended))-near, 0) {
 		first := b.ended.Find(b.endings[0])
 		h.Order, h.Created = first.ID, first.Ended
-		for id, o := range b.ended.Above(first.ID) { // a dropped id may lie among these
+		for id, o := range b.ended.Above(first.ID) { // a dropped order's id may be between the ids of these orders
 			h.Order = id
 			if o.Created > first.Ended {
 				break

@@ -2,12 +2,13 @@ package book
 
 import "exchange/book/internal/state"
 
-// Only lower cluster versions reach this file. They have smaller tables:
+// Only older cluster versions, which have smaller tables, reach this file:
 //
 //	earlierBounds   versions 1 and 2 (hasHigherBounds)
 //	codeFewActions  versions 4 to 11 (keepsLongAuditLog)
 
-// earlierBounds returns the bounds of the limits, lowered to those of Earlier where it has any.
+// earlierBounds returns the bounds for cluster versions 1 and 2. Each bound is lowered to its value
+// in l.Earlier, if that value is set.
 func (l Limits) earlierBounds() Bounds {
 	lower := func(bound, earlier int) int {
 		if earlier > 0 {

@@ -9,21 +9,26 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Before IsolationBehaviour one command may have millions of events, and journals have such
+// Before IsolationBehaviour, one command may produce millions of events, and old journals have such
 // commands. ApplyInParts executes them in little memory, with the same events and hashes:
 //
-//  1. While the command runs, its events are packed a part at a time, into some 15 bytes each.
-//  2. When it is done, the drop copies of all parts are made, and packed behind them.
-//  3. The parts are unpacked one after the other: for the rolling hash, and then for the caller.
+//  1. While the command runs, its events are compressed in groups, called parts. A compressed event
+//     takes about 15 bytes.
+//  2. When the command is done, the drop copies of all parts are made, and appended as further
+//     parts.
+//  3. The parts are unpacked one at a time, first for the rolling hash and then again for the
+//     caller.
 
-// partEvents is the size of a part, roughly.
+// partEvents is the approximate number of events in one part.
 const partEvents = 1 << 14
 
 type eventParts struct {
-	// from is how many events make a part; math.MaxInt: the caller wants them all at once.
+	// from is the number of events at which a part is packed. It is math.MaxInt if the caller wants
+	// all events at once.
 	from   int
 	packed []eventPart
-	// tradesAfter counts the trades in the parts behind the one that the caller has.
+	// tradesAfter counts the trades in the parts that follow the part which the caller is
+	// processing.
 	tradesAfter uint64
 }
 
@@ -32,10 +37,10 @@ type eventPart struct {
 	trades uint64
 }
 
-// ApplyInParts is ApplyAll for a caller whose memory has a bound. It calls then several times for a
-// command with very many events, each time with the next part of them. The market is in its state
-// after the command meanwhile. The two fills of a trade are in one part. Only rules before
-// IsolationBehaviour have such commands.
+// ApplyInParts is like ApplyAll, but keeps the memory for events small. For a command with very
+// many events it calls then several times, each time with the next part of the events. During all
+// these calls, the market is already in its state after the command. The two fills of a trade are
+// always in the same part. Only cluster versions before IsolationBehaviour have such commands.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
 	if !m.rules.bounded() {
 		m.parts.from = partEvents
@@ -44,7 +49,8 @@ func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Comman
 	return m.ApplyAll(commands, out, then)
 }
 
-// packEvents makes a part of the command's events so far, unless the command will look at them.
+// packEvents packs the command's events so far into a part. It does nothing if the rest of the
+// command may still need to read or change those events.
 func (m *Market) packEvents() {
 	if m.copied != 0 || m.out[len(m.out)-1].Kind == Accepted {
 		return
@@ -52,7 +58,7 @@ func (m *Market) packEvents() {
 	retires := func(s sweep) bool { return s.why >= ParticipantRemoved && s.why <= SessionMoved }
 	switch c := m.cmd; c.Kind {
 	case Tick, SetPhase, CallTimer:
-		if !slices.ContainsFunc(m.sweeps.asked, retires) { // closeRetired makes copies
+		if !slices.ContainsFunc(m.sweeps.asked, retires) { // closeRetired needs the events, to make their drop copies
 			m.packFrom(0)
 		}
 	case Enter, Replace:
@@ -64,7 +70,7 @@ func (m *Market) packEvents() {
 	}
 }
 
-// packFrom makes a part of the events from first on, and empties the buffer.
+// packFrom packs the events in m.out[first:] into a new part, and empties m.out.
 func (m *Market) packFrom(first int) {
 	m.keepReports()
 	if first < len(m.out) {
@@ -73,7 +79,8 @@ func (m *Market) packFrom(first int) {
 	m.out, m.keptUpTo = m.out[:0], 0
 }
 
-// finishParts does for a command with parts what Apply does with the events of any other.
+// finishParts makes the drop copies and updates the rolling hash, for a command whose events were
+// packed into parts. Apply does the same for all other commands.
 func (m *Market) finishParts(c *Command) {
 	m.packFrom(0)
 	for i, originals := 0, len(m.parts.packed); i < originals && m.sessions.HasDropCopies(); i++ {
@@ -88,19 +95,20 @@ func (m *Market) finishParts(c *Command) {
 	for _, part := range m.parts.packed {
 		m.out = part.unpack(m.out)
 		for i := range m.out {
-			l.take(m.out[i].words()[:fixedEventWords]) // under these rules no event has added fields
+			l.take(m.out[i].words()[:fixedEventWords]) // events have no added fields in these cluster versions
 		}
 	}
 	m.counters.stream = hashAdded(l.fold(m.counters.stream, m.counters.time), 0, c.added())
 }
 
-// give passes the parts on, and forgets them.
+// give unpacks each part and passes its events to then. It frees the parts as it goes.
 func (t *eventParts) give(c *Command, out []Event, then func(*Command, []Event)) []Event {
 	for _, part := range t.packed {
 		t.tradesAfter += part.trades
 	}
 	for i, part := range t.packed {
-		t.packed[i], t.tradesAfter = eventPart{}, t.tradesAfter-part.trades
+		t.packed[i] = eventPart{}
+		t.tradesAfter -= part.trades
 		out = part.unpack(out)
 		then(c, out)
 	}
@@ -108,8 +116,9 @@ func (t *eventParts) give(c *Command, out []Event, then func(*Command, []Event))
 	return out
 }
 
-// lastEvents has the last event of each kind, incoming and resting. An event is packed as the index
-// of the one that it is compared with, a bit for each word that differs, and those differences.
+// lastEvents holds the previous event of each kind, separately for incoming and resting orders. An
+// event is packed as its difference from that previous event: the index into lastEvents, a bit mask
+// of the words that differ, and the difference of each such word.
 type lastEvents [2 * eventKinds]Event
 
 func pack(events []Event) (p eventPart) {
@@ -132,7 +141,7 @@ func pack(events []Event) (p eventPart) {
 	return p
 }
 
-// unpack returns the part's events, in the memory of dst.
+// unpack returns the part's events. It reuses the memory of dst.
 func (p eventPart) unpack(dst []Event) []Event {
 	var last lastEvents
 	dst = dst[:0]

@@ -2,12 +2,12 @@ package book
 
 import "exchange/book/internal/levels"
 
-// Only cluster versions 1 to 13 reach this file. They have no budget of work (bounded), so a command
-// triggers all its stops and tries all all-or-none orders before it ends. Later versions put that
-// work into the instrument's backlog (match_backlog.go).
+// Only cluster versions 1 to 13 reach this file. They have no work budget (match_budget.go), so a
+// command triggers all its stops and tries all all-or-none orders before it ends. Later versions
+// put that work into the instrument's backlog (match_backlog.go).
 
-// followTradeAtOnce moves the trailing stops and elects the stops that a trade's price reaches. last
-// is the price of the trade before it.
+// followTradeAtOnce moves the trailing stops after a trade, and queues the stops that the trade's
+// price reaches. last is the price of the previous trade.
 func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 	if price != last {
 		m.trail(instrument, price)
@@ -16,10 +16,15 @@ func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 	m.elect(instrument, levels.Stopped+uint8(Sell), price)
 }
 
-// elect takes all stops that were reached out of their ladder, to come in when the order at hand is
-// done. From IsolationBehaviour on, followPrice does that in pieces.
+// elect moves all stops that the price has reached from their ladder to a list. runElected executes
+// them when the current order has finished matching. From IsolationBehaviour on, followPrice does
+// this work in batches.
 func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
-	for slot := m.orders.firstReached(instrument, ladder, price); slot != 0; slot = m.orders.firstReached(instrument, ladder, price) {
+	for {
+		slot := m.orders.firstReached(instrument, ladder, price)
+		if slot == 0 {
+			return
+		}
 		m.withdraw(slot)
 		m.holdElected(slot, 1)
 		m.order(slot).Next = 0
@@ -32,7 +37,8 @@ func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	}
 }
 
-// runElected lets come in what elect has taken, until nothing more is reached.
+// runElected executes the stops that elect has listed, including the stops that their own trades
+// trigger.
 func (m *Market) runElected() {
 	for m.electedFirst != 0 {
 		if len(m.out) >= m.parts.from {
@@ -49,24 +55,26 @@ func (m *Market) runElected() {
 			m.drop(slot, why)
 		case m.venue.of[m.order(slot).Instrument].phase == PhaseContinuous:
 			m.trigger(slot)
-		default: // a volatility call has begun
+		default: // a volatility call phase has begun
 			m.waitAnew(slot)
 		}
 	}
 }
 
-// holdElected keeps the hold of a stop that has left its ladder, until it comes in. Otherwise a
-// market order before it could spend its cover. Before IsolationBehaviour.
+// holdElected adds (sign 1) or removes (sign -1) the hold on funds of a triggered stop that waits
+// in the list of elect. Without the hold, a market order earlier in the list could spend the stop's
+// buying power.
 func (m *Market) holdElected(slot uint32, sign int64) {
 	if o := m.order(slot); m.accountOf(o.Session).funded {
 		m.accountOf(o.Session).hold(m.product(o.Instrument), o, m.orders.Terms(slot).Stop, sign)
 	}
 }
 
-// retryEachOnce tries each all-or-none order from slot on, as far as they cross the other side.
+// retryEachOnce tries once to fill each all-or-none order from slot on. It stops at the first order
+// that does not cross the other side.
 func (m *Market) retryEachOnce(slot uint32) {
-	// Those tried leave the ladder only by trading, and then are all that leaves it on this
-	// side.
+	// next stays valid: an attempt can remove no order from this ladder except the order that is
+	// tried.
 	for slot != 0 && m.orders.crossesAny(m.order(slot)) {
 		next := m.orders.After(slot)
 		m.tryAgain(slot)

@@ -2,10 +2,11 @@ package book
 
 import "exchange/book/internal/session"
 
-// Only cluster versions 1 to 10 reach this file. Their Replace of OUCH does not yet follow the
+// Only cluster versions 1 to 10 reach this file. Their OUCH Replace does not follow the
 // specification (followsOUCHSpec). session_ouch_replace.go has the Replace of later versions.
 
-// replaceAsBefore is replaceChain under the rules before secondDayBehaviour.
+// replaceAsBefore executes an OUCH Replace under the versions before secondDayBehaviour. Later
+// versions use replaceChain.
 func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	c := m.cmd
 	if why := m.replacementReason(slot); why != NoReason {
@@ -14,15 +15,17 @@ func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	m.orders.retime(slot, c.TIF, c.Expire)
 	*m.cmd.nextNumber(s) = c.InSeq
 	m.replace()
-	// it met nothing, so it lies in the book untraded
+	// If the replaced order found nothing to trade with, it is resting. An immediate-or-cancel
+	// order must not stay in the book.
 	if c.TIF == ImmediateOrCancel && m.open(&c.ClientID) == slot {
 		m.end(slot, ImmediateOrCancelRest, nil)
 	}
 	return NoReason
 }
 
-// replacementReason turns the command's terms into ticks and lots, and returns why they cannot be
-// the order's. What was hidden stays hidden.
+// replacementReason converts the command's price and quantities to ticks and lots. It returns the
+// reason why the order cannot get these terms, or NoReason. A replacement cannot change whether the
+// order is hidden.
 func (m *Market) replacementReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	in := &m.ref.Instruments[o.Instrument].Instrument
@@ -39,7 +42,7 @@ func (m *Market) replacementReason(slot uint32) Reason {
 	c.Qty, c.Display, c.Price = c.Qty/in.Lot, c.Display/in.Lot, c.Price/in.Tick
 	switch {
 	case c.Qty <= int64(o.cum()):
-		return UserRequest // nothing would be left open
+		return UserRequest // no quantity would stay open
 	case c.TIF != Day && c.TIF != ImmediateOrCancel && c.TIF != GoodTillDate:
 		return UnsupportedOrder
 	case c.TIF == GoodTillDate && c.Expire <= m.counters.time:

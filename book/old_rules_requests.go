@@ -1,13 +1,13 @@
 package book
 
-// Only lower cluster versions reach this file. It has their forms of requests and answers:
+// Only older cluster versions reach this file. It has their forms of requests and answers:
 //
 //	appendBookByBook    versions 1 to 5 (listsOldestFirst)
 //	supportsOldRequest  versions 1 to 10 (knowsAllFIXRequests)
 //	appendHaltOfEach    versions 1 to 11 (haltsWholeMarket)
 
-// appendBookByBook appends the slots of a session's open orders: book by book, and in each book in
-// the order in which they would trade.
+// appendBookByBook appends the slots of a session's open orders, instrument by instrument. Within
+// each side of a book, the orders are in priority order.
 func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
 	for slot := range m.orders.All {
 		if m.order(slot).Session == session {
@@ -17,7 +17,8 @@ func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
 	return slots
 }
 
-// supportsOldRequest reports whether a request needs none of the rules of knowsAllFIXRequests.
+// supportsOldRequest reports whether cluster versions 1 to 10 can execute a request. They can if it
+// needs none of the rules that knowsAllFIXRequests lists.
 func (m *Market) supportsOldRequest(c *Command) bool {
 	switch {
 	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:
@@ -33,7 +34,7 @@ func (m *Market) supportsOldRequest(c *Command) bool {
 	return true
 }
 
-// appendHaltOfEach appends one halt for each instrument.
+// appendHaltOfEach appends a command for each instrument that halts it.
 func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
 	for number := 1; number <= ref.numInstruments(); number++ {
 		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})

@@ -2,12 +2,12 @@ package book
 
 import "exchange/book/internal/state"
 
-// Only the transfers of cluster versions 13 and 14 reach this file. Those versions remember only the
-// newest ids (keepsTransferIDs). A market keeps that list under later versions, and so do its
-// snapshots, but it adds new ids to ledger_ids.go's table.
+// Only the transfers of cluster versions 13 and 14 reach this file. Those versions remember only
+// the newest transfer ids (keepsTransferIDs). Under later versions, the market and its snapshots
+// still keep that list, but new ids go into the table in ledger_ids.go.
 
-// bookedTransfers are the newest transfers from before TurnsBehaviour, the oldest first. terms is
-// derived.
+// bookedTransfers holds the newest transfers from before TurnsBehaviour, oldest first. The map
+// terms is an index that is derived from the list.
 type bookedTransfers struct {
 	all   []bookedTransfer
 	terms map[transferID][8]byte
@@ -21,7 +21,8 @@ func (b *bookedTransfers) add(t bookedTransfer) {
 		delete(b.terms, b.all[0].id)
 		b.all = b.all[1:]
 	}
-	b.all, b.terms[t.id] = append(b.all, t), t.terms
+	b.all = append(b.all, t)
+	b.terms[t.id] = t.terms
 }
 
 func (b *bookedTransfers) code(c *state.Codec) {

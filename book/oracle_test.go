@@ -14,9 +14,10 @@ import (
 	"exchange/testnet"
 )
 
-// openingCommands list instruments, add three participants and so many sessions, of which 1 and 2
-// are of one participant, 3 is of another of its group, the others of a stranger; and open the
-// market's hours and the connections.
+// openingCommands returns commands that list the instruments, add three participants and the
+// sessions, open the market, and log the sessions on. Sessions 1 and 2 belong to FIRM. Session 3
+// belongs to SISTER, which is in FIRM's self-trade prevention group. All further sessions belong to
+// STRANGER.
 func openingCommands(instruments, sessions int) (commands []Command) {
 	for i := range instruments {
 		commands = append(commands, Command{Kind: ListInstrument, ClientID: name(fmt.Sprintf("I%d", i+1)), Price: 100, Qty: 1})
@@ -34,11 +35,12 @@ func openingCommands(instruments, sessions int) (commands []Command) {
 	return commands
 }
 
-// openMarket makes a market that has seen the openingCommands, and the naive one beside it.
+// openMarket returns a market that has applied the openingCommands, and a naive market in the same
+// state.
 func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *naive) {
 	tb.Helper()
 	m := NewMarket(l)
-	m.details.limit = math.MaxInt32 // of this bound the naive one knows nothing
+	m.details.limit = math.MaxInt32 // the naive market does not model this limit
 	var out []Event
 	for _, c := range openingCommands(instruments, sessions) {
 		out = m.Apply(&c, out[:0])
@@ -61,7 +63,7 @@ func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *n
 
 var oracleLimits = Limits{Orders: 10_000, ClientIDs: 200_000, PriceNodes: 20_000, Instruments: 8, Participants: 4, Sessions: 8}
 
-// playedEnough tells whether a random flow was long enough that every case must have occurred.
+// playedEnough reports whether a random flow is so long that every case must have occurred in it.
 func playedEnough(commands int) bool { return commands >= 160_000 }
 
 // oracleSettings returns how many commands the oracles play, and their first seed.
@@ -80,14 +82,15 @@ func oracleSettings(t *testing.T) (commands, first int) {
 	return setting("ORACLE_COMMANDS", testnet.Share(160_000)), setting("ORACLE_SEED", 0)
 }
 
-// perSeed is how many commands TestOracle plays by one seed.
+// perSeed is how many commands TestOracle plays with each seed.
 const perSeed = 10_000
 
-// TestOracle plays 160,000 random commands (ORACLE_COMMANDS: as many as that; ORACLE_SEED: from
-// that seed on) to the market and to the naive one: every event must be the same in every field,
-// and now and then the books, the day's trades and what the feed alone tells of it. At random
-// points the market is put away and taken out of its snapshot again. What must happen on the way is
-// in happened_test.go. A difference is reduced to few commands before it is reported.
+// TestOracle applies 160,000 random commands to the real market and to the naive market.
+// ORACLE_COMMANDS sets another count, and ORACLE_SEED sets the first seed. All fields of all events
+// must be equal. The test regularly compares the books, the day's trades, and a book rebuilt from
+// the feed. At random points it restores the real market from a snapshot. happened_test.go lists
+// the cases that must occur. After a difference, the test searches for a short sequence of commands
+// that reproduces it.
 func TestOracle(t *testing.T) {
 	commands, first := oracleSettings(t)
 	all := &happened{times: map[string]int{}}
@@ -111,7 +114,7 @@ func TestOracle(t *testing.T) {
 	if t.Failed() || !playedEnough(commands) {
 		return
 	}
-	for k := Accepted; k < Told; k++ { // Told changes nothing; stories tell of it
+	for k := Accepted; k < Told; k++ { // the stories test Told, which changes no state
 		if kinds[k] == 0 {
 			t.Errorf("the flow saw no event %v", k)
 		}
@@ -132,7 +135,7 @@ func TestOracle(t *testing.T) {
 	}
 }
 
-// oracle is a market and the naive one, who are given the same commands.
+// oracle applies the same commands to a real market and a naive market, and compares the results.
 type oracle struct {
 	limits Limits
 	market *Market
@@ -141,12 +144,13 @@ type oracle struct {
 	feed   *feedBook
 	played []playedCommand
 	out    []Event
-	// often: the whole check after each command, and a restore before it.
+	// If often is true, the oracle runs all checks and restores the market after every command.
 	often bool
 }
 
-// newOracle makes one for a seed, of which each eighth has plain orders only, and each eighth a
-// market that is full soon. Eight of sixteen have the newest behaviour.
+// newOracle returns an oracle for a seed. The seed also selects the variant: one seed in eight has
+// only plain orders, two in eight have a market that fills up quickly, and seed%4 selects the rules
+// and the batch size (see endInPieces).
 func newOracle(tb testing.TB, seed uint64) *oracle {
 	l := oracleLimits
 	if seed%8 == 4 || seed%8 == 5 {
@@ -164,11 +168,15 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 	return o
 }
 
-// endInPieces has so many orders end at a time where a command means many; 0: all, as before there
-// were pieces. With 3 and 5 the rules are those of VenueBehaviour. With 1, 2 and 4 they are
-// those of IsolationBehaviour, and the budget is so small that many orders go on in later commands.
-// With more they are the newest, and no request has to wait; match_turn_test.go compares that with
-// waiting.
+// endInPieces sets how many orders a mass cancel or another sweep ends in one batch. The value also
+// selects the rules:
+//
+//   - 0 keeps the oldest rules, in which one command ends all the orders.
+//   - 3 and 5 select VenueBehaviour.
+//   - 1, 2 and 4 select IsolationBehaviour, with such a small work budget that many orders continue
+//     in later commands.
+//   - Higher values select the newest rules, and no request has to wait. match_turn_flow_test.go
+//     compares waiting requests with such a market.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {
 		return
@@ -197,12 +205,12 @@ func (o *oracle) step() ([]Event, error) {
 	return o.play(c, o.flow.r.IntN(2500) == 0)
 }
 
-// play plays a command, and puts the market away behind it and takes it out again, if that is asked
-// for.
+// play applies a command to both markets and compares the results. If restore is true, it then
+// replaces the real market with one restored from its snapshot.
 func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 	o.played = append(o.played, playedCommand{c, c.InSeq != 0 && c.InSeq == o.naive.nextIn[c.Session], c.Session != 0 && c.Epoch == o.naive.epoch[c.Session]})
 	o.out = o.market.Apply(&c, o.out[:0])
-	o.market.details.limit = math.MaxInt32 // a newer behaviour sets it
+	o.market.details.limit = math.MaxInt32 // RaiseBehaviour sets this limit again
 	want := o.naive.apply(&c)
 	if err := o.compareDetails(want); err != nil {
 		return nil, fmt.Errorf("command %d %s: %w", len(o.played), brief(c), err)
@@ -215,7 +223,8 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 			return nil, err
 		}
 	}
-	// The feed gets an iceberg's next peak only behind an auction's fills.
+	// During an auction's fills, the feed does not have an iceberg's next part yet, so skip the
+	// checks.
 	filling := slices.ContainsFunc(o.naive.listings[:], func(l naiveListing) bool { return l.work == "filling" })
 	if !filling && (o.often || len(o.played)%50 == 0) {
 		if err := errors.Join(o.naive.fault, o.market.check(), o.feed.compare(o.market), compareBooks(o.market, o.naive),
@@ -233,11 +242,11 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 	return o.out, nil
 }
 
-// compareDetails compares what events say of orders by their numbers of details, and then leaves
-// the numbers out: the naive one has its own.
+// compareDetails compares the optional order fields that the events of both markets refer to. It
+// then clears the references, because the naive market numbers these fields differently.
 func (o *oracle) compareDetails(want []Event) error {
 	for i := range min(len(o.out), len(want)) {
-		if want[i].Kind == TradingStateChanged { // it has other things in that place
+		if want[i].Kind == TradingStateChanged { // this kind of event stores other values in those fields
 			continue
 		}
 		got, _ := o.market.details.Get(o.out[i].Details())
@@ -271,8 +280,8 @@ func difference(got, want []Event) string {
 	return "the same"
 }
 
-// comeBack gives the market restored from a snapshot of itself, which must be the same in all that
-// can be told.
+// comeBack returns a market restored from a snapshot of m. It returns an error if the restored
+// market differs from m.
 func comeBack(l Limits, m *Market) (*Market, error) {
 	snapshot := m.AppendSnapshot(nil)
 	again, err := RestoreMarket(l, snapshot)
@@ -303,8 +312,8 @@ func restored(t *testing.T, l Limits, m *Market) *Market {
 	return again
 }
 
-// compareBooks compares what rests, and that every lot entered is filled, open or cancelled follows
-// from the events being equal.
+// compareBooks compares the open orders of both markets. It does not need to check that every lot
+// is filled, open or cancelled, because that follows from the equal events.
 func compareBooks(m *Market, n *naive) error {
 	var got, want []RestingOrder
 	for i := 1; i <= m.NumInstruments(); i++ {
@@ -360,7 +369,7 @@ func at(orders []RestingOrder, i int) string {
 	return "nothing"
 }
 
-// slotOf finds a listed order's slot.
+// slotOf returns the slot of an open order.
 func (m *Market) slotOf(o *RestingOrder) uint32 {
 	return m.orders.Find(o.Session, o.ClientID.raw())
 }

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// TestOracleWithPhases is TestOracle with phases, auctions, corridors, limits, funds and trade
-// cancels among the commands. In most seeds other commands come between the pieces of an auction.
+// TestOracleWithPhases is like TestOracle, but its commands also cover phases, auctions, price
+// bands, limits, funds and trade cancels. With most seeds, other commands come between the batches
+// of an auction.
 func TestOracleWithPhases(t *testing.T) {
 	commands, first := oracleSettings(t)
 	all := &happened{times: map[string]int{}}
@@ -58,8 +59,8 @@ func TestOracleWithPhases(t *testing.T) {
 	}
 }
 
-// found lets the flow have the commands of VenueBehaviour, and begins with their reference data.
-// The third instrument has no price at first.
+// found enables the commands of VenueBehaviour in the flow, and queues the reference data that they
+// need. The third instrument starts without a reference price.
 func (f *flow) found(m *Market) {
 	f.venue = m
 	f.propose(CalendarChange{Calendar: Calendar{Name: "DAY", OpeningCall: 1, Continuous: 2, ClosingCall: 3, Close: 4}})
@@ -76,7 +77,7 @@ func (f *flow) found(m *Market) {
 
 func (f *flow) propose(r Record) { f.pending, _ = f.venue.AppendRecord(f.pending, r, 0) }
 
-// perhaps is a value in a third of the cases, and otherwise 0.
+// perhaps returns value in a third of the cases, and otherwise 0.
 func (f *flow) perhaps(value int64) int64 { return value * int64(f.r.IntN(3)/2) }
 
 func (f *flow) instrumentRules(i uint16) InstrumentRules {
@@ -88,7 +89,8 @@ func (f *flow) instrumentRules(i uint16) InstrumentRules {
 		CallSeconds: f.perhaps(1), ExtensionSeconds: f.perhaps(2)}}
 }
 
-// venueCommand gives a command of VenueBehaviour, now and then.
+// venueCommand sometimes returns a random command for the features of VenueBehaviour. Its second
+// result is false if it has no command.
 func (f *flow) venueCommand() (c Command, is bool) {
 	r, n := f.r, f.n
 	i := uint16(1 + r.IntN(len(f.mid)-1))
@@ -112,10 +114,10 @@ func (f *flow) venueCommand() (c Command, is bool) {
 		return Command{Kind: CallTimer, Instrument: i, Time: f.now}, true
 	case k < 954:
 		return c, false
-	case k < 956: // an order comes while the exchange ends many
+	case k < 956: // an order arrives during a mass cancel by the exchange
 		session := uint16(1 + r.IntN(4))
 		if l.phase == PhaseContinuous && n.work.on && n.pieces.most <= 2 {
-			firm = "" // everybody's, so that some are left for the order to meet
+			firm = "" // cancel for all firms, so that some void orders are left for the order to meet
 		}
 		f.pending = append(f.pending, Command{Kind: MassCancel, Code: CancelOfParticipant, OrigID: name(firm), Instrument: i},
 			Command{Kind: Enter, Session: session, Epoch: n.epoch[session], InSeq: n.nextIn[session], Instrument: i,
@@ -138,7 +140,8 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k < 964:
 		f.propose(f.instrumentRules(i))
 	case k < 970:
-		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] } // or none
+		// sets one limit at most
+		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] }
 		number, _ := f.venue.ParticipantByName(firm)
 		used := f.venue.Exposure(number)
 		day := plus(plus(used.DayValue, used.OpenValue), f.mid[i]*naiveTick*(1+r.Int64N(200)))
@@ -159,7 +162,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	return c, true
 }
 
-// forAuctions makes an entered order one for an auction, now and then.
+// forAuctions sometimes turns a new order into an order for an auction.
 func (f *flow) forAuctions(c *Command) {
 	switch k, phase := f.r.IntN(20), f.n.listings[c.Instrument].phase; {
 	case k == 0:
@@ -168,10 +171,11 @@ func (f *flow) forAuctions(c *Command) {
 		c.TIF, c.Expire = OnOpen, 0
 	case k == 3 && phase.IsCall():
 		c.TIF, c.Expire = OnReopen, 0
-	case c.Expire != 0 && k < 10: // it outlives some calls
+	case c.Expire != 0 && k < 10: // a later expiry lets the order outlive some call phases
 		c.Expire += f.r.Int64N(3 * second)
 	}
-	if f.n.listings[c.Instrument].phase.IsCall() && f.r.IntN(3) > 0 { // one that a call takes, and that crosses
+	// Make an order that a call phase accepts, and that is likely to cross.
+	if f.n.listings[c.Instrument].phase.IsCall() && f.r.IntN(3) > 0 {
 		c.Type, c.Conditions, c.MinQty, c.StopPrice, c.Trail = Limit, c.Conditions&Hidden, 0, 0, 0
 		c.Price = f.mid[c.Instrument] + (1-2*int64(c.Side))*f.r.Int64N(8)
 	}

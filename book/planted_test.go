@@ -8,7 +8,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// The search must find each fault of cost by itself, without the plans that are known.
+// The search for the worst case must find each planted bug that makes commands too costly, without
+// help from the known plans.
 func TestPlantedFaultsOfCost(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{"an order has any number of fills", "all-or-none orders are all tried", "funds are sized before the checks"} {

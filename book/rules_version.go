@@ -2,62 +2,74 @@ package book
 
 import "fmt"
 
-// The rules by which a market executes its commands have a version, which is part of its state. A
-// program may know newer rules than those in force: it applies each command under the version at
-// its index, so a log is replayed as it was executed, and replicas of two builds stay equal. The
-// command RaiseBehaviour brings a newer version into force, once every replica's program knows it.
+// The market's rules have a version, the cluster version. The Go names call it a behaviour. The
+// version is part of the replicated state. A program may know newer rules than those in effect, and
+// it applies each command under the version that was in effect at that point of the log. So a
+// replay gives the original results, and replicas with different builds stay equal. The command
+// RaiseBehaviour puts a newer version into effect, once every replica's program knows it.
 //
-// rules_names.go names each rule, and so tells what each version has changed. Only that file, this
-// one, the table recordKinds and the layout of snapshots compare versions.
+// The files rules_names*.go name each rule, and so list what each version has changed. Versions
+// are compared only in those files, in this file, in the table recordKinds and in the layout of
+// snapshots.
 const (
 	firstBehaviour = 1
 	knownBehaviour = 15
-	// NewestBehaviour is version 9. An exported constant keeps its value.
+	// NewestBehaviour is 9, which is not the newest version. Exported constants never change.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
 	NewestBehaviour = 9
-	// DayBehaviour is the first one that has NewDay, and a state that tells of the day.
+	// DayBehaviour is the first version that has NewDay, and that keeps the trading day in the
+	// state.
 	DayBehaviour   = 2
 	shareBehaviour = 3
-	// OperateBehaviour is the first one that has Operate.
+	// OperateBehaviour is the first version that has the command Operate.
 	OperateBehaviour = 4
 	piecesBehaviour  = 4
 	placesBehaviour  = 4
-	// SettingsBehaviour is the first one in which AddSession changes a session.
+	// SettingsBehaviour is the first version in which AddSession can change an existing session.
 	SettingsBehaviour = 5
 	slideBehaviour    = 5
 	answersBehaviour  = 6
-	// BoundsBehaviour is the first one that has SetBounds.
+	// BoundsBehaviour is the first version that has the command SetBounds.
 	BoundsBehaviour = 7
-	// SealBehaviour is the first one in which client ids can leave the memory.
+	// SealBehaviour is the first version in which older client order ids can move from memory to
+	// disk.
 	SealBehaviour      = 8
 	ouchProofBehaviour = 9
-	// RecordBehaviour is the first one that has records.
+	// RecordBehaviour is the first version that has change records (see Record).
 	RecordBehaviour = 10
-	// secondDayBehaviour is the first one in which nothing is lost or repeated across a new day.
+	// secondDayBehaviour is the first version in which no report is lost and no order is repeated
+	// across a change of day.
 	secondDayBehaviour = 11
-	// FiguresBehaviour is the first one whose replicas keep trades and candles from day to day.
+	// FiguresBehaviour is the first version in which replicas keep trades and candles from day to
+	// day.
 	FiguresBehaviour = secondDayBehaviour
-	// ReferenceBehaviour is the first one in which reference data can be changed and removed.
+	// ReferenceBehaviour is the first version in which reference data can be changed and removed.
 	ReferenceBehaviour = 12
-	// VenueBehaviour is the first one that has phases, auctions, corridors, limits and TradeCancel.
+	// VenueBehaviour is the first version that has phases, auctions, price bands, risk limits and
+	// trade cancels.
 	VenueBehaviour = 13
-	// IsolationBehaviour is the first one in which no firm can delay or observe the others.
+	// IsolationBehaviour is the first version that keeps a firm from delaying other firms, or from
+	// finding their hidden orders.
 	IsolationBehaviour = 14
-	// TurnsBehaviour is the first one in which a request waits for its turn in a busy instrument.
+	// TurnsBehaviour is the first version in which a request for a busy instrument waits,
+	// unanswered, until the earlier matching is done.
 	TurnsBehaviour = 15
 )
 
-// rulesVersion is one of those versions.
+// rulesVersion is a cluster version. Its methods report which rules the version has.
 type rulesVersion uint8
 
-// KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
+// KnownBehaviour returns the newest cluster version that this program knows. The result can be used
+// as the Code of a RaiseBehaviour command.
 func KnownBehaviour() byte { return knownBehaviour }
 
-// Behaviour returns the version of the rules in force.
+// Behaviour returns the cluster version that is in effect.
 func (m *Market) Behaviour() int { return int(m.rules) }
 
-// raiseBehaviour brings a newer version into force; an older one, or the same, changes nothing.
+// raiseBehaviour puts a newer cluster version into effect, and sets up the state that its rules
+// need. A version that is not newer changes nothing. A version that this program does not know
+// causes a panic.
 func (m *Market) raiseBehaviour() {
 	switch to := rulesVersion(m.cmd.Code); {
 	case to > knownBehaviour:

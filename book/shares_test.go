@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// sharesStory has small tables. The firm WORST has the FIX sessions A, C and D and the OUCH account
-// O. OTHER has the session B and the account P.
+// sharesStory returns a market with small tables. The firm WORST has the FIX sessions A, C and D,
+// and the OUCH account O. The firm OTHER has the FIX session B and the OUCH account P.
 func sharesStory(t *testing.T) webStory {
 	limits := Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 600, Instruments: 2, Participants: 2, Sessions: 6}
 	s := webStory{&story{t: t, limits: limits, m: NewMarket(limits)}}
@@ -19,7 +19,8 @@ func sharesStory(t *testing.T) webStory {
 	return s
 }
 
-// refusal applies a line, and returns why its order is rejected or cancelled for lack of room.
+// refusal applies a story line, and returns the reason if its request is rejected or its order is
+// cancelled. It ignores the ordinary cancel of an immediate-or-cancel remainder.
 func (s webStory) refusal(line string) Reason {
 	s.now++
 	c := s.command(strings.Fields(line))
@@ -32,8 +33,9 @@ func (s webStory) refusal(line string) Reason {
 	return NoReason
 }
 
-// One firm fills each table of the book, over all its sessions, until it is refused. Another firm's
-// request of the same kind is then taken, and it trades. docs/limits.md lists the tables.
+// One firm uses all its sessions to fill each table of the book, until its requests are rejected.
+// Another firm's request of the same kind must still be accepted, and that firm must be able to
+// trade. docs/limits.md lists the tables.
 func TestOneFirmFillsNoTableForTheOthers(t *testing.T) {
 	for _, table := range []struct {
 		name, before string
@@ -88,7 +90,8 @@ func counted(request string) func(string, int) string {
 	}
 }
 
-// An OUCH Cancel that was under way finds its order by the number from before a Replace.
+// An OUCH Cancel can still identify its order by the UserRefNum from before a Replace, even after
+// another firm has made very many replacements.
 func TestOneFirmLeavesRoomForFormerNumbers(t *testing.T) {
 	s := sharesStory(t)
 	s.play("O enter 1 buy 1@5 ABC; P enter 1 buy 1@5 ABC")
@@ -102,8 +105,8 @@ func TestOneFirmLeavesRoomForFormerNumbers(t *testing.T) {
 	}
 }
 
-// One firm has all the mass cancels under way that it may have, in a large book. Another firm's
-// mass cancel is answered at once.
+// In a large book, one firm has the maximum number of mass cancels in progress. Another firm's mass
+// cancel must still be answered at once.
 func TestOneFirmLeavesPassesForOthers(t *testing.T) {
 	s := sharesStory(t)
 	s.many(4000, "O enter 1#1 buy 1@5 ABC")

@@ -8,14 +8,16 @@ import (
 	"testing"
 )
 
-// playedCommand is a command as it was played, and whether its number and epoch were those
-// expected: if some before it are left out, they still are to be.
+// playedCommand is a command that the oracle has played. numbered and present say whether it had
+// the expected sequence number and epoch. A replay that leaves out earlier commands uses them to
+// keep those values valid.
 type playedCommand struct {
 	Command
 	numbered, present bool
 }
 
-// again plays commands to a fresh market and naive market, and tells the first difference.
+// again replays commands in a new real market and a new naive market, and returns the first
+// difference as an error.
 func again(tb testing.TB, l Limits, pieces int, commands []playedCommand, often bool) error {
 	o := &oracle{limits: l, feed: newFeedBook(), often: often}
 	o.market, o.naive = openMarket(tb, l, 3, 4)
@@ -35,8 +37,9 @@ func again(tb testing.TB, l Limits, pieces int, commands []playedCommand, often 
 	return nil
 }
 
-// shortest leaves out what the difference last found does not need, as far as that can be done in a
-// bounded number of commands, and tells the rest.
+// shortest removes the commands that are not needed to reproduce a difference between the two
+// markets, and returns the remaining commands as text. It stops shrinking when it has replayed a
+// fixed number of commands.
 func shortest(tb testing.TB, l Limits, pieces int, commands []playedCommand) string {
 	budget := 400_000 // commands to play
 	fails := func(some []playedCommand, often bool) bool {
@@ -45,8 +48,8 @@ func shortest(tb testing.TB, l Limits, pieces int, commands []playedCommand) str
 	}
 	often := false
 	if !fails(commands, false) {
-		// Only what is looked at now and then differs: look at all of it each time, behind the last
-		// time that nothing was wrong.
+		// The difference shows only in the checks that do not run after every command. So run all
+		// checks after each command.
 		often = true
 		if len(commands) > 5000 || !fails(commands, true) {
 			return "the same commands once more give no difference; the seed does"
@@ -65,7 +68,7 @@ func shortest(tb testing.TB, l Limits, pieces int, commands []playedCommand) str
 		}
 	}
 	leaveOut()
-	if !often && len(commands) >= 50 && fails(commands, true) { // what is looked at only then
+	if !often && len(commands) >= 50 && fails(commands, true) { // running all checks may allow a shorter sequence
 		often = true
 		leaveOut()
 	}
@@ -78,7 +81,7 @@ func shortest(tb testing.TB, l Limits, pieces int, commands []playedCommand) str
 	return b.String()
 }
 
-// brief writes what is not zero of a command or an event.
+// brief formats the non-zero fields of a command or an event.
 func brief(c any) string {
 	var words []string
 	v := reflect.ValueOf(c)

@@ -5,14 +5,14 @@ import "exchange/book/internal/trades"
 // KeptTrades is how many of the day's newest trades the market keeps.
 const KeptTrades = trades.Kept
 
-// Trade is a trade of the day. The arrays are by Side.
+// Trade is a trade of the current day. The arrays are indexed by Side.
 type Trade struct {
 	Match uint64
 	// Time is in ns since the Unix epoch, Price in ticks, Qty in lots.
 	Time, Price, Qty int64
 	Instrument       uint16
-	// Code is that of its Filled events: 0, a cross type or Correction. Resting is the side whose
-	// event has Resting.
+	// Code is the Code of the trade's Filled events: 0, a cross type or Correction. Resting is the
+	// side of the resting order. In an auction it is Buy.
 	Code      byte
 	Resting   Side
 	OrderIDs  [2]uint64
@@ -28,8 +28,8 @@ func exportedTrade(t *trades.Trade) Trade {
 		exportedFees(&t.Fees)}
 }
 
-// TradesFrom appends up to n of the kept trades whose match numbers are at least from, oldest
-// first. whole is false if the day has such trades that are no longer kept.
+// TradesFrom appends up to n trades with a match number of at least from to dst, oldest first.
+// whole is false if some of the day's trades in that range are too old to be in memory.
 func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole bool) {
 	s := &m.venue.trades
 	for i := s.From(from); i < s.Len() && n > 0; i, n = i+1, n-1 {
@@ -41,12 +41,13 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 // LastMatch returns the newest match number.
 func (m *Market) LastMatch() uint64 { return m.counters.match }
 
-// noFees are the fees of a trade under rules that have none.
+// noFees is the zero value that countTrade returns under cluster versions that keep no trades.
 var noFees trades.Fees
 
-// countTrade gives a trade its match number, keeps it, and returns its fees. For a correction,
-// corrected has the fees of the cancelled trade. The caller then updates the orders and the
-// instrument's statistics, and sends the fills before any other report.
+// countTrade assigns the next match number to a trade, stores the trade, updates positions and
+// balances, and returns the trade's fees. For a correction, corrected holds the fees of the
+// cancelled trade. The caller must then update the orders and the instrument's statistics. It must
+// send the two fills before any other report, because the stored trade has their sequence numbers.
 func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte,
 	corrected *trades.Fees) *trades.Fees {
 	m.counters.match++
@@ -57,7 +58,8 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	}
 	s := &m.venue.trades
 	t := s.Next()
-	if day := &m.ref.Instruments[resting.Instrument].Day; day.Trades == 0 && (code != Correction || !m.rules.correctsInPlace()) {
+	day := &m.ref.Instruments[resting.Instrument].Day
+	if day.Trades == 0 && (code != Correction || !m.rules.correctsInPlace()) {
 		s.Older[resting.Instrument] = trades.Prices{Last: day.Last, LastQty: day.LastQty}
 	}
 	t.Match, t.Time, t.Price, t.Qty = m.counters.match, m.counters.time, price, qty
@@ -77,9 +79,8 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	return &t.Fees
 }
 
-// addTrade gives a Filled or a TradeCancelled the values of its trade. Continuous trading,
-// auctions, trade cancels and corrections all come here, so a new value of a trade's event is set
-// here.
+// addTrade sets the trade's values in a Filled or TradeCancelled event. Continuous trading,
+// auctions, trade cancels and corrections all call it, so set any new field of such events here.
 func (e *Event) addTrade(match uint64, price int64, qty uint32, fees *trades.Fees, resting bool) {
 	e.Match, e.LastPrice, e.LastQty, e.Resting = match, price, int64(qty), resting
 	e.Fee = fees.Amounts[e.Side&1]
@@ -93,7 +94,8 @@ func (m *Market) settlementOf(t *trades.Trade) settlement {
 	return settlement{t.Match, m.partiesOf(t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees}
 }
 
-// movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
+// movePositions applies a trade to the positions, traded values and funds of both participants.
+// sign is 1 for a new trade, and -1 to reverse a trade.
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
 	parties, u := m.partiesOf(t), m.ref.units(t.Instrument)
 	if m.ledger.involvesFunds(parties) {

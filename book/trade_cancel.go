@@ -11,25 +11,40 @@ import (
 	"exchange/internal/planted"
 )
 
-// Correction is the Code of the events of a correction: TradeCancelled, and the Filled that follow.
+// An operator cancels or corrects a trade with the change record TradeCancel:
+//
+//  1. TradeCancel.trade finds the trade in memory, or rebuilds it from the record if it is too old.
+//  2. TradeCancel.check refuses a change that is invalid or cannot be paid for (see also
+//     trade_cancel_bounds.go).
+//  3. TradeCancel.apply reverses the trade in the statistics, positions and balances, and reports
+//     the cancel to both owners. For a correction, retrade then makes the new trade.
+//  4. The last price and the trailing stops are computed again (trade_last_price.go). An auction's
+//     volume is published again (auction_reprint.go).
+
+// Correction is the Code of a correction's events: the two TradeCancelled events, and the two
+// Filled events that follow them.
 const Correction byte = 'G'
 
-// CancelledTrades lists the match numbers of the day's trades that were cancelled or corrected.
+// CancelledTrades returns the match numbers of the day's trades that were cancelled or corrected.
 func (m *Market) CancelledTrades() []uint64 { return slices.Clone(m.venue.trades.Cancels) }
 
-// TradeCancel is the Record that cancels a trade of the day, for good. With a Price or a Qty it is
-// a correction: a new trade of the same orders follows, under a new match number.
+// TradeCancel is the Record that cancels a trade of the current day. The cancel cannot be undone.
+// With a Price or a Qty, the record is a correction: a new trade between the same orders follows,
+// with a new match number.
 type TradeCancel struct {
 	Match uint64 `record:"match"`
-	// Price and Qty are in the units of Decimals; 0: as it was. Qty cannot rise.
+	// Price and Qty are the corrected values, in the units of Decimals. 0 keeps the trade's value.
+	// Qty cannot be higher than the trade's quantity.
 	Price int64 `record:"price"`
 	Qty   int64 `record:"qty"`
-	// StoredTrade is needed only if the record without it is refused with TradeNotKept.
+	// StoredTrade is needed only if the market has refused the record without it, with
+	// TradeNotKept.
 	StoredTrade
 }
 
-// StoredTrade is what the market no longer knows of a trade. The sender reads it from the day's
-// stored events. Prices are in ticks, and quantities in lots.
+// StoredTrade describes a trade that is too old to be in the market's memory. The sender of the
+// record reads these values from the day's stored events. Prices are in ticks, and quantities are
+// in lots.
 type StoredTrade struct {
 	Instrument   uint16 `record:"instrument"`
 	TradePrice   int64  `record:"trade_price"`
@@ -40,14 +55,16 @@ type StoredTrade struct {
 	SellSession  uint16 `record:"sell_session"`
 	BuyClientID  string `record:"buy_client_id"`
 	SellClientID string `record:"sell_client_id"`
-	// Index is that of the two Filled, BuyReport and SellReport are their OutSeqs.
+	// Index is the command index of the trade's two Filled events. BuyReport and SellReport are
+	// their outbound sequence numbers.
 	Index      uint64 `record:"index"`
 	BuyReport  uint64 `record:"buy_report"`
 	SellReport uint64 `record:"sell_report"`
-	// The next fields sum up the instrument's other trades that are not cancelled, up to the match
-	// number Through, the newest that the sender has read. If there is none, Open, High and Low are
-	// 0, and Last is the previous close. From IsolationBehaviour on, corrections count in the place
-	// of their first trades, and so does the correction that this record makes.
+	// Through is the newest match number that the sender has read. The five fields after it sum up
+	// the instrument's other trades up to Through, without the cancelled trades. If there is no
+	// such trade, Open, High and Low are 0, and Last is the previous close. From IsolationBehaviour
+	// on, each correction counts at the position of its original trade, including the correction
+	// that this record makes.
 	Through uint64 `record:"through"`
 	Open    int64  `record:"open"`
 	High    int64  `record:"high"`
@@ -59,7 +76,8 @@ type StoredTrade struct {
 	TradeTime int64 `record:"trade_time"`
 }
 
-// trade returns the record's trade, or why it has none.
+// trade returns the trade that the record refers to, or the reason to refuse the record. It
+// rebuilds a trade that is no longer in memory from r.StoredTrade.
 func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
@@ -79,13 +97,16 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	case t != nil:
 		return t, NoReason
 	}
-	return &trades.Trade{Match: r.Match, Time: r.TradeTime, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
+	return &trades.Trade{
+		Match: r.Match, Time: r.TradeTime, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
 		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
 		Index: r.Index, Fees: r.kept(), Reports: [2]uint64{r.BuyReport, r.SellReport},
-		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))}}, NoReason
+		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))},
+	}, NoReason
 }
 
-// fits reports whether the instrument can have had such a trade.
+// fits reports whether the stored trade is plausible: its values are in range, and agree with the
+// instrument's statistics.
 func (s *StoredTrade) fits(m *Market) bool {
 	l := &m.ref.Instruments[s.Instrument]
 	return s.possible(m) && s.Through <= m.counters.match && min(s.TradePrice, s.TradeQty) > 0 &&
@@ -105,9 +126,9 @@ func (r TradeCancel) check(m *Market) Preview {
 	case m.phase == EndOfMessages:
 		why = MarketClosed // the feed has ended
 	case m.venue.of[t.Instrument].step == filling:
-		why = AuctionUnderWay // the feed has not had the auction's volume yet
+		why = AuctionUnderWay // the feed has not published the auction's volume yet
 	case m.busy(m.ref.Current(t.Instrument)) && m.trails[m.ref.Current(t.Instrument)].all > 0:
-		why = InstrumentBusy // its trailing stops may not have followed the last trades yet
+		why = InstrumentBusy // the trailing stops may not have moved with the last trades yet
 	case m.ref.Current(t.Instrument) != t.Instrument && r.Price|r.Qty != 0:
 		why = TradeOfOldRevision
 	case len(m.venue.trades.Cancels) >= trades.MaxCancels:
@@ -124,7 +145,8 @@ func (r TradeCancel) check(m *Market) Preview {
 	case r.Price|r.Qty == 0:
 		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t), 0, 0)
 	default:
-		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t), cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
+		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t),
+			cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
 	}
 	if why == NoReason && m.rules.boundsTradeChanges() {
 		why = r.boundsReason(m, t)
@@ -135,7 +157,8 @@ func (r TradeCancel) check(m *Market) Preview {
 func (r TradeCancel) apply(m *Market) Reason {
 	s := &m.venue.trades
 	found, _ := r.trade(m)
-	found.Cancelled, s.Cancels = 1, append(s.Cancels, r.Match)
+	found.Cancelled = 1
+	s.Cancels = append(s.Cancels, r.Match)
 	t, code := *found, byte(0)
 	if r.Price|r.Qty != 0 {
 		code = Correction
@@ -144,7 +167,9 @@ func (r TradeCancel) apply(m *Market) Reason {
 	first := s.Find(original)
 	inAuction := first != nil && isCross(first.Code)
 	if older := &s.Older[t.Instrument]; original <= older.Through || first == nil {
-		*older = trades.Prices{Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty}
+		*older = trades.Prices{
+			Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty,
+		}
 	}
 	m.capture.horizon.cancel = m.counters.time
 	change, current := trades.Change{Original: original, Time: cmp.Or(at, t.Time)}, m.ref.Current(t.Instrument)
@@ -177,21 +202,23 @@ func (r TradeCancel) apply(m *Market) Reason {
 	return NoReason
 }
 
-// uncount takes a cancelled trade out of the statistics and the positions. The market's own
-// counters never fall.
+// uncount removes a cancelled trade from the instrument's statistics and the participants'
+// positions. It does not lower the totals that Market.Trades and Market.Volume return.
 func (m *Market) uncount(t *trades.Trade) {
 	if !planted.Bug("a cancelled trade stays in the position") {
 		m.movePositions(t, -1)
 	}
 	d := &m.ref.Instruments[t.Instrument].Day
-	d.Trades, d.Volume = d.Trades-1, d.Volume-uint64(t.Qty)
+	d.Trades--
+	d.Volume -= uint64(t.Qty)
 	var borrow uint64
 	d.NotionalLo, borrow = bits.Sub64(d.NotionalLo, uint64(t.Price)*uint64(t.Qty), 0)
 	d.NotionalHi -= borrow
 	m.venue.recountPrices(&m.ref, t.Instrument)
 }
 
-// recountRevisions passes an instrument's changed statistics on to its later revisions.
+// recountRevisions passes an instrument's changed statistics on to its later revisions. A revision
+// is the new instrument number that follows a change of the tick or lot size.
 func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 	for next := ref.Entries[old].Next; next != 0; old, next = next, ref.Entries[next].Next {
 		last := ref.Inherit(old, next)
@@ -201,9 +228,10 @@ func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 	}
 }
 
-// staticPrice returns the price of the newest auction that has a trade left, in units. If no kept
-// trade is of such an auction, it is the last price before the kept trades: usually the previous
-// close. It is 0 if an operator has set the reference price since.
+// staticPrice returns the centre of the static price band after a trade cancel, in the instrument's
+// units. That is the price of the newest auction that still has a trade in memory. If there is no
+// such auction, it is the last price before the trades in memory, usually the previous close. It is
+// 0 if an operator has set the reference price since then.
 func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 	s, set := &ve.trades, ref.Entries[ref.Current(number)].Set
 	for i := s.Len() - 1; i >= 0 && s.At(i).Match > set.Match; i-- {
@@ -220,12 +248,13 @@ func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 	return cmp.Or(s.Older[number].Last*ref.Instruments[number].Tick, ref.Entries[number].Before.Last)
 }
 
-// retrade makes the new trade of a correction. It triggers no stop.
+// retrade makes and reports the new trade of a correction. The trade triggers no stop.
 func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	var pair [2]order
 	for side := range pair {
 		o := &pair[side]
-		o.ID, o.Name, o.Session, o.Instrument, o.Side = old.Orders[side], old.ClientIDs[side], old.Sessions[side], old.Instrument, uint8(side)
+		o.ID, o.Name, o.Session = old.Orders[side], old.ClientIDs[side], old.Sessions[side]
+		o.Instrument, o.Side = old.Instrument, uint8(side)
 	}
 	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction, &old.Fees)
 	m.ref.Instruments[old.Instrument].Traded(price, qty)
@@ -235,23 +264,26 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	}
 }
 
-// fillOf names the report of a trade to one of its sides.
+// fillOf identifies the fill report that one side of a trade received.
 func fillOf(t *trades.Trade, side Side) AmendedFill {
 	return AmendedFill{t.Match, t.Index, t.Reports[side&1]}
 }
 
-// KnowsOrder is false for the cancel or correction of a trade whose order has ended and is no
-// longer kept. The event then has the order's ids and side, and none of its terms.
+// KnowsOrder reports whether the event has its order's terms. It returns false only for a trade
+// cancel or correction whose order the market no longer remembers. Such an event has the order's
+// ids and side, but none of its terms.
 func (e *Event) KnowsOrder() bool {
 	return e.Price != 0 || e.Type != Limit || e.Kind != TradeCancelled && (e.Kind != Filled || e.Code != Correction)
 }
 
-// precedesCorrection reports whether an event is the first half of a correction. FIX has one
-// message for both halves, so its sessions get no number and no copy for this one.
+// precedesCorrection reports whether an event is the cancel that begins a correction. FIX reports a
+// whole correction in one message. So this event gets no sequence number in a FIX session, and no
+// drop copy.
 func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e.Code == Correction }
 
-// reportTrade changes both orders by a trade (sign 1) or its cancel (sign -1), and tells their
-// owners. An order's filled and total quantity change alike, so nothing returns to the book.
+// reportTrade applies a trade (sign 1) or its cancel (sign -1) to both orders, and reports it to
+// their owners. An order's filled quantity and total quantity change by the same amount, so no
+// quantity returns to the book.
 func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code byte, sign int64) {
 	qty := sign * int64(t.Qty)
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
@@ -271,20 +303,25 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 	}
 }
 
-// aboutEnded is aboutOver with the day's cancels and corrections of the order's trades.
+// aboutEnded fills in an event from the outcome of an order that has ended. It includes the effects
+// of the trade cancels and corrections that came after the order ended.
 func (ve *venue) aboutEnded(e *Event, over *clientid.Outcome) {
 	a := ve.trades.AdjustmentOf(over.ID)
 	e.aboutOver(over)
-	e.Qty, e.Cum, e.Notional = e.Qty+a.Qty, e.Cum+a.Qty, e.Notional+a.Notional
+	e.Qty += a.Qty
+	e.Cum += a.Qty
+	e.Notional += a.Notional
 }
 
-// amend adds a quantity to the fills of one of a trade's orders, and makes an event about the
-// order. Of an order that has ended without an outcome, the event has only what the trade knows.
+// amend adds qty, which may be negative, to the filled quantity of one of a trade's orders. It
+// returns a new event about that order. If the market no longer remembers the order, the event has
+// only the values that are stored with the trade.
 func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *Event {
 	id, session := t.Orders[side], t.Sessions[side]
 	if slot := m.orders.FindID(session, id); slot != 0 && int64(m.order(slot).cum())+qty >= 0 {
 		o := m.order(slot)
-		o.Qty, o.Notional = uint32(int64(o.Qty)+qty), o.Notional+qty*t.Price
+		o.Qty = uint32(int64(o.Qty) + qty)
+		o.Notional += qty * t.Price
 		return m.about(kind, slot)
 	}
 	e := m.event(kind)

@@ -7,21 +7,26 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// A trade cancel or a correction must not move money in a way that no order could:
+// A trade cancel or a correction must not move money in a way that no order could. These rules
+// apply:
 //
-//  1. A correction does not take a trade below the instrument's MinValue.
-//  2. A correction does not make a buyer pay more than its limit, its budget or its funds.
-//  3. Against a seller, and against a buyer without a limit, the price moves by at most
-//     slackPercent from that of the first trade. A seller's limit may allow more.
-//  4. If cover is required, no currency's Unfunded grows on behalf of a participant that needs
-//     cover. That would happen after the participant's funds were ended.
-//  5. No balance is moved for a person whose name has gone to another one. Nobody could reach it.
+//  1. A correction must not lower a trade's value below the instrument's MinValue.
+//  2. A correction must not make a buyer pay more than its limit price, its budget or its funds.
+//  3. A correction may lower the price by at most slackPercent from that of the original trade,
+//     unless the seller's limit price allows more. The same bound applies to raising the price for
+//     a buyer without a limit price.
+//  4. If buying power is required, a currency's Unfunded total must not grow on behalf of a
+//     participant that needs buying power. That would happen if the participant's funds had been
+//     ended since the trade.
+//  5. No balance may change for a removed participant whose name now belongs to another person,
+//     because nobody could access that balance.
 
-// slackPercent is the bound of step 3.
+// slackPercent is how far, in percent, a correction may move the price from that of the original
+// trade, unless the order's limit price allows more.
 const slackPercent = 10
 
-// boundsReason returns the reject reason if the record breaks one of these rules. Its price and
-// quantity have been checked.
+// boundsReason returns the reject reason if the trade cancel or correction breaks one of the rules
+// at the top of this file. The caller has already validated its price and quantity.
 func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	u, s := m.ref.units(t.Instrument), m.settlementOf(t)
 	var price, lots int64
@@ -50,14 +55,16 @@ func (m *Market) isReplacedWithFunds(participant uint16) bool {
 	return m.ref.Participants[participant].Replaced && m.ledger.accounts[participant].funded
 }
 
-// orderBound is what an order says about the prices of its fills. price is its limit or its budget;
-// 0: it has neither. notional is the sum of its fills.
+// orderBound holds the terms of an order that limit the prices of its fills. price is the order's
+// limit price or budget, or 0 if it has neither. notional is the sum of price times quantity of its
+// fills.
 type orderBound struct {
 	typ             OrderType
 	price, notional int64
 }
 
-// boundOf returns the bound of one of a trade's orders, unless the market has forgotten the order.
+// boundOf returns the orderBound of a trade's buy or sell order. known is false if the market no
+// longer remembers that order.
 func (m *Market) boundOf(t *trades.Trade, side Side) (b orderBound, known bool) {
 	id, session := t.Orders[side], t.Sessions[side]
 	if slot := m.orders.FindID(session, id); slot != 0 {
@@ -72,7 +79,7 @@ func (m *Market) boundOf(t *trades.Trade, side Side) (b orderBound, known bool) 
 	return orderBound{OrderType(levels.KindOf(over.Kind).Type), over.Price, notional}, true
 }
 
-// buyerAllows reports whether a correction may raise a trade's price.
+// buyerAllows reports whether the buy order allows a correction that raises the trade's price.
 func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
 	b, known := m.boundOf(t, Buy)
 	sum := b.notional - t.Price*int64(t.Qty) + price*lots
@@ -94,14 +101,15 @@ func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
 	return m.withinSlack(t, price)
 }
 
-// sellerAllows reports whether a correction may lower a trade's price.
+// sellerAllows reports whether the sell order allows a correction that lowers the trade's price.
 func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
 	b, _ := m.boundOf(t, Sell)
 	return b.typ != Budget && b.price != 0 && price >= b.price || m.withinSlack(t, price)
 }
 
-// withinSlack compares a price with that of the first trade of a chain of corrections, so that
-// several corrections reach no further than one. It is false if that price is no longer known.
+// withinSlack reports whether a price is within slackPercent of the original trade's price. It
+// ignores earlier corrections, so that several corrections cannot move the price further than one.
+// It returns false if the original trade is no longer in memory.
 func (m *Market) withinSlack(t *trades.Trade, price int64) bool {
 	first := t
 	if original, _ := m.venue.trades.Origin(t.Match); original != t.Match {

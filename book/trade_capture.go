@@ -1,6 +1,7 @@
 package book
 
-// captureTrades applies a CaptureTrades. trade_capture_requests.go has the steps.
+// captureTrades executes a CaptureTrades command. trade_capture_requests.go describes the steps of
+// trade capture.
 func (m *Market) captureTrades() {
 	c := m.cmd
 	if !m.rules.hasTradeCapture() || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
@@ -33,7 +34,8 @@ func (m *Market) captureTrades() {
 	m.capture.keep(c.Session, r)
 }
 
-// giveBack tells the connection of the command's session to go on with a request.
+// giveBack passes a trade capture request back to the session's gateway, which then reads the
+// trades. The event has no sequence number, and is not sent to the client.
 func (m *Market) giveBack(r *TradeRequest) {
 	c := Command{Code: CaptureBegins}
 	c.SetTradeRequest(r)

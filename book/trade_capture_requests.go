@@ -6,19 +6,21 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Trade capture sends a FIX session the trades of the log (trade_log.go). The session's gateway
-// reads the log, and each message passes through the market for its sequence number:
+// Trade capture sends a FIX session its trades from the trade log (trade_log.go). The session's
+// gateway reads the log. Each message passes through the market, which assigns its sequence number:
 //
-//  1. CaptureBegins consumes the client's request. The market adds how long the log is, and gives
-//     the request back in an event without a number.
-//  2. The gateway counts the selected trades, and answers with CaptureAnswers.
-//  3. It sends them with CaptureReports, a few at a time. CaptureAdvances notes what it skipped.
-//  4. The market keeps how far each request has come. A later Logon, at any gateway, gets the
-//     requests back as in step 1, so no report is left out or sent twice.
+//  1. The command CaptureBegins carries the client's request. The market adds the current length of
+//     the log, and returns the request to the gateway in an event without a sequence number.
+//  2. The gateway counts the selected trades, and answers the client with CaptureAnswers.
+//  3. The gateway sends the trades with CaptureReports, a few at a time. With CaptureAdvances it
+//     records that it has skipped entries of the log.
+//  4. The market stores the progress of each request. After a later Logon, at any gateway, it
+//     returns the requests as in step 1. So no report is left out or sent twice.
 //
-// The events are of Kind SessionMessageSent, with the Code of their command.
+// The events have the Kind SessionMessageSent, and the Code of their command. In this file, a
+// request's snapshot means FIX's snapshot: the trades that were in the log when the request began.
 
-// The Codes of CaptureTrades.
+// These constants are the Codes of the command CaptureTrades.
 const (
 	CaptureBegins   byte = 'D'
 	CaptureAnswers  byte = 'Q'
@@ -26,79 +28,88 @@ const (
 	CaptureAdvances byte = 'P'
 )
 
-// MaxTradeRequests is how many requests of a session may be under way. One of them may subscribe.
+// MaxTradeRequests is how many trade capture requests a session may have in progress. Only one of
+// them may be a subscription.
 const MaxTradeRequests = 8
 
-// TradeRequest is a request for trades, and how far it has come. A position in the log is twice
-// the OutSeq of a TradeLogged, plus the Side. Snapshots have a request as it lies in memory.
+// TradeRequest is a FIX trade capture request with its progress. Progress is measured in log
+// positions: a position is twice the OutSeq of a TradeLogged event, plus the Side. The market's
+// snapshots store this struct in its memory layout.
 type TradeRequest struct {
 	ID ClientID
-	// From and To bound the trades' times, To not included. They are ns since the Unix epoch.
+	// From and To select the trades by time, in ns since the Unix epoch. To is exclusive.
 	From, To int64
-	// Next is the first position of the log of Day that is still to be read. The snapshot ends
-	// before End.
+	// Day identifies the trade log that is being read, and Next is the first unread position in it.
+	// End is the position after the last trade that existed when the request began.
 	Day, Next, End uint64
-	// Total is how many reports the snapshot has; negative: they are not counted yet.
+	// Total is the number of selected reports before End. It is negative until the gateway has
+	// counted them.
 	Total int64
-	// Instrument is any number of the instrument that is asked for; 0: all are.
+	// Instrument selects one instrument, by its current number or an earlier one. 0 selects all
+	// instruments.
 	Instrument uint16
 	Options    TradeOptions
-	// Type, Result and ResultTag are the gateway's, for its answer.
+	// Type, Result and ResultTag are values that the gateway stores here for its answer. The market
+	// does not interpret them.
 	Type, Result uint8
 	ResultTag    uint16
 }
 
-// TradeOptions are the bits of a TradeRequest.
+// TradeOptions is a bit set of the options of a TradeRequest.
 type TradeOptions uint16
 
 const (
 	WithoutBuys TradeOptions = 1 << iota
 	WithoutSells
-	// Subscribes: later trades follow the snapshot.
+	// Subscribes asks for future trades too, after the existing trades.
 	Subscribes
-	// RequestEnds: nothing more is sent for the ID.
+	// RequestEnds ends the request with this ID, so that nothing more is sent for it.
 	RequestEnds
-	// BeforeLog: From was so early that trades of an earlier day may be asked for. It is now the
-	// beginning of the day.
+	// BeforeLog means that the client's From was early enough to select trades of an earlier day,
+	// which the log does not have. The market has moved From to the start of the current day.
 	BeforeLog
 )
 
-// FirstPosition is that of a day's first trade.
+// FirstPosition is the position of a day's first trade in the trade log.
 const FirstPosition = 2
 
-// Replaces reports whether a request takes the place of another one of its session.
+// Replaces reports whether r replaces another request of the same session. It does so if both have
+// the same ID, or if r is a new subscription and the other request is a subscription too.
 func (r *TradeRequest) Replaces(other *TradeRequest) bool {
 	return r.ID == other.ID || r.Options&other.Options&Subscribes != 0 && r.Options&RequestEnds == 0
 }
 
-// Done reports whether nothing is left to send.
+// Done reports whether the request has nothing left to send.
 func (r *TradeRequest) Done() bool {
 	return r.Options&RequestEnds != 0 || r.Options&Subscribes == 0 && r.Total >= 0 && r.Next >= r.End
 }
 
-// capture keeps the requests for trades that are under way.
+// capture holds the trade capture requests that are in progress.
 type capture struct {
-	after    uint64                    // see TradeLogAfter
+	after    uint64                    // the last match number before the trade log began
 	requests map[uint16][]TradeRequest // by session; no list is empty
 	horizon  logHorizon
 }
 
 func newCapture() capture { return capture{requests: map[uint16][]TradeRequest{}} }
 
-// logExtent is the day of the trade log, and the OutSeq of its last TradeLogged. The day is named
-// by the count of trades before it. A day without a trade has the name of the next one, and no log.
+// logExtent identifies a day's trade log and gives its length. day is the count of all trades
+// before that day, and last is the OutSeq of the log's last TradeLogged event. A day without trades
+// has no log, and has the same value of day as the next day.
 type logExtent struct{ day, last uint64 }
 
 // end returns the position after the log's last report.
 func (l logExtent) end() uint64 { return FirstPosition + 2*l.last }
 
-// begin sets a new request to the start of the log, and to the trades since the day began.
+// begin positions a new request at the start of the trade log, and limits it to the trades of the
+// current day.
 func (r *TradeRequest) begin(log logExtent, dayBegan int64) {
 	r.Day, r.Next, r.End, r.Total = log.day, FirstPosition, log.end(), -1
 	r.From = max(r.From, dayBegan)
 }
 
-// keep puts a request in the place of those that it replaces, unless it is done.
+// keep removes the session's requests that r replaces. It then stores r, unless r is done or the
+// session has too many requests.
 func (k *capture) keep(session uint16, r TradeRequest) {
 	list := slices.DeleteFunc(k.requests[session], func(other TradeRequest) bool { return r.Replaces(&other) })
 	if !r.Done() && len(list) < MaxTradeRequests {
@@ -110,8 +121,9 @@ func (k *capture) keep(session uint16, r TradeRequest) {
 	}
 }
 
-// advance moves a request past the report of a position. It returns the size of the snapshot, and
-// whether the report is its last one; 0: the report is an update.
+// advance moves a request past the report at the given position. If the report belongs to the
+// trades that existed when the request began, advance returns the request's Total, and whether this
+// report is the last of them. For a later trade it returns 0 and false.
 func (k *capture) advance(session uint16, id *ClientID, position uint64) (total int64, last bool) {
 	for _, r := range k.requests[session] {
 		if r.ID != *id {
@@ -127,8 +139,8 @@ func (k *capture) advance(session uint16, id *ClientID, position uint64) (total 
 	return total, last
 }
 
-// resume returns the requests of a session whose Logon is accepted. A Logon that resets the
-// sequence numbers ends them.
+// resume returns a session's unfinished requests after a Logon. If the Logon resets the sequence
+// numbers, resume drops the requests instead.
 func (k *capture) resume(session uint16, resets bool) []TradeRequest {
 	if resets {
 		k.forget(session)
@@ -138,9 +150,10 @@ func (k *capture) resume(session uint16, resets bool) []TradeRequest {
 
 func (k *capture) forget(session uint16) { delete(k.requests, session) }
 
-// endDay takes the subscriptions that have read the whole log into the next day.
+// endDay moves each subscription that has read the whole trade log to the start of the next day's
+// log.
 func (k *capture) endDay(log logExtent, nextDay uint64) {
-	for _, list := range k.requests { // in any order: each changes only itself
+	for _, list := range k.requests { // the map's order does not matter, since the requests are independent
 		for i := range list {
 			if r := &list[i]; r.Total >= 0 && r.Day == log.day && r.Next >= log.end() {
 				r.Day, r.Next, r.End = nextDay, FirstPosition, 0
@@ -149,7 +162,7 @@ func (k *capture) endDay(log logExtent, nextDay uint64) {
 	}
 }
 
-// section returns the section of trade capture, which is also hashed.
+// section returns the snapshot section of trade capture, which is also part of the state hash.
 func (k *capture) section(sessions int) state.Section {
 	return state.Section{Name: "capture", Empty: k.after == 0 && len(k.requests) == 0,
 		Code: func(c *state.Codec) { k.code(c, sessions) }}

@@ -13,14 +13,19 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// The last price is that of the latest trade that stands. From IsolationBehaviour on:
+// The last price is the price of the latest trade that has not been cancelled. From
+// IsolationBehaviour on, these rules apply too:
 //
-//  1. A correction stands in the place of the trade that it corrects (trades.Store.Standing).
-//  2. After a cancel or a correction, trailing stops go where the trades that stand lead them.
-//  3. A new reference price ends the last price until the next trade (refdata.SetPrice).
-//  4. An instrument that is listed again has no past (addInstrument).
+//  1. A correction counts at the position of the trade that it corrects (trades.Store.Standing).
+//  2. After a cancel or a correction, the stop prices of trailing stops are computed again from the
+//     remaining trades.
+//  3. When an operator sets a reference price, the instrument has no last price until its next
+//     trade (refdata.SetPrice).
+//  4. An instrument that is listed again starts without a last price and statistics
+//     (addInstrument).
 
-// lastInTicks returns the last price; 0: there is none, or it is off the tick.
+// lastInTicks returns the last price in ticks. It returns 0 if there is no last price, or if that
+// price is not a multiple of the current tick size.
 func (ref *catalog) lastInTicks(number uint16) int64 {
 	if ref.PriceIsSet(number) {
 		return 0
@@ -33,12 +38,14 @@ func (ref *catalog) hasPast(number uint16) bool {
 	return ref.InUnits(number) != refdata.Statistics{} || ref.Entries[number].Set.Given
 }
 
-// followReferencePrice lets an instrument's changed reference price take the place of its last
-// price. If the reference price was removed, the last price holds again.
+// followReferencePrice is called when an instrument's reference price has changed. The new
+// reference price replaces the last price until the next trade. If the reference price was removed,
+// the last price applies again.
 func (ve *venue) followReferencePrice(ref *catalog, number uint16, lastMatch uint64) {
 	v, e := ve.of[number], &ref.Entries[number]
 	if e.ReferencePrice != 0 {
-		e.Set, v.static = refdata.SetPrice{Given: true, Match: lastMatch, Trades: ref.InUnits(number).Trades}, 0
+		e.Set = refdata.SetPrice{Given: true, Match: lastMatch, Trades: ref.InUnits(number).Trades}
+		v.static = 0
 	} else {
 		e.Set = (refdata.SetPrice{})
 		if v.static == 0 {
@@ -50,15 +57,17 @@ func (ve *venue) followReferencePrice(ref *catalog, number uint16, lastMatch uin
 	}
 }
 
-// recountPrices gives an instrument's statistics the prices of the trades that stand.
+// recountPrices computes an instrument's open, high, low and last price again, from the trades that
+// have not been cancelled.
 func (ve *venue) recountPrices(ref *catalog, instrument uint16) {
 	d, p := &ref.Instruments[instrument].Day, ve.trades.PricesOf(instrument)
 	d.Open, d.High, d.Low, d.Last, d.LastQty = p.Open, p.High, p.Low, p.Last, p.LastQty
 	ve.recountRevisions(ref, instrument)
 }
 
-// anchor says that a trailing stop has followed the trades after the match number since. No trade
-// cancel takes it back behind the stop price floor.
+// anchor is the starting point of a trailing stop, from which its stop price is computed again
+// after a trade cancel. The stop has followed the trades with match numbers above since. A trade
+// cancel never moves the stop price back beyond floor.
 type anchor struct {
 	since uint64
 	floor int64
@@ -67,10 +76,10 @@ type anchor struct {
 // noFloor is the floor of a trailing stop that has started from the last price.
 const noFloor = math.MinInt64
 
-// anchors has those of the open trailing stops, by their ids.
+// anchors holds the anchor of each open trailing stop, by order id.
 type anchors map[uint64]anchor
 
-// set anchors an order, if it is a trailing stop.
+// set stores an order's anchor, if the order is a trailing stop.
 func (all anchors) set(o *order, floor int64, lastMatch uint64) {
 	if trailing.has(o.typ()) {
 		all[o.ID] = anchor{lastMatch, floor}
@@ -89,7 +98,8 @@ func (all anchors) code(c *state.Codec, orders int) {
 	}
 }
 
-// anchorWaiting anchors the trailing stops that wait when IsolationBehaviour comes into force.
+// anchorWaiting gives each waiting trailing stop an anchor at its current stop price. It is called
+// when the cluster version reaches IsolationBehaviour.
 func (m *Market) anchorWaiting() {
 	for i := range m.trails {
 		for _, slot := range m.trails[i].oldest {
@@ -100,17 +110,19 @@ func (m *Market) anchorWaiting() {
 	}
 }
 
-// priceHistory has the prices of an instrument's kept trades that stand, oldest first.
+// priceHistory holds the prices of an instrument's trades that are in memory and not cancelled,
+// oldest first.
 type priceHistory struct {
 	points []pricePoint
-	// older sums up the trades before them. Its Last is never 0 if the instrument has any price.
+	// older sums up the trades before points. Its Last is 0 only if the instrument had no price
+	// before them.
 	older     trades.Prices
 	set       refdata.SetPrice
 	reference int64
 }
 
-// pricePoint is a trade. furthest has, by the side of a stop, the price that is furthest from it
-// among this trade and the later ones.
+// pricePoint is one trade in a priceHistory. furthest covers this trade and all later trades. It
+// has their lowest price for buy stops and their highest price for sell stops, indexed by Side.
 type pricePoint struct {
 	match    uint64
 	price    int64
@@ -120,7 +132,7 @@ type pricePoint struct {
 func (ve *venue) historyOf(ref *catalog, number uint16) *priceHistory {
 	s := &ve.trades
 	h := &priceHistory{older: s.Older[number], set: ref.Entries[number].Set, reference: ref.nearestTick(number, 0)}
-	if ref.Instruments[number].Day.Trades == 0 { // Older may be of another day
+	if ref.Instruments[number].Day.Trades == 0 { // s.Older may be left over from an earlier day
 		h.older = trades.Prices{Last: ref.Instruments[number].Day.Last}
 	}
 	for i := range s.Len() {
@@ -137,7 +149,8 @@ func (ve *venue) historyOf(ref *catalog, number uint16) *priceHistory {
 	return h
 }
 
-// stopOf returns the stop price to which the trades that stand lead a trailing stop.
+// stopOf returns the stop price that a trailing stop would have if it had followed only the trades
+// in the history, starting from its anchor.
 func (h *priceHistory) stopOf(side Side, t *levels.Terms, a anchor) int64 {
 	next := sort.Search(len(h.points), func(i int) bool { return h.points[i].match > a.since })
 	stop := a.floor
@@ -149,7 +162,8 @@ func (h *priceHistory) stopOf(side Side, t *levels.Terms, a anchor) int64 {
 	}
 	switch last := h.lastAt(next, a.since); {
 	case h.older.Through > a.since && h.older.Open != 0:
-		// Only the range of the older trades is known, and it may have begun before the stop did.
+		// Only the high and low of the older trades are known, and these may be from before the
+		// stop was entered. So do not move the stop beyond its current price.
 		furthest := trailFrom(side, [...]int64{Buy: h.older.Low, Sell: h.older.High}[side], t.Trail)
 		follow(nearer(1-side, furthest, t.Stop))
 	case stop == noFloor && last != 0:
@@ -164,8 +178,8 @@ func (h *priceHistory) stopOf(side Side, t *levels.Terms, a anchor) int64 {
 	return stop
 }
 
-// lastAt returns the last price, or else the reference price, after a match number. So many points
-// are not later than that.
+// lastAt returns the last price as it was just after the given match number, or else the reference
+// price. points is the number of entries in h.points up to and including that match number.
 func (h *priceHistory) lastAt(points int, match uint64) int64 {
 	last, at := h.older.Last, h.older.Through
 	if points > 0 {
@@ -177,8 +191,9 @@ func (h *priceHistory) lastAt(points int, match uint64) int64 {
 	return cmp.Or(last, h.reference)
 }
 
-// retrail puts an instrument's trailing stops where the trades that stand lead them, oldest first.
-// A buy that then lacks cover is cancelled. It reads all kept trades.
+// retrail computes the stop prices of an instrument's trailing stops again after a trade cancel,
+// oldest order first. It cancels a buy order whose owner lacks the buying power for the new price.
+// It reads all trades in memory.
 func (m *Market) retrail(number uint16) {
 	if m.trails[number].all == 0 {
 		return
@@ -197,7 +212,7 @@ func (m *Market) retrail(number uint16) {
 		if stop == t.Stop || m.sweepOf(slot, 0) != nil {
 			continue
 		}
-		rise := stop - t.Stop // of the price at which the order holds its cover
+		rise := stop - t.Stop // the rise of the price at which the order's hold is computed
 		if o.typ() == TrailingStopLimit {
 			rise = trailedLimit(&m.ref, o, rise) - o.Price
 		}

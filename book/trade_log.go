@@ -1,34 +1,37 @@
 package book
 
-// The market keeps only the newest trades. So each replica also keeps a log of the whole day's
-// trades and trade cancels among its reports, as if it were a session. Trade capture reads it.
+// The market keeps only the newest trades. So each replica also keeps a log of all trades and trade
+// cancels of the day. The log is in the report store, as if it were the reports of a session. FIX
+// trade capture reads it.
 
-// TradeLog is the Session of the log's events, of Kind TradeLogged. Their OutSeq begins at 1 with
-// each day's first trade.
+// TradeLog is the Session of the trade log's events, which have the Kind TradeLogged. Their OutSeq
+// begins at 1 with each day's first trade.
 const TradeLog uint16 = 1<<16 - 1
 
-// TradeReport is one side of a trade, or of its cancel.
+// TradeReport describes a trade or a trade cancel for one of its two sides.
 type TradeReport struct {
 	// Corrects is the match number of the trade that a Correction replaces.
 	Match, Corrects uint64
-	// Index, Time, Session and OutSeq are those of the owner's own report.
+	// Index, Time, Session and OutSeq are copied from the report that the order's owner got.
 	Index, OutSeq uint64
 	Time          int64
 	Session       uint16
 	Instrument    uint16
-	Price, Qty    int64 // ticks and lots
-	// Code and Resting are those of the Filled, or with Cancel those of the TradeCancelled.
+	Price, Qty    int64 // in ticks and in lots
+	// Code and Resting are copied from the Filled event, or from the TradeCancelled event if Cancel
+	// is true.
 	Code            byte
 	Cancel, Resting bool
 	Side            Side
 	OrderID         uint64
 	ClientID        ClientID
 	Details         uint32
-	// Fee is that of the owner's own report.
+	// Fee is copied from the report that the order's owner got.
 	Fee int64
 }
 
-// TradeLogAfter returns the last match number before the log began; false: the rules have no log.
+// TradeLogAfter returns the last match number from before the cluster began to keep a trade log.
+// logs is false if the cluster version has no trade log.
 func (m *Market) TradeLogAfter() (match uint64, logs bool) {
 	return m.capture.after, m.rules.hasTradeLog()
 }
@@ -38,8 +41,8 @@ func (m *Market) tradeLog() logExtent {
 	return logExtent{day: m.counters.trades - s.Count(), last: s.Count() + uint64(len(s.Cancels))}
 }
 
-// WithTradeLog takes the events of the command that was applied last, and appends a TradeLogged for
-// each trade and trade cancel among them.
+// WithTradeLog appends a TradeLogged event for each trade and trade cancel in events. These must be
+// the events of the last applied command.
 func (m *Market) WithTradeLog(events []Event) []Event {
 	own, log := len(events), m.tradeLog()
 	if log.last == 0 {

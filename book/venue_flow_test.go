@@ -14,7 +14,7 @@ import (
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
-// randomOrder is a story's line with an order of any type.
+// randomOrder returns a story line that enters an order of a random type.
 func randomOrder(r *rand.Rand, session string, id int) string {
 	qty, price, stop := 1+r.IntN(12), 93+r.IntN(15), 95+r.IntN(11)
 	terms := strings.NewReplacer("P", fmt.Sprint(price), "S", fmt.Sprint(stop), "B", fmt.Sprint(qty*price)).Replace(oneOf(r,
@@ -28,16 +28,17 @@ func randomPhase(r *rand.Rand) string {
 	return "phase ABC " + oneOf(r, "continuous", "continuous", "continuous", "continuous", "closed", "opening", "opening", "closing", "intraday")
 }
 
-// venueFlow has any command come between the pieces of auctions. A twin is restored now and then.
+// venueFlow applies random commands, also between the batches of an auction. The market twin gets
+// the same commands, and is restored from a snapshot now and then.
 type venueFlow struct {
 	*story
 	twin             *Market
 	feed             *feedBook
-	state            byte // of ABC on the feed
+	state            byte // the trading state of ABC according to the feed
 	filled           [2]int64
 	reasons          [reasons]int
 	commands, events []byte
-	// applied sees the events of each command; it may be nil.
+	// applied is called with the events of each command, unless it is nil.
 	applied func([]Event)
 }
 
@@ -68,7 +69,8 @@ func (f *venueFlow) do(c Command) {
 	}
 }
 
-// follow rebuilds the book from the feed, and checks what must hold after an auction.
+// follow applies an event to the book that is rebuilt from the feed, and checks the invariants
+// after each auction.
 func (f *venueFlow) follow(e *Event) {
 	err := error(nil)
 	switch {
@@ -122,7 +124,7 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds boo
 	})
 }
 
-// playVenueFlowWith calls a function before each step.
+// playVenueFlowWith plays the random venueFlow of a seed, and calls before ahead of each step.
 func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces bool,
 	before func(f *venueFlow, step int)) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))
@@ -188,7 +190,7 @@ func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 	}
 }
 
-// KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth writes the files anew.
+// To write the stored files again, run KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth.
 func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 	for _, prefix := range []string{"", "funds-"} {
 		readsThirteenthVersion(t, prefix)
@@ -237,7 +239,7 @@ func readsThirteenthVersion(t *testing.T, prefix string) {
 	}
 }
 
-// BenchmarkAuctionOfAMillionOrders reports how long the commands of an uncross take.
+// BenchmarkAuctionOfAMillionOrders measures the commands that execute a large auction.
 func BenchmarkAuctionOfAMillionOrders(b *testing.B) {
 	const orders = 1_000_000
 	for b.Loop() {

@@ -11,38 +11,45 @@ import (
 	"time"
 )
 
-// The search for the worst firm. A plan is a list of bursts, each of them many requests of one
-// kind. Playing it counts the orders that each command looks at and the events that it makes, and
-// compares them with the bounds of docs/limits.md. Events are also what a command's memory grows
-// with.
+// This file searches for the requests with which one firm can cause the most work. A plan is a list
+// of bursts, and a burst is many requests of one kind. The search plays a plan, and counts the
+// orders that each command examines and the events that it produces. It compares both counts with
+// the bounds in docs/limits.md. The count of events also bounds a command's memory.
 
-// burstLen is the bytes of a burst: what is sent, by whom, on which side, price, quantity,
-// conditions, how often, and how many Ticks follow.
+// burstLen is the number of bytes that encode a burst. The bytes select the kind of request, the
+// sender, the side, the price, the quantity, the conditions, the number of requests, and the number
+// of Ticks that follow.
 const burstLen = 8
 
-// A plan ends when it has played so many commands, or made so many events.
+// A plan ends when it has played planCommands commands, or produced planEvents events.
 const planCommands, planEvents = 30_000, 100_000
 
-// cost is that of a command, or a bound of it.
+// cost counts the orders and levels that a command examines, and the events that it produces. It
+// also serves as a bound on these counts.
 type cost struct{ looked, events int }
 
-// eventsPerFill are those of both orders, and the iceberg's next part. Drop copies come on top.
+// eventsPerFill counts one event for each of the two orders, and one for an iceberg's next part. It
+// does not count drop copies.
 const eventsPerFill = 3
 
 var costBounds = map[string]cost{
-	// The checks look at the displayed book for the size, the value and the cover.
+	// Three checks examine the displayed book: for the order's size, its value and its buying
+	// power.
 	"refused request": {3 * maxKnownLevels, expireByAny + 2},
-	// Besides the budget: the checks, and the first piece of a call's sweep.
+	// A request may use the whole work budget. It may also run the checks, and the first batch of
+	// the cancels that a new call phase causes.
 	"request": {savedSteps + 6*maxKnownLevels + pieceSteps, eventsPerFill*savedSteps/fillSteps + 256},
 	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels) + 4*pieceSteps,
 		eventsPerFill*(savedSteps+64*commandSteps)/fillSteps + 64*8},
-	// A piece may begin with the search among the all-or-none orders, and the order that it finds.
+	// A Tick's piece of work may begin with a search among the all-or-none orders, and then match
+	// the order that it finds.
 	"piece": {mostAllOrNone + retryingFirms*(retrySteps+mostAllOrNone+MaxFillsAtOnce) + 2*savedSteps, eventsPerFill*MaxFillsAtOnce + 2048},
 }
 
 var worstCaseLimits = Limits{Orders: 1 << 15, ClientIDs: 1 << 16, PriceNodes: 1 << 13, Instruments: 2, Participants: 3, Sessions: 8}
 
-// The sessions of the firms: WORST over each protocol, FUNDED with funds, and OTHER.
+// These are the sessions of three firms. WORST has a session for each protocol, FUNDED is
+// pre-funded, and OTHER is an ordinary firm.
 const (
 	worstFIX uint16 = 1 + iota
 	worstOUCH
@@ -52,15 +59,15 @@ const (
 	fundedWeb
 )
 
-// attack plays plans.
+// attack plays plans, and records their highest costs.
 type attack struct {
 	m                *Market
 	out              []Event
 	commands, events int
 	now              int64
-	recent           []cost     // of the last 64 requests
-	ids              []ClientID // of worstFIX
-	// worst is the highest share of a bound that a command has used, and what says which.
+	recent           []cost     // the costs of the last 64 requests
+	ids              []ClientID // the client order ids that worstFIX has used
+	// worst is the highest fraction of a bound that any command has used. what describes that case.
 	worst float64
 	what  string
 	most  map[string]cost
@@ -116,7 +123,8 @@ func (a *attack) play(plan []byte) {
 	}
 }
 
-// send sends the request i of a burst, and reports whether more of its kind make sense.
+// send sends request number i of a burst. It returns false if repeating the request would have no
+// use.
 func (a *attack) send(burst []byte, i int) bool {
 	who, conditions := burst[1], burst[5]
 	c := Command{Kind: Enter, Session: [...]uint16{worstFIX, worstFIX, worstOUCH, fundedFIX, otherFIX, worstWeb, fundedWeb}[who%7],
@@ -184,7 +192,7 @@ func (a *attack) send(burst []byte, i int) bool {
 	return true
 }
 
-// operate does what operators and the calendar do meanwhile.
+// operate performs an action of an operator or of the calendar, such as a change of phase.
 func (a *attack) operate(kind, which byte) {
 	switch {
 	case kind == 21:
@@ -203,7 +211,7 @@ func (a *attack) operate(kind, which byte) {
 }
 
 func (a *attack) apply(c Command) {
-	for a.m.Opening() && c.Kind != Tick { // as the leader does
+	for a.m.Opening() && c.Kind != Tick { // like a leader, finish opening the new day first
 		a.apply(Command{Kind: Tick})
 	}
 	c.Time = a.now
@@ -214,10 +222,10 @@ func (a *attack) apply(c Command) {
 	switch c.Kind {
 	case Enter, Replace, Reduce:
 	case SetPhase, Tick:
-		used.looked = max(used.looked-2*int(levels), 0) // an auction's price has a bound of its own
+		used.looked = max(used.looked-2*int(levels), 0) // computing an auction price has its own bound
 		fallthrough
 	default:
-		a.recent = a.recent[:0] // such a command ends its entry
+		a.recent = a.recent[:0] // such a command is the last one in its log entry
 		a.judge("piece", used)
 		return
 	}
@@ -244,9 +252,9 @@ func (a *attack) judge(kind string, used cost) {
 	}
 }
 
-// searchWorstCase mutates the plans that have cost most, until goesOn says no or a plan passes a
-// bound. It begins with the plans first, and keeps the best plan for each figure, and of equal ones
-// that with the fewest commands.
+// searchWorstCase mutates the most costly plans, until goesOn returns false or a plan exceeds a
+// bound. It starts with the plans in first. For each measured cost it keeps the worst plan so far,
+// and prefers the plan with fewer commands in a tie.
 func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (most map[string]cost, err error) {
 	type champion struct {
 		plan           []byte
@@ -294,8 +302,8 @@ func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (
 	return most, nil
 }
 
-// TestWorstCase tries 150 plans. With WORST_CASE_FOR=1h it searches for that long, from a new seed
-// every 2,000 plans, and every second time without the known plans.
+// TestWorstCase tries 150 plans. With WORST_CASE_FOR=1h, it searches for an hour instead. It then
+// takes a new seed every 2,000 plans, and starts every second seed without the known plans.
 func TestWorstCase(t *testing.T) {
 	length, _ := time.ParseDuration(os.Getenv("WORST_CASE_FOR"))
 	for seed, end := uint64(1), time.Now().Add(length); seed == 1 || time.Now().Before(end); seed++ {
@@ -317,7 +325,7 @@ func TestWorstCase(t *testing.T) {
 	}
 }
 
-// knownWorst are plans that are known to be costly.
+// knownWorst holds plans that are known to be costly.
 var knownWorst = map[string]string{
 	"icebergs":               "2 0 1 2 3 1 6 0, 0 0 0 2 6 1 0 7",
 	"fill-or-kill":           "2 0 1 2 3 1 2 0, 7 0 0 2 4 1 0 3",
@@ -357,9 +365,10 @@ func FuzzWorstCase(f *testing.F) {
 
 var climbed [8]int
 
-// climb gives the fuzzer new coverage for each eighth of a bound that a plan reaches.
+// climb turns a plan's cost into code coverage, so that the fuzzer keeps a plan that uses a further
+// eighth of a bound.
 func climb(eighths int) {
-	for i := range min(1<<eighths, 255) { // the fuzzer tells counts apart by their powers of 2
+	for i := range min(1<<eighths, 255) { // the fuzzer distinguishes loop counts only by powers of 2
 		climbed[i%len(climbed)]++
 	}
 }
