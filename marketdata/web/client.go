@@ -142,14 +142,16 @@ func (c *client) read() {
 		}
 		if c.private != nil {
 			asked, private := time.Now(), false
-			if message, private = c.private.Request(message); private {
+			message, private = c.private.Request(message)
+			if private {
 				subscribed = true
 				_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
 			} else if !subscribed { // the time that the answer took is not the client's
 				until = until.Add(time.Since(asked))
 				_ = c.conn.SetReadDeadline(until)
 			}
-			if c.hasPrivate.Store(private); c.full != nil {
+			c.hasPrivate.Store(private)
+			if c.full != nil {
 				c.ended(c.full, subscribed)
 				break
 			}
@@ -410,7 +412,8 @@ func (c *client) put(piece []byte) putResult {
 	_, err := c.raw.Write(piece)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.queued -= len(piece); c.queued < c.given {
+	c.queued -= len(piece)
+	if c.queued < c.given {
 		c.given = c.queued
 	}
 	if err != nil {

@@ -158,7 +158,8 @@ func TestStatusOfTenThousandProducts(t *testing.T) {
 	c.say(`{"type":"subscribe","channels":["status"]}`)
 	c.expect("subscriptions", "status")
 	for i := range 10_000 {
-		if v.list(fmt.Sprintf("INSTRUMENT%05d", i), 0, 100, 1); i%2000 == 1999 {
+		v.list(fmt.Sprintf("INSTRUMENT%05d", i), 0, 100, 1)
+		if i%2000 == 1999 {
 			r.news()
 		}
 	}

@@ -335,7 +335,11 @@ func (w *market) run() {
 }
 
 // always is ready.
-var always = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
+var always = func() chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
 
 // turn reads a slice if somebody waits for events, or if the store is about to drop what was not
 // read: when it is half full, and most of that is ahead.

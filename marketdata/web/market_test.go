@@ -338,7 +338,8 @@ func TestPortHasTwoSides(t *testing.T) {
 	}
 	// It may end the connection before all of the head is sent.
 	if response, err := r.ask("/time?long=" + long); err == nil {
-		if response.Body.Close(); response.StatusCode == http.StatusOK {
+		response.Body.Close()
+		if response.StatusCode == http.StatusOK {
 			t.Errorf("the public side took a head of 100,000 bytes")
 		}
 	}

@@ -232,7 +232,8 @@ func (p *Port) begin(c *portConn) {
 		c.refuse("too many requests of your address are still being checked; try again in a moment")
 		err = net.ErrClosed
 	}
-	if c.slot.Leave(); err != nil {
+	c.slot.Leave()
+	if err != nil {
 		c.Close()
 		return
 	}
@@ -247,7 +248,8 @@ func (c *portConn) begin() (head []byte, err error) {
 	head = make([]byte, 0, portHead)
 	for !decided(head) {
 		n, err := c.Conn.Read(head[len(head):cap(head)])
-		if head = head[:len(head)+n]; err != nil {
+		head = head[:len(head)+n]
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -55,7 +55,8 @@ func TestHTTPMethods(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a.Body.Close(); a.StatusCode != http.StatusOK {
+		a.Body.Close()
+		if a.StatusCode != http.StatusOK {
 			t.Errorf("%s, with an offer of HTTP/2: %d", path, a.StatusCode)
 		}
 	}
@@ -87,7 +88,8 @@ func TestAPanicEndsOneRequest(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", test.path, err)
 		}
-		if a.Body.Close(); a.StatusCode != test.status {
+		a.Body.Close()
+		if a.StatusCode != test.status {
 			t.Errorf("%s: %d", test.path, a.StatusCode)
 		}
 	}
@@ -121,7 +123,10 @@ type deadlines struct {
 	sizes []int
 }
 
-func (d *deadlines) SetWriteDeadline(time.Time) error { d.set++; return nil }
+func (d *deadlines) SetWriteDeadline(time.Time) error {
+	d.set++
+	return nil
+}
 func (d *deadlines) Write(b []byte) (int, error) {
 	d.sizes = append(d.sizes, len(b))
 	return len(b), nil
@@ -136,7 +141,8 @@ func TestWritesHaveTheirTime(t *testing.T) {
 		t.Errorf("%d bytes, %v: %d deadlines for %v", n, err, d.set, d.sizes)
 	}
 	_ = c.SetWriteDeadline(time.Now())
-	if _, _ = c.Write(make([]byte, 2*portPiece)); d.set != 4 || len(d.sizes) != 4 {
+	_, _ = c.Write(make([]byte, 2*portPiece))
+	if d.set != 4 || len(d.sizes) != 4 {
 		t.Errorf("a writer that keeps the time itself: %d deadlines, %v", d.set, d.sizes)
 	}
 }
@@ -180,7 +186,8 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 		ask(early, "?right")
 		var refused []net.Conn
 		for i := range 3 * most {
-			if refused = append(refused, connect()); ask(refused[i], "") != http.StatusForbidden {
+			refused = append(refused, connect())
+			if ask(refused[i], "") != http.StatusForbidden {
 				t.Fatalf("%s: connection %d got no answer", path, i)
 			}
 		}

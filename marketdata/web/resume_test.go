@@ -31,7 +31,8 @@ func (b levels) take(t testing.TB, m message) {
 		b[[2]string{"sell", l[0]}] = l[1]
 	}
 	for _, c := range levels.Changes {
-		if b[[2]string{c[0], c[1]}] = c[2]; c[2] == "0" {
+		b[[2]string{c[0], c[1]}] = c[2]
+		if c[2] == "0" {
 			delete(b, [2]string{c[0], c[1]})
 		}
 	}
@@ -71,7 +72,8 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 				byPrice.take(t, m)
 			case "heartbeat", "ticker":
 			default:
-				if event++; m.Sequence != event {
+				event++
+				if m.Sequence != event {
 					t.Fatalf("round %d: event %d where %d is next: %s", round, m.Sequence, event, m.text)
 				}
 			}

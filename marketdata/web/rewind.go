@@ -64,7 +64,8 @@ func (w *market) advanceRewind(c *client) {
 	w.rewindTurn.Lock()
 	defer w.rewindTurn.Unlock()
 	began := time.Now()
-	if r.read(w.Feed, until); r.market.Done() < until {
+	r.read(w.Feed, until)
+	if r.market.Done() < until {
 		time.Sleep(time.Since(began))
 	}
 }

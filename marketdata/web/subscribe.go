@@ -85,8 +85,10 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	}
 	waits := make([]bool, len(entries))
 	for i := range entries {
-		if entries[i].resume, entries[i].after = q.Resume, q.After; q.Resume {
-			if waits[i], bad = w.prepare(c, &entries[i]); bad != nil {
+		entries[i].resume, entries[i].after = q.Resume, q.After
+		if q.Resume {
+			waits[i], bad = w.prepare(c, &entries[i])
+			if bad != nil {
 				return bad
 			}
 		}
@@ -156,7 +158,8 @@ func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal
 				unknown = append(unknown, id[:min(len(id), 32)])
 				continue
 			}
-			if add(item.Channel, p); count > w.cfg.MaxSubscriptions {
+			add(item.Channel, p)
+			if count > w.cfg.MaxSubscriptions {
 				return nil, &refusal{"too many subscriptions",
 					fmt.Sprintf("one connection may have %d: use another one", w.cfg.MaxSubscriptions)}
 			}
@@ -183,7 +186,8 @@ func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 		if cursor, err = w.market.Replay(e.product, e.channels&resumable, e.after); err == nil {
 			e.cursor = &cursor
 		} else if tooOld := err; errors.Is(err, ws.ErrTooOld) {
-			if e.rewind, err = w.newRewind(c); err != nil {
+			e.rewind, err = w.newRewind(c)
+			if err != nil {
 				err = fmt.Errorf("%w, or ask another replica: %w", tooOld, err)
 			}
 		}
@@ -279,7 +283,8 @@ func (w *market) join(c *client, e *entry) {
 		if !e.channels.Has(channel) {
 			continue
 		}
-		if q.count[channel]++; q.count[channel] == 1 && onDemand.Has(channel) {
+		q.count[channel]++
+		if q.count[channel] == 1 && onDemand.Has(channel) {
 			w.market.Want(e.product, channel, true)
 		}
 		if !ws.Streams.Has(channel) {
@@ -296,7 +301,8 @@ func (q *product) move(c *client, from, to ws.Set) {
 		return
 	}
 	if from != 0 {
-		if q.streams[from] = without(q.streams[from], c); len(q.streams[from]) == 0 {
+		q.streams[from] = without(q.streams[from], c)
+		if len(q.streams[from]) == 0 {
 			delete(q.streams, from)
 		}
 	}
@@ -357,7 +363,8 @@ func (w *market) leave(c *client, s subscription) {
 		return
 	}
 	q := w.of(s.product)
-	if q.count[s.channel]--; q.count[s.channel] == 0 && onDemand.Has(s.channel) {
+	q.count[s.channel]--
+	if q.count[s.channel] == 0 && onDemand.Has(s.channel) {
 		w.market.Want(s.product, s.channel, false)
 	}
 	if !ws.Streams.Has(s.channel) {
@@ -366,7 +373,8 @@ func (w *market) leave(c *client, s subscription) {
 	}
 	left := c.streams[s.product] &^ ws.SetOf(s.channel)
 	q.move(c, c.streams[s.product], left)
-	if c.streams[s.product] = left; left == 0 {
+	c.streams[s.product] = left
+	if left == 0 {
 		delete(c.streams, s.product)
 	}
 }

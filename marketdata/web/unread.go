@@ -58,7 +58,8 @@ func (u *unread) remove(to netip.Addr, size int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.bytes -= size
-	if u.of[to] -= size; u.of[to] <= 0 {
+	u.of[to] -= size
+	if u.of[to] <= 0 {
 		delete(u.of, to)
 	}
 }
