@@ -1,7 +1,8 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// The lanes are X0 to X3, their first values X8 to X11.
+// This file implements rollAES, which snapshot_stream_hash.go describes. X0 to X3 hold the four
+// lanes, and X8 to X11 hold their initial values.
 
 // func rollAES(h uint64, c *Command, events *Event, count int) uint64
 TEXT ·rollAES(SB), NOSPLIT|NOFRAME, $0-40
@@ -13,7 +14,7 @@ TEXT ·rollAES(SB), NOSPLIT|NOFRAME, $0-40
 	VMOVDQU ·lanes+32(SB), X10
 	VMOVDQU ·lanes+48(SB), X11
 
-	// The command: 23 words.
+	// Hash the 23 fixed words of the command.
 	VAESENC (R8), X8, X0
 	VAESENC 16(R8), X9, X1
 	VAESENC 32(R8), X10, X2
@@ -30,7 +31,7 @@ TEXT ·rollAES(SB), NOSPLIT|NOFRAME, $0-40
 	TESTQ   CX, CX
 	JLE     join
 
-event: // 32 words each
+event: // each pass hashes the 32 fixed words of one event
 	VAESENC (R9), X0, X0
 	VAESENC 16(R9), X1, X1
 	VAESENC 32(R9), X2, X2
@@ -60,11 +61,11 @@ join:
 	VMOVQ   X0, AX
 	VPEXTRQ $1, X0, DX
 	XORQ    h+0(FP), AX
-	MOVQ    $0x589965cc75374cc3, R9 // k3
+	MOVQ    $0x589965cc75374cc3, R9 // state.K3
 	XORQ    R9, DX
 	MULQ    DX
 	XORQ    DX, AX
-	MOVQ    $0xe7037ed1a0b428db, R10 // k1
+	MOVQ    $0xe7037ed1a0b428db, R10 // state.K1
 	ADDQ    R10, AX
 	MOVQ    AX, ret+32(FP)
 	RET

@@ -2,7 +2,11 @@ package book
 
 import "exchange/book/internal/session"
 
-// Side of an order.
+// This file defines Command, which is the input of the state machine. The comment of each kind says
+// which fields that kind uses. A Code is a letter from command_codes.go, unless the comment names
+// another file. A constant such as VenueBehaviour is a cluster version (rules_version.go).
+
+// Side says whether an order buys or sells.
 type Side uint8
 
 const (
@@ -10,224 +14,257 @@ const (
 	Sell Side = 1
 )
 
-// OrderType says how an order's price is meant.
+// OrderType says how an order is priced, and whether it waits for a stop price.
 type OrderType uint8
 
 const (
 	Limit       OrderType = 0
 	MarketOrder OrderType = 1
-	// Stop waits, unseen, until the instrument trades at StopPrice or beyond (a buy: at or above, a
-	// sell: at or below), and is a market order then.
+	// Stop waits outside the book until the instrument trades at or above StopPrice (for a buy), or
+	// at or below it (for a sell). It then becomes a market order.
 	Stop OrderType = 2
-	// StopLimit waits like Stop and is a limit order then.
+	// StopLimit waits like a Stop, and then becomes a limit order.
 	StopLimit OrderType = 3
-	// TrailingStop is a Stop whose stop price follows the last trade at a distance of Trail ticks,
-	// towards the market and never back.
+	// TrailingStop is a Stop whose stop price follows the last trade price at a distance of Trail
+	// ticks. The stop price only rises for a sell, and only falls for a buy.
 	TrailingStop OrderType = 4
-	// TrailingStopLimit is a StopLimit like that; its limit keeps its distance to the stop price.
+	// TrailingStopLimit is a StopLimit whose stop price moves like that of a TrailingStop. Its
+	// limit price moves together with the stop price.
 	TrailingStopLimit OrderType = 5
-	// MarketToLimit trades at the best price of the other side and no worse; what is left rests
-	// there as a limit order.
+	// MarketToLimit takes the best displayed price of the other side as its limit price. The
+	// unfilled part rests at that price.
 	MarketToLimit OrderType = 6
-	// Budget has no limit price: it trades in full at once if the sum of price x quantity over its
-	// fills is at most Price (a sell: at least), in ticks x lots; otherwise it is cancelled
-	// untouched. FillOrKill only.
+	// Budget is a FillOrKill order that has an amount of money in Price, in ticks times lots,
+	// instead of a limit price. A buy trades if all its fills together cost at most that amount,
+	// and a sell trades if they are worth at least that amount. Otherwise the order is cancelled
+	// without trading.
 	Budget     OrderType = 7
 	orderTypes OrderType = 8
 )
 
-// TimeInForce says how long an order lives.
+// TimeInForce says how long an order stays open.
 type TimeInForce uint8
 
+// The times in force. Their values are stored in the log, so they never change. To add a time in
+// force, see match_conditions.go, which lists all the places that need a change.
 const (
-	// Day orders rest until cancelled or the day ends.
+	// Day orders rest until they are cancelled or the day ends.
 	Day TimeInForce = 0
-	// ImmediateOrCancel trades what it can at once; the rest is cancelled.
+	// ImmediateOrCancel orders trade as much as they can on entry. The remainder is cancelled.
 	ImmediateOrCancel TimeInForce = 1
-	// FillOrKill trades in full at once or is cancelled untouched.
+	// FillOrKill orders trade in full on entry, or are cancelled without trading.
 	FillOrKill TimeInForce = 2
-	// GoodTillCancel orders rest until cancelled, over days.
+	// GoodTillCancel orders rest until they are cancelled. They stay open when the day ends.
 	GoodTillCancel TimeInForce = 3
-	// GoodTillDate orders rest until Expire, over days.
+	// GoodTillDate orders rest until the time in Expire, which may be on a later day.
 	GoodTillDate TimeInForce = 4
-	// timesInForce counts those that all versions of the rules have.
+	// timesInForce is the count of the times in force above, which exist in all cluster versions.
 	timesInForce TimeInForce = 5
 	// OnOpen orders trade only in the opening auction, and OnClose orders only in the closing
-	// auction. They are limit, market or market-to-limit orders. From VenueBehaviour on.
+	// auction. They must be limit, market or market-to-limit orders. Both exist from VenueBehaviour
+	// on.
 	OnOpen  TimeInForce = 5
 	OnClose TimeInForce = 6
-	// OnReopen is OnOpen for an intraday call or a volatility call.
+	// OnReopen orders trade only in the auction that ends an intraday or volatility call phase.
 	OnReopen TimeInForce = 7
 )
 
-// Conditions of an order, as bits.
+// Conditions is a set of an order's conditions, with one bit for each.
 type Conditions uint8
 
 const (
-	// PostOnly refuses the order (or its replacement) if it would trade on its way in.
+	// PostOnly rejects the order, or its replacement, if it would trade on entry.
 	PostOnly Conditions = 1 << iota
-	// PostOnlySlide gives it the best price at which it does not trade instead.
+	// PostOnlySlide is like PostOnly, but does not reject the order. It moves the order to the best
+	// price at which it does not trade.
 	PostOnlySlide
-	// AllOrNone trades in full in one go or not at all, also while it waits.
+	// AllOrNone orders trade their whole quantity in one step or not at all, also while they rest.
 	AllOrNone
-	// Hidden orders are never shown; at one price they trade after those that are.
+	// Hidden orders are never displayed. At the same price, they trade after the displayed orders.
 	Hidden
 	conditions = PostOnly | PostOnlySlide | AllOrNone | Hidden
 )
 
-// SelfTrade says what happens when an incoming order meets a resting one of the same group of
-// participants. The incoming order's word counts.
+// SelfTrade is a mode of self-trade prevention. It says what happens when an incoming order would
+// trade with a resting order of the same participant or group. Only the mode of the incoming order
+// matters.
 type SelfTrade uint8
 
 const (
-	// SelfTradeAllowed trades.
+	// SelfTradeAllowed lets the two orders trade.
 	SelfTradeAllowed SelfTrade = iota
 	// CancelNewest cancels the incoming order.
 	CancelNewest
-	// CancelOldest cancels the resting order; the incoming one goes on.
+	// CancelOldest cancels the resting order. The incoming order continues to match.
 	CancelOldest
-	// CancelBoth cancels both.
+	// CancelBoth cancels both orders.
 	CancelBoth
-	// DecrementAndCancel takes the smaller open quantity off both: the smaller one is cancelled,
-	// the larger one goes on.
+	// DecrementAndCancel reduces both orders by the smaller of their open quantities. An order that
+	// has no quantity left is cancelled.
 	DecrementAndCancel
 	selfTrades
 )
 
-// CommandKind is what a command asks of the state machine.
+// CommandKind says what a command asks the state machine to do.
 type CommandKind uint8
 
 const (
-	// ListInstrument adds an instrument. ClientID: symbol (at most 8 bytes). Price: tick size in
-	// 1/10,000. Qty: lot size in shares. It becomes the next instrument number, from 1. A symbol
-	// that is listed already changes nothing. The record Listing also says why it is refused.
+	// ListInstrument adds an instrument under the next instrument number, which counts from 1.
+	// ClientID is the symbol (at most 8 bytes), Price is the tick size in units of 1/10,000, and
+	// Qty is the lot size in shares. The command changes nothing if the symbol is already listed.
+	// The record Listing does the same, but also reports why a listing is refused.
 	ListInstrument CommandKind = 1 + iota
-	// AddParticipant adds a participant. ClientID: name. OrigID: the participant whose group it
-	// joins for self-trade prevention, empty: a group of its own. Numbers from 1; a known name, or
-	// an unknown one to join, changes nothing.
+	// AddParticipant adds a participant under the next participant number, which counts from 1.
+	// ClientID is its name. OrigID may name another participant, whose group for self-trade
+	// prevention the new participant joins. The command changes nothing if the name already exists,
+	// or if OrigID names an unknown participant.
 	AddParticipant
-	// AddSession adds a session. ClientID: its name ("SENDER>TARGET" for FIX, the user name for
-	// OUCH); OrigID: its participant's name; Protocol; Flags: CancelOnDisconnect, MayReset. Numbers
-	// from 1; of a known name it changes the SessionSettings.
+	// AddSession adds a session under the next session number, which counts from 1. ClientID is the
+	// session's name: "SENDER>TARGET" for FIX, or the user name for OUCH. OrigID is the
+	// participant's name. The command also uses Protocol, and the Flags CancelOnDisconnect,
+	// MayReset and DropCopy. If the session already exists, the command can only change its
+	// SessionSettings.
 	AddSession
-	// SystemEvent marks a point of the day. Code: ITCH's O S Q M E C. Orders are accepted between Q
-	// and M only; at M the day's orders end. A point that is not ahead changes nothing, but O after
-	// M begins a new day, with the client ids of the day before forgotten.
+	// SystemEvent moves the day to the point in Code, such as StartOfMarketHours. Orders are
+	// accepted only during market hours, and day orders end at EndOfMarketHours. A point that the
+	// day has already reached changes nothing. As an exception, StartOfMessages after market hours
+	// begins a new day, and frees the client order ids of the old day.
 	SystemEvent
-	// TradingAction halts or resumes an instrument. Code: ITCH's H (halted) or T (trading).
-	// Instrument 0, from ReferenceBehaviour on: the whole market (day_halt.go).
+	// TradingAction halts or resumes an Instrument. Code is StateHalted or StateTrading. From
+	// ReferenceBehaviour on, Instrument 0 means the whole market (day_halt.go).
 	TradingAction
-	// Enter enters an order. Session, Epoch, InSeq, Instrument, Side, Type, TIF, Price (ticks), Qty
-	// (lots), ClientID; Conditions, SelfTrade, MinQty, Display, StopPrice, Trail, Expire as they
-	// are needed. match_conditions.go says what goes with what.
+	// Enter enters an order. It uses Session, Epoch, InSeq, Instrument, Side, Type, TIF, Price, Qty
+	// and ClientID. Depending on the order, it also uses Conditions, SelfTrade, MinQty, Display,
+	// StopPrice, Trail and Expire. match_conditions.go lists the valid combinations.
 	Enter
-	// Cancel takes an order out. OrigID: an id that leads to the order; ClientID: the request's own
-	// id. Instrument with Side, and the order id (SetOrderID), must be the order's where they are
-	// not 0. Without OrigID, the order id alone names the order. See also order_request.go.
+	// Cancel cancels an order. OrigID is any client order id that the order has had, and ClientID
+	// is the request's own id. If Instrument is not 0, Instrument and Side must match the order. So
+	// must the order id (SetOrderID), if it is not 0. If OrigID is empty, the order id alone
+	// identifies the order. See also order_request.go.
 	Cancel
-	// Replace changes an order to Price and Qty (its new total, executed quantity included).
-	// OrigID, ClientID, Instrument, Side and the order id as in Cancel. A quantity that is not
-	// higher, at the same price, keeps priority unless Flags has Requeue; anything else loses it.
-	// Display changes that of an iceberg, StopPrice and Trail those of an order that waits; 0
-	// leaves them. Say marks the other terms that the request names (SaidTIF …).
+	// Replace gives an order a new Price and a new total Qty, which includes the filled quantity.
+	// It identifies the order as a Cancel does. Display changes the display size of an iceberg, and
+	// StopPrice and Trail change an untriggered stop. A 0 in these three fields means no change.
+	// Say marks the other terms that the request states, such as SaidTIF.
+	//
+	// The order keeps its time priority if its prices, trail and display size stay the same and its
+	// quantity does not rise, unless Flags has Requeue.
 	Replace
-	// Reduce takes Qty off an order's open quantity, keeping priority; at or above the open
-	// quantity it cancels. OrigID.
+	// Reduce subtracts Qty from the open quantity of the order that OrigID names. The order keeps
+	// its time priority. If no quantity would be left, the order is cancelled.
 	Reduce
-	// Logon opens a session's connection. InSeq: MsgSeqNum of the Logon. Flags: ResetNumbers.
-	// view_logon.go has the rest. The answer is a MsgLogon with the session's new Epoch, or the
-	// messages that follow from sequence numbers that are too high or too low. With the Reason
-	// LogonOutdated it is dropped.
+	// Logon opens a connection for a session. InSeq is the Logon's MsgSeqNum, Flags may have
+	// ResetNumbers, and view_logon.go has the other fields. An accepted Logon gets a MsgLogon with
+	// the session's new Epoch. If InSeq is too high, a ResendRequest may follow. If it is too low
+	// and the Logon has no PossDup, the answer is a Logout. A Logon with the Reason LogonOutdated
+	// is dropped.
 	Logon
-	// SessionMessage consumes an inbound number (InSeq, 0: none) and, if Code is not 0, sends the
-	// session message Code (FIX MsgType: '0' '1' '2' '3' '5' 'j'). SkipTo makes it a gap fill
-	// or a reset. Its text, Reason, Seconds, RefTag and RefMsgType are copied into the message.
+	// SessionMessage consumes the inbound sequence number InSeq, unless that is 0. If Code is not
+	// 0, the market then sends the session a message with that FIX MsgType, such as '0' or '5'. The
+	// command's text, Reason, Seconds, RefTag and RefMsgType are copied into the message. SkipTo
+	// turns the command into a gap fill or a sequence reset.
 	SessionMessage
-	// Disconnect says that the connection Epoch of the session is gone.
+	// Disconnect tells the market that the session's connection with the given Epoch has ended.
 	Disconnect
-	// CancelSession cancels all orders of the session (its grace time is over), if it is still
-	// disconnected and at Epoch. Code may be DayOrdersOnly.
+	// CancelSession cancels all orders of a session whose grace period for cancel on disconnect has
+	// ended. It does nothing if the session is connected, or has logged on again since the
+	// connection with the given Epoch. Code may be DayOrdersOnly.
 	CancelSession
-	// Tick changes nothing but the count of commands and the time.
+	// Tick advances the market's time, and continues any unfinished work, such as a large mass
+	// cancel. A Tick with a Code has a special purpose: see SetTime, HoldCalls, PieceWithoutTrades
+	// and NewHistory.
 	Tick
-	// MassCancel cancels many orders. Code: 'S' the session's, 'P' all of its participant's.
-	// Instrument: only those, 0: of all. Flags OneSide: only those of Side. ClientID: the request's
-	// own id. OrigID: only those with that AccountField. Without a session it is the exchange's
-	// own: Code 'P', OrigID names the participant, empty: all.
+	// MassCancel cancels all orders of the session (Code CancelOfSession) or of its participant
+	// (Code CancelOfParticipant). ClientID is the request's own id. Three optional filters narrow
+	// the selection: Instrument, Side (with the flag OneSide), and an account in OrigID (see
+	// AccountField).
+	//
+	// With Session 0, the exchange itself cancels the orders. Code must then be
+	// CancelOfParticipant, and OrigID names the participant, or is empty for all participants.
 	MassCancel
-	// Status tells of orders of the session. Code 'H': the one that OrigID leads to, with
-	// Instrument, Side and the order id as in Cancel. 'A': all that are open, in Instrument (0:
-	// all), with Flags OneSide those of Side, with OrigID those of that account. ClientID: the
-	// request's own id, which is not remembered. Reason: why the gateway refused it.
+	// Status asks for the status of a session's orders. With the Code StatusOfOrder, it identifies
+	// one order as a Cancel does. With StatusOfAll, it asks for all open orders, and has the same
+	// filters as a MassCancel. ClientID is the request's own id, which the market does not
+	// remember. Reason is set if the gateway has refused the request.
 	Status
-	// Describe says what the session's next order has besides its terms: ClientID and OrigID:
-	// fields, each NAME=VALUE ended by FieldEnd. OneSide: they go on with those of the Describe
-	// before. It has no number; the Enter or Replace that it belongs to has Described in its
-	// Conditions. So may a Cancel, MassCancel or Status, whose answer then has the fields.
+	// Describe carries optional fields, such as the account, for the session's next request.
+	// ClientID and OrigID hold the fields, each as NAME=VALUE followed by FieldEnd. With the flag
+	// OneSide, the fields are appended to those of the previous Describe. A Describe consumes no
+	// sequence number.
+	//
+	// The request that uses the fields has Described in its Conditions. An Enter or Replace stores
+	// the fields with the order. A Cancel, MassCancel or Status returns them in its answer.
 	Describe
-	// RaiseBehaviour brings newer rules into force: Code is their version. ClientID: the id of the
-	// feed's session, if the market does not know it yet. See rules_version.go.
+	// RaiseBehaviour raises the cluster version to the value in Code (rules_version.go). ClientID
+	// gives the id of the feed session, in case the market does not know that id yet.
 	RaiseBehaviour
-	// NewDay ends the day and opens the next one, in which client ids and statistics start anew and
-	// the orders that outlive a day rest as before. ClientID: the id of the feed's next session, 1
-	// to 10 bytes. Flags ResetNumbers: the numbers of all sessions begin at 1. Code:
-	// ScheduledDay or ScheduledWeek resets them by the sessions' rules. See day_new.go.
+	// NewDay ends the trading day and begins the next one (day_new.go). Client order ids and
+	// statistics start afresh, and good-till orders stay in the book. ClientID is the id of the
+	// next feed session, with 1 to 10 bytes. The flag ResetNumbers resets the sequence numbers of
+	// all FIX and OUCH sessions. The Codes ScheduledDay and ScheduledWeek reset them according to
+	// each session's reset rule.
 	NewDay
-	// Operate is an operator's action. Code: what is done (operator.go). ClientID: the operator's
-	// name. OrigID: the participant or session that it is about. Instrument: only orders in it, 0:
-	// in all. InSeq: by which whoever asked finds it among the market's Actions.
+	// Operate is an operator's action, and Code says which one (operator.go). ClientID is the
+	// operator's name, and OrigID names the participant or session that the action applies to. If
+	// Instrument is not 0, only orders in that instrument are affected. InSeq is a request id, by
+	// which the sender can find the action in Market.Actions.
 	Operate
-	// SetBounds brings Bounds into force: Qty open orders, Price client ids, StopPrice price nodes.
+	// SetBounds puts new Bounds into effect. Bounds.Command creates this command.
 	SetBounds
-	// SealIDs begins to move the client ids out of memory: see session_id_seal.go.
+	// SealIDs begins to move the client order ids from memory to disk (session_id_seal.go).
 	SealIDs
-	// ForgetIDs completes that. InSeq: the Mark of the sealed table.
+	// ForgetIDs removes a sealed table of client order ids from memory. InSeq is the table's Mark.
 	ForgetIDs
-	// Recall tells the next command what is known of a forgotten id of its Session: see IDRecord.
+	// Recall brings one client order id of a Session back from disk, for the command that follows.
+	// IDRecord.Command creates a Recall.
 	Recall
-	// RecordPart carries up to MaxText bytes of a Record in ClientID and OrigID. Code: the record's
-	// kind. Qty: its length. Price: where the part begins in it. InSeq: any number of the sender.
+	// RecordPart carries up to MaxText bytes of a Record in ClientID and OrigID. Code is the
+	// record's kind, Qty is its length, and Price is the offset of this part. InSeq is a request id
+	// that the sender chooses.
 	RecordPart
-	// Gateway is about a replica that passes commands to the leader. Code: see session_gateway.go.
-	// GatewayCommand makes it.
+	// Gateway reports a change at a gateway, which is a replica that passes its clients' commands
+	// to the leader. GatewayCommand creates this command, and session_gateway.go has its Codes.
 	Gateway
-	// SetPhase takes an Instrument to the TradingPhase in Code, by an auction if it is in a call.
-	// Expire 0: an operator asks, and the call is not extended. Otherwise it is the time of a point
-	// of the calendar (AppendPhaseCommands). From VenueBehaviour on.
+	// SetPhase moves an Instrument to the TradingPhase in Code. If that ends a call phase, an
+	// auction runs first. Expire is the time for which the calendar has scheduled the change
+	// (AppendPhaseCommands). Expire is 0 if an operator asks for the change, and then the call
+	// phase is not extended. SetPhase exists from VenueBehaviour on.
 	SetPhase
-	// CallTimer ends the call of an Instrument whose earliest end is Expire. With Expire 0 it
-	// publishes the indicative price. From VenueBehaviour on.
+	// CallTimer ends the call phase of an Instrument, if Expire is the earliest end time of that
+	// call phase. With Expire 0, it publishes the indicative price instead. CallTimer exists from
+	// VenueBehaviour on.
 	CallTimer
-	// CaptureTrades is a step of FIX trade capture. Code: see trade_capture_requests.go. From VenueBehaviour
-	// on.
+	// CaptureTrades is a step of FIX trade capture, from VenueBehaviour on.
+	// trade_capture_requests.go has its Codes.
 	CaptureTrades
 	commandKinds
 )
 
-// Flags of a command.
+// The bits of Command.Flags.
 const (
-	// Requeue makes a Replace lose priority whatever it changes.
+	// Requeue on a Replace makes the order lose its time priority, whatever the Replace changes.
 	Requeue uint8 = 1 << iota
-	// ResetNumbers on a Logon or SessionMessage sets both numbers to 1 first (141=Y).
+	// ResetNumbers on a Logon or SessionMessage first resets the session's inbound and outbound
+	// sequence numbers to 1 (FIX 141=Y). The session must have MayReset.
 	ResetNumbers
-	// CancelOnDisconnect on AddSession: the session's orders are cancelled some time after its
-	// connection is lost.
+	// CancelOnDisconnect on AddSession means that the session's orders are cancelled when it has
+	// been disconnected for its grace period.
 	CancelOnDisconnect
-	// MayReset on AddSession: the client may reset the numbers.
+	// MayReset on AddSession allows the client to reset the session's sequence numbers.
 	MayReset
-	// PossDup on a command: the message had 43=Y.
+	// PossDup means that the client's message had PossDupFlag (FIX 43=Y).
 	PossDup
-	// OneSide on MassCancel: only the orders of Side.
+	// OneSide on a MassCancel or a Status selects only the orders on the command's Side.
 	OneSide
-	// PossResend on a command: the message had 97=Y. On Enter, Cancel and Replace: an id that was
-	// seen before is answered with the order's state.
+	// PossResend means that the client's message had FIX 97=Y. If such an Enter, Cancel or Replace
+	// repeats a client order id, it gets the order's status instead of a reject.
 	PossResend
-	// FillsGap on Logon: both Logons carry NextExpectedMsgSeqNum (789), so the client fills a gap
-	// without being asked.
+	// FillsGap on a Logon means that the Logons of both sides have NextExpectedMsgSeqNum (789). The
+	// client then resends missing messages by itself, so the market sends no ResendRequest.
 	FillsGap
 )
 
-// Protocol of a session.
+// Protocol is the order entry protocol of a session.
 type Protocol uint8
 
 const (
@@ -235,9 +272,11 @@ const (
 	OUCH Protocol = session.OUCH
 )
 
-// Command is one decided input of the state machine: flat, fixed size, no pointers. Which fields a
-// kind uses is said at the kind; the others are zero. A new value gets an added field or a Record,
-// never a second meaning of an old field.
+// Command is one committed input of the state machine. It has a fixed size and no pointers. The
+// comment of each CommandKind says which fields that kind uses, and the other fields are zero.
+//
+// To pass a new value, add a field at the end or use a Record. Never give an existing field another
+// meaning.
 type Command struct {
 	Kind     CommandKind
 	Side     Side
@@ -245,12 +284,15 @@ type Command struct {
 	TIF      TimeInForce
 	Flags    uint8
 	Protocol Protocol
-	// Code is an ITCH event code or a FIX MsgType.
+	// Code selects a variant of the command's Kind. It is often an ITCH event code or a FIX
+	// MsgType.
 	Code byte
-	// Reason, when not 0 on Enter, Cancel or Replace, is why the gateway refused the order: its
-	// inbound number is consumed and the refusal answered with a number of the state machine's,
-	// nothing else happens. (On an Enter refused for its symbol, OrigID holds the symbol as it was
-	// sent.) On SessionMessage: SessionRejectReason (373) or BusinessRejectReason (380).
+	// Reason is set on a request such as Enter, Cancel or Replace if the gateway has refused it.
+	// The market then consumes the inbound sequence number, and sends the reject under an outbound
+	// sequence number. If an Enter is refused for its symbol, OrigID holds the symbol as the client
+	// sent it.
+	//
+	// On a SessionMessage, Reason is a FIX SessionRejectReason (373) or BusinessRejectReason (380).
 	Reason     Reason
 	Instrument uint16
 	Session    uint16
@@ -261,44 +303,48 @@ type Command struct {
 	RefMsgType [2]byte
 	Conditions Conditions
 	SelfTrade  SelfTrade
-	// Epoch is the connection's number within its session; a command of an earlier connection is
-	// dropped.
+	// Epoch identifies a connection of the session, and rises with each Logon. The market drops a
+	// command that comes from an earlier connection.
 	Epoch uint32
-	// InSeq is the inbound number that the command consumes; it applies only if that is the
-	// expected one. 0: consumes none.
+	// InSeq is the inbound sequence number that the command consumes, or 0 if it consumes none. The
+	// market drops the command if the session expects another sequence number.
 	InSeq  uint64
 	NextIn uint64
-	// Time is the leader's time at sequencing in nanoseconds since the Unix epoch; it never falls.
+	// Time is the time at which the leader sequenced the command, in ns since the Unix epoch. Only
+	// the command SetTime makes the market's time go back.
 	Time int64
-	// Price in ticks; of a Budget the sum that its fills may come to, in ticks x lots.
+	// Price is the limit price in ticks. For a Budget order, it is the budget in ticks times lots.
 	Price int64
-	// Qty in lots.
+	// Qty is the quantity in lots.
 	Qty int64
-	// StopPrice in ticks; on a trailing stop where it begins, 0: Trail away from the last trade.
+	// StopPrice is in ticks. For a trailing stop it is the initial stop price, and 0 means that the
+	// stop price starts Trail ticks from the last trade price.
 	StopPrice int64
-	// Trail in ticks.
+	// Trail is the distance of a trailing stop from the last trade price, in ticks.
 	Trail int64
-	// MinQty in lots: at least this much trades on the way in, or the order is cancelled untouched.
-	// What is left is then like any order. 0: none.
+	// MinQty is the quantity in lots that must trade on entry, or 0 if there is no minimum. If less
+	// can trade, the order is cancelled without trading. The minimum does not apply to later fills.
 	MinQty int64
-	// Display in lots is how much of an iceberg is shown at a time; 0: all.
+	// Display is the quantity in lots that an iceberg order displays at a time. It is 0 for other
+	// orders.
 	Display int64
-	// Expire is when a GoodTillDate order ends, ns since the Unix epoch.
+	// Expire is the expiry time of a GoodTillDate order, in ns since the Unix epoch.
 	Expire   int64
 	ClientID ClientID
-	// OrigID is the id of the order meant (FIX OrigClOrdID).
+	// OrigID is the client order id of the order that a request is about (FIX OrigClOrdID).
 	OrigID ClientID
-	// Credentials names the API key of a web session's command, or the settings against which a
-	// Logon was checked (session_credentials.go); 0: none.
+	// Credentials identifies the API key that signed a REST request, or the session settings
+	// against which the gateway checked a Logon (session_credentials.go). It is 0 if there is
+	// nothing to check.
 	Credentials int64
-	// Fee is that of the TradeReport in a CaptureTrades.
+	// Fee is used only by CaptureTrades, for the fee of its TradeReport.
 	Fee int64
-	// New fields go here (command_added_fields.go), each with an entry in addedSince.
+	// Add new fields here, each with an entry in addedSince. See command_added_fields.go.
 }
 
-// addedSince has the first version of the rules for each added field of Command, in their order.
+// addedSince gives the first cluster version of each field after Command.OrigID, in field order.
 var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationBehaviour, IsolationBehaviour}
 
-// MaxText is the longest text of a session message, in bytes: it lies in ClientID and OrigID
-// together.
+// MaxText is the maximum length of a session message's text, in bytes. The text is stored across
+// ClientID and OrigID.
 const MaxText = 2 * ClientIDLen

@@ -8,12 +8,15 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The fields of Command and Event up to OrigID, and those of Details up to Fields, never change:
-// hashes and stored files depend on them. A new field is an integer of 8 bytes at the end of its
-// struct. The functions of this file find it there, and encode and hash it only if it is not 0. So
-// a value that does not use the field keeps its bytes and its hash.
+// Hashes and stored files depend on the layout of Command, Event and Details. So the fields up to
+// OrigID (in Details, up to Fields) never change. A new field must be an 8-byte integer at the end
+// of its struct, and is called an added field.
+//
+// The functions in this file treat the added fields as a slice of words, and leave them out of
+// encodings and hashes while they are 0. So a value that does not use a new field keeps its bytes
+// and its hash.
 
-// The sizes of the structs in words of 8 bytes, without and with the added fields.
+// These are the sizes of the structs in 8-byte words. The fixed sizes exclude the added fields.
 const (
 	fixedCommandWords = 23
 	fixedEventWords   = 32
@@ -33,41 +36,42 @@ func (d *Details) added() []uint64 {
 	return (*[detailsWords]uint64)(unsafe.Pointer(d))[fixedDetailsWords:]
 }
 
-// eventHalves is an Event in two parts. The compiler clears and copies a whole event in a loop,
-// and each half without one, which takes 40 % fewer instructions. It moves two words at a time,
-// so front has an even number of them.
+// eventHalves is an Event that is split into two arrays. The compiler uses a loop to clear or copy
+// a whole Event, but no loop for each half, which saves 40 % of the instructions. The generated
+// code moves two words at a time, so front has an even number of words.
 type eventHalves struct {
 	front [fixedEventWords / 2]uint64
 	back  [eventWords - fixedEventWords/2]uint64
 }
 
-// clear is *e = Event{}, and set is *e = *from.
+// clear does the same as *e = Event{}, with fewer instructions.
 func (e *Event) clear() {
 	h := (*eventHalves)(unsafe.Pointer(e))
 	clear(h.front[:])
 	clear(h.back[:])
 }
 
+// set does the same as *e = *from, with fewer instructions.
 func (e *Event) set(from *Event) {
 	h, other := (*eventHalves)(unsafe.Pointer(e)), (*eventHalves)(unsafe.Pointer(from))
 	h.front = other.front
 	h.back = other.back
 }
 
-// HasAddedFields reports whether a field behind OrigID is set.
+// HasAddedFields reports whether any field after OrigID is not 0.
 func (c *Command) HasAddedFields() bool {
 	type addedWords = [commandWords - fixedCommandWords]uint64
 	return *(*addedWords)(c.added()) != addedWords{}
 }
 
-// MaxAddedLen returns how many bytes the added fields of a command or an event may take when it is
-// encoded, besides MaxCommandLen or MaxEventLen.
+// MaxAddedLen returns the maximum size in bytes of the encoded added fields of a command or an
+// event. MaxCommandLen and MaxEventLen do not include these bytes.
 func MaxAddedLen() int {
 	n := int(max(commandWords-fixedCommandWords, eventWords-fixedEventWords))
 	return min(n, 1) + 8*n
 }
 
-// wordsSet counts the words up to the last one that is not 0.
+// wordsSet returns the length of words without its trailing zeros.
 func wordsSet(words []uint64) int {
 	n := len(words)
 	for n > 0 && words[n-1] == 0 {
@@ -76,7 +80,8 @@ func wordsSet(words []uint64) int {
 	return n
 }
 
-// appendAdded appends a count and that many words, or nothing if no word is set.
+// appendAdded appends a count byte, and then the words without their trailing zeros. It appends
+// nothing if all words are 0.
 func appendAdded(dst []byte, words []uint64) []byte {
 	n := wordsSet(words)
 	if n == 0 {
@@ -89,8 +94,8 @@ func appendAdded(dst []byte, words []uint64) []byte {
 	return dst
 }
 
-// decodeAdded reads what appendAdded appended to src[:at] into words, which are 0, and returns
-// where it ends.
+// decodeAdded reverses appendAdded. It reads from src[at:] into words, which must be all 0, and
+// returns the offset in src after the last word.
 func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 	if len(src) <= at {
 		return 0, ErrShort
@@ -111,8 +116,8 @@ func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 	return end, nil
 }
 
-// hashAdded takes the words that are set into a hash. owner is 0 for a command's words, and counts
-// its events from 1.
+// hashAdded adds the words that are not 0 to the hash h. owner says whose words they are: 0 for the
+// command, 1 for its first event, and so on.
 func hashAdded(h uint64, owner int, words []uint64) uint64 {
 	for i, w := range words {
 		if w != 0 {
@@ -122,24 +127,27 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 	return h
 }
 
-// Restrict prepares a command for the log. It clears the fields that are newer than the rules in
-// force, since some replica could not decode them, and has an order that used one rejected. So it
-// does with a request that those rules would misread.
+// Restrict adapts a command to the cluster version in effect, before the leader proposes it. It
+// clears the added fields that this version does not have, because a replica with an older program
+// could not decode them. If an Enter or Replace used such a field, Restrict marks it to be rejected
+// with UnsupportedOrder. It does the same to any request that this version would misread.
 func (m *Market) Restrict(c *Command) {
 	if !m.rules.checksCredentialsInLog() {
-		c.Credentials = 0 // the gateway's check has to do
+		c.Credentials = 0 // in this version, only the gateway checks credentials
 	}
 	used := clearNewer(c.added(), addedSince[:], uint8(m.rules))
-	// Older rules would ignore the MinQty of an OUCH Replace.
+	// Older cluster versions would ignore the MinQty of an OUCH Replace.
 	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && !m.rules.followsOUCHSpec()
 	if c.Reason == NoReason && (used && (c.Kind == Enter || c.Kind == Replace) || !m.Supports(c)) {
 		c.Reason = UnsupportedOrder
 	}
 }
 
-func clearNewer(words []uint64, since []uint8, behaviour uint8) (used bool) {
+// clearNewer clears each word whose entry in since is newer than the given cluster version. It
+// reports whether any of those words was set.
+func clearNewer(words []uint64, since []uint8, version uint8) (used bool) {
 	for i := range words {
-		if since[i] > behaviour && words[i] != 0 {
+		if since[i] > version && words[i] != 0 {
 			words[i], used = 0, true
 		}
 	}

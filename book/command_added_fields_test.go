@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// fixedWords are the command's fields where hashes and stored files need them.
+// fixedWords returns the command's fields in the layout that hashes and stored files depend on.
 func (c *Command) fixedWords() [fixedCommandWords]uint64 {
 	w := [fixedCommandWords]uint64{
 		uint64(c.Kind) | uint64(c.Side)<<8 | uint64(c.Type)<<16 | uint64(c.TIF)<<24 | uint64(c.Flags)<<32 | uint64(c.Protocol)<<40 | uint64(c.Code)<<48 | uint64(c.Reason)<<56,
@@ -22,7 +22,7 @@ func (c *Command) fixedWords() [fixedCommandWords]uint64 {
 	return w
 }
 
-// fixedWords are the event's fields where hashes and stored files need them.
+// fixedWords returns the event's fields in the layout that hashes and stored files depend on.
 func (e *Event) fixedWords() [fixedEventWords]uint64 {
 	resting := uint64(0)
 	if e.Resting {
@@ -55,7 +55,8 @@ func TestFixedFieldsKeepTheirPlaces(t *testing.T) {
 	}
 }
 
-// A smaller field would leave padding, whose content Go does not define.
+// Each added field must be an 8-byte integer. A smaller field would leave padding, whose content Go
+// does not define.
 func TestAddedFieldsAreWords(t *testing.T) {
 	for value, fixed := range map[any]uintptr{Command{}: fixedCommandWords, Event{}: fixedEventWords, Details{}: fixedDetailsWords} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(value)) {
@@ -107,7 +108,8 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
 	NewMarket(Limits{}).Restrict(&c)
-	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) { // Credentials rejects nothing
+	// clearing Credentials alone does not reject the order
+	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) {
 		t.Errorf("under the first rules the log gets %+v", c)
 	}
 }

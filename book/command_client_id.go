@@ -2,24 +2,26 @@ package book
 
 import "exchange/book/internal/clientid"
 
-// ClientIDLen is the longest client order id, in bytes.
+// ClientIDLen is the maximum length of a client order id, in bytes.
 const ClientIDLen = clientid.Len
 
-// ClientID is a client's own name for an order (FIX ClOrdID), padded with NULs on the right.
+// ClientID is a client order id (FIX ClOrdID), padded with NUL bytes on the right.
 type ClientID [ClientIDLen]byte
 
-// MakeClientID pads a text with NULs. It cuts a text that is longer than ClientIDLen.
+// MakeClientID returns text as a ClientID. It truncates a text that is longer than ClientIDLen.
 func MakeClientID(text string) (id ClientID) {
 	copy(id[:], text)
 	return id
 }
 
-// Text returns the id up to its first NUL. The id of an OUCH order is no text: see Number.
+// Text returns the id up to its first NUL byte. The id of an OUCH order is binary, so use Number
+// for such an id.
 func (id *ClientID) Text() string { return string(clientid.Bytes(id.raw())) }
 
 func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
 
-// textOnly returns the id without the bytes after its text, which a snapshot would not keep.
+// textOnly returns a copy of the id with only zeros after its text. A snapshot would not keep any
+// other bytes there.
 func textOnly(id *ClientID) (only ClientID) {
 	copy(only[:], clientid.Bytes(id.raw()))
 	return only

@@ -8,44 +8,50 @@ import (
 	"unsafe"
 )
 
-// Commands and events are written with a fixed layout, little endian: version, kind, how many
-// 8-byte words of the two ids follow, every field at its place, then the ids. Several can stand one
-// behind the other.
+// Commands and events are encoded in a fixed little-endian layout. The decoder can find the end of
+// each value, so several values can follow each other in one buffer.
 //
-//	0 u8 version  1 u8 kind  2 u8 words in ClientID  3 u8 words in OrigID  4 … the fields  … ClientID … OrigID
+//	byte 0   the version of the encoding
+//	byte 1   the kind
+//	byte 2   the length of ClientID in 8-byte words, without trailing zero words
+//	byte 3   the length of OrigID, likewise
+//	then     the other fields, each at a fixed offset
+//	then     ClientID and OrigID
 //
-// Version 1 has no conditions. Version 2 has them: bytes 22 and 23, and more words behind the
-// fields. Version 3 also has the added fields (command_added_fields.go), behind the ids. A value is written
-// in the lowest version that holds it, so it has one spelling, which older programs can read.
+// Version 1 has no order conditions. Version 2 adds them, in bytes 22 and 23 and in more words
+// before the ids. Version 3 also has the added fields (command_added_fields.go), after the ids. A
+// value is always written in the lowest version that can hold it. So each value has exactly one
+// encoding, and older programs can read all values that use nothing new.
 const (
 	plainVersion     = 1
 	conditionVersion = 2
 	addedVersion     = 3
 
 	commandFields = 28 + 5*8
-	commandTerms  = 5 * 8 // more from version 2 on
+	commandTerms  = 5 * 8 // the extra bytes from version 2 on
 	eventFields   = 28 + 18*8
 	eventTerms    = 2 * 8
-	// MaxCommandLen and MaxEventLen bound what AppendTo appends, but for MaxAddedLen.
+	// MaxCommandLen and MaxEventLen are the most bytes that AppendTo appends, not counting the
+	// added fields (MaxAddedLen).
 	MaxCommandLen = commandFields + commandTerms + 2*ClientIDLen
 	MaxEventLen   = eventFields + eventTerms + 2*ClientIDLen
 )
 
-// The parts that are encoded as they lie in memory.
+// These types cover ranges of fields that the codec copies directly to or from memory.
 type (
 	instrumentToQty [commandFields - 12]byte
 	stopToExpire    [commandTerms]byte
 	outSeqToLastQty [14 * 8]byte
 )
 
-// Errors of decoding.
+// DecodeCommand and DecodeEvent return errors that wrap one of these.
 var (
 	ErrShort   = errors.New("book: cut short")
 	ErrVersion = errors.New("book: unknown version")
 	ErrValue   = errors.New("book: impossible value")
 )
 
-// idWordsUsed returns how many words of an id are not all zero at its end.
+// idWordsUsed returns the length of an id in 8-byte words, without its trailing zero words.
 func idWordsUsed(id *ClientID) int {
 	n := ClientIDLen / 8
 	for n > 0 && binary.LittleEndian.Uint64(id[8*n-8:]) == 0 {
@@ -54,12 +60,12 @@ func idWordsUsed(id *ClientID) int {
 	return n
 }
 
-// plain reports whether the command has no conditions.
+// plain reports whether the command uses none of the fields that version 2 of the encoding added.
 func (c *Command) plain() bool {
 	return c.Conditions == 0 && c.SelfTrade == 0 && c.StopPrice|c.Trail|c.MinQty|c.Display|c.Expire == 0
 }
 
-// versionFor returns the lowest version that holds a value.
+// versionFor returns the lowest version of the encoding that can hold a command or an event.
 func versionFor(plain bool, added []uint64) byte {
 	switch {
 	case wordsSet(added) > 0:
@@ -70,13 +76,13 @@ func versionFor(plain bool, added []uint64) byte {
 	return conditionVersion
 }
 
-// AppendTo appends the command.
+// AppendTo appends the encoded command to dst, and returns the extended buffer.
 func (c *Command) AppendTo(dst []byte) []byte {
 	a, b, version := idWordsUsed(&c.ClientID), idWordsUsed(&c.OrigID), versionFor(c.plain(), c.added())
 	dst = slices.Grow(dst, commandFields)[:len(dst)+commandFields]
-	f := (*[commandFields]byte)(dst[len(dst)-commandFields:]) // an array needs no checks of bounds
+	f := (*[commandFields]byte)(dst[len(dst)-commandFields:]) // an array needs no bounds checks
 	f[0], f[1], f[2], f[3] = version, byte(c.Kind), byte(a), byte(b)
-	binary.LittleEndian.PutUint64(f[4:], c.words()[0]>>8) // Side to Reason, and a zero
+	binary.LittleEndian.PutUint64(f[4:], c.words()[0]>>8) // the fields Side to Reason, and a zero byte
 	*(*instrumentToQty)(f[12:]) = *(*instrumentToQty)(unsafe.Pointer(&c.Instrument))
 	if version > plainVersion {
 		dst = append(dst, (*stopToExpire)(unsafe.Pointer(&c.StopPrice))[:]...)
@@ -93,11 +99,11 @@ func (c *Command) AppendTo(dst []byte) []byte {
 	return dst
 }
 
-// EncodedCommand is what Command.AppendTo has appended. It spares a leader to decode and encode its
-// own commands once more.
+// EncodedCommand is a command as Command.AppendTo encodes it. Its methods save the leader from
+// decoding a command and encoding it again.
 type EncodedCommand []byte
 
-// Kind is the command's Kind.
+// Kind returns the command's Kind.
 func (c EncodedCommand) Kind() CommandKind { return CommandKind(c[1]) }
 
 // SetTime changes the command's Time.
@@ -106,7 +112,7 @@ func (c EncodedCommand) SetTime(time int64) {
 	binary.LittleEndian.PutUint64(c[at:], uint64(time))
 }
 
-// DecodeCommand reads a command from the front of src and returns how many bytes it took.
+// DecodeCommand decodes the command at the start of src into c, and returns its length in bytes.
 func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	*c = Command{}
 	n, err = decodeFrame(src, commandFields, commandTerms, &c.ClientID, &c.OrigID, c.added())
@@ -124,8 +130,10 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	return n, nil
 }
 
-// decodeFrame reads what commands and events have in common into values that are 0: the ids and the
-// added fields. It returns the whole length.
+// decodeFrame decodes the parts that commands and events have in common: the two ids and the added
+// fields. id, origID and added must be all zero. fields is the size of the fixed part in version 1,
+// and terms is the size that version 2 adds. decodeFrame returns the length of the whole encoded
+// value.
 func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []uint64) (n int, err error) {
 	if len(src) < fields {
 		return 0, ErrShort
@@ -153,18 +161,18 @@ func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []ui
 	return n, nil
 }
 
-// plain reports whether the event has nothing of conditions.
+// plain reports whether the event uses none of the fields that version 2 of the encoding added.
 func (e *Event) plain() bool { return e.Conditions == 0 && e.StopPrice|e.Shown == 0 }
 
-// AppendTo appends the event.
+// AppendTo appends the encoded event to dst, and returns the extended buffer.
 func (e *Event) AppendTo(dst []byte) []byte {
 	a, b, version := idWordsUsed(&e.ClientID), idWordsUsed(&e.OrigID), versionFor(e.plain(), e.added())
 	le := binary.LittleEndian
 	dst = slices.Grow(dst, eventFields)[:len(dst)+eventFields]
 	f := (*[eventFields]byte)(dst[len(dst)-eventFields:])
 	f[0], f[1], f[2], f[3] = version, byte(e.Kind), byte(a), byte(b)
-	le.PutUint64(f[4:], e.words()[0]>>8|uint64(e.Flags)<<56) // Feed to Resting, and Flags
-	le.PutUint64(f[12:], e.words()[1])                       // Instrument to RefTag
+	le.PutUint64(f[4:], e.words()[0]>>8|uint64(e.Flags)<<56) // the fields Feed to Resting, and Flags
+	le.PutUint64(f[12:], e.words()[1])                       // the fields Instrument to RefTag
 	f[20], f[21], f[22], f[23] = e.RefMsgType[0], e.RefMsgType[1], byte(e.Conditions), 0
 	le.PutUint32(f[24:], e.Epoch)
 	*(*outSeqToLastQty)(f[28:]) = *(*outSeqToLastQty)(unsafe.Pointer(&e.OutSeq))
@@ -178,7 +186,7 @@ func (e *Event) AppendTo(dst []byte) []byte {
 	return appendAdded(append(append(dst, e.ClientID[:8*a]...), e.OrigID[:8*b]...), e.added())
 }
 
-// DecodeEvent reads an event from the front of src and returns how many bytes it took.
+// DecodeEvent decodes the event at the start of src into e, and returns its length in bytes.
 func DecodeEvent(src []byte, e *Event) (n int, err error) {
 	*e = Event{}
 	n, err = decodeFrame(src, eventFields, eventTerms, &e.ClientID, &e.OrigID, e.added())

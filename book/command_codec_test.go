@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// fields lists the settable parts of a struct, arrays by element.
+// fields calls visit for each scalar value in v. It descends into the fields of structs and the
+// elements of arrays.
 func fields(v reflect.Value, path string, visit func(path string, v reflect.Value)) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -116,7 +117,8 @@ func TestCodecRefusesWhatIsCutOrWrong(t *testing.T) {
 			}
 		}
 	}
-	// An id written longer than it is would be a second spelling of the same command.
+	// An id with a trailing zero word must be refused, because the command would then have two
+	// encodings.
 	short := Command{Kind: Tick, ClientID: name("id")}
 	b := short.AppendTo(nil)
 	b[2] = 2

@@ -1,10 +1,10 @@
 package book
 
-// The letters of Command.Code, Event.Code and Event.Feed that several files use. They are in the
-// log and in stored events, so they never change.
+// This file names the values of Command.Code, Event.Code and Event.Feed that several files use. The
+// log and the stored events contain these values, so they must never change.
 
-// The points of a day, in their order: the Codes of SystemEvent, and the results of Market.Phase.
-// They are ITCH's event codes.
+// These are ITCH's system event codes, in the order in which they occur in a day. They are the
+// Codes of SystemEvent, and the results of Market.Phase.
 const (
 	StartOfMessages    = 'O'
 	StartOfSystemHours = 'S'
@@ -14,8 +14,8 @@ const (
 	EndOfMessages      = 'C'
 )
 
-// ITCH's trading states. Instrument.State and the Code of a TradingAction have one of the first
-// two, and the Code of a TradingStateChanged has any of them.
+// These are ITCH's trading states. Instrument.State and the Code of a TradingAction are
+// StateTrading or StateHalted. The Code of a TradingStateChanged may be any of the four.
 const (
 	StateTrading        = 'T'
 	StateHalted         = 'H'
@@ -23,8 +23,8 @@ const (
 	StateVolatilityCall = 'P'
 )
 
-// The Codes of the session messages that the market itself sends or reads. They are FIX's MsgTypes.
-// MsgLogon and MsgLogout also accept and refuse a login of OUCH.
+// These are the Codes of the session messages that the market itself sends or reads. They are FIX
+// MsgTypes. In an OUCH session, MsgLogon accepts a login and MsgLogout refuses it.
 const (
 	MsgLogon         = 'A'
 	MsgTestRequest   = '1'
@@ -33,7 +33,7 @@ const (
 	MsgLogout        = '5'
 )
 
-// The Codes of a SessionMessage of OUCH, and of its answer.
+// These are the Codes of a SessionMessage in an OUCH session. The answer has the same Code.
 const (
 	OUCHQuery        = 'Q'
 	OUCHMassCancel   = 'C'
@@ -41,25 +41,26 @@ const (
 	OUCHEnableEntry  = 'E'
 )
 
-// The Codes of Status and Told.
+// These are the Codes of a Status command and of its answer, the event Told.
 const (
 	StatusOfOrder = 'H'
 	StatusOfAll   = 'A'
 )
 
-// The Codes of MassCancel and MassCancelled.
+// These Codes of MassCancel and MassCancelled say whose orders are cancelled.
 const (
 	CancelOfSession     = 'S'
 	CancelOfParticipant = 'P'
 )
 
-// The Codes of CancelRejected.
+// These Codes of CancelRejected say which kind of request was refused.
 const (
 	RefusedCancel  = 'F'
 	RefusedReplace = 'G'
 )
 
-// cancelledOldest is the Code of a Cancelled by CancelOldest. It is OUCH's AIQ strategy.
+// cancelledOldest is the Code of a Cancelled event that tells an OUCH client about the self-trade
+// prevention mode CancelOldest. The letter is the strategy in OUCH's AIQ Canceled message.
 const cancelledOldest = 'O'
 
 // The values of Event.Feed, which are ITCH's message types.

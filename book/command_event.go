@@ -1,115 +1,151 @@
 package book
 
-// EventKind is what happened.
+// This file defines Event, which is the output of the state machine, and the reject reasons. In the
+// comments of the event kinds, "feed X" means that the event is published as the ITCH message of
+// type X. A report is an event that is sent to a session under an outbound sequence number.
+
+// EventKind says what an event reports.
 type EventKind uint8
 
 const (
-	// InstrumentListed (feed R): Instrument, Price: tick size in 1/10,000, Qty: lot size, ClientID:
-	// symbol. OrigID: the name, if that is another one. See also Event.Decimals and Event.Locate.
+	// InstrumentListed (feed R) announces an Instrument. Price is the tick size in units of
+	// 1/10,000, Qty is the lot size, and ClientID is the feed symbol. OrigID is the instrument's
+	// name, if that differs from the symbol. See also Event.Decimals and Event.Locate.
 	InstrumentListed EventKind = 1 + iota
-	// TradingStateChanged (feed H): Instrument, Code. Reason InstrumentRemoved: it is not listed
-	// any more. Code is 'T', 'H' (halted or closed), 'Q' (call) or 'P' (volatility call): see
-	// Event.TradingPhase and Event.Halted.
+	// TradingStateChanged (feed H) gives the state of an Instrument in Code, such as StateTrading.
+	// StateHalted is used for both a halted and a closed instrument, so use Event.TradingPhase and
+	// Event.Halted to distinguish them. The Reason InstrumentRemoved means that the instrument is
+	// no longer listed.
 	TradingStateChanged
-	// SystemEventOccurred (feed S): Code. With a ClientID it is the first message of the feed's
-	// next session, of that id; Flags ResetNumbers: all sessions' numbers began at 1.
+	// SystemEventOccurred (feed S, or a report to an OUCH session) says that the day has reached
+	// the point in Code. If ClientID is set, the event is the first message of a new feed session
+	// with that id. The flag ResetNumbers then means that the sequence numbers of all sessions were
+	// reset.
 	SystemEventOccurred
-	// ParticipantAdded and SessionAdded: ClientID: name. For the gateways' directories; no number.
+	// ParticipantAdded and SessionAdded tell the gateways about a new participant or session, whose
+	// name is in ClientID. They have no sequence number and no feed number.
 	ParticipantAdded
 	SessionAdded
-	// Accepted (report New): the order was taken; it comes before its fills. Feed A if the whole of
-	// it lies in the book at once, where others see it: then there is no Rested.
+	// Accepted reports that an order was accepted, and comes before the order's fills. If a
+	// displayed order rests at once without trading, this event is also feed A, and no Rested
+	// follows.
 	Accepted
-	// Rejected (report Rejected): the order was not taken. Reason.
+	// Rejected reports that an order was not accepted. Reason says why.
 	Rejected
-	// Rested (feed A, unless it is hidden or all-or-none): Leaves of the order entered the book at
-	// Price under Ref, behind other events of the command. No report, except to a web session.
+	// Rested says that an order has entered the book with the open quantity Leaves, at Price and
+	// under the order reference Ref. It is feed A, unless the order is hidden or all-or-none. Only
+	// a web (REST) session gets it as a report.
 	Rested
-	// Filled (report Trade): LastQty at LastPrice, Match. The resting order's event comes first and
-	// is also the feed's E, or P if the order was not shown; the incoming order's event follows at
-	// once with the same Match and no feed number. In an auction Code is the cross type, the buy
-	// comes first and has Resting, and each event is the feed's C if it takes shown shares off the
-	// book. With Code Correction, OldRef is the match number of the corrected trade.
+	// Filled reports a fill of LastQty at LastPrice, with the match number Match. Each trade has
+	// two consecutive Filled events. The resting order's event comes first, and is also feed E, or
+	// feed P if the quantity was not displayed. The incoming order's event is not on the feed.
+	//
+	// In an auction, Code is the cross type, and the buyer's event comes first and has Resting.
+	// Each of the two events is feed C if it removes displayed quantity from the book. With the
+	// Code Correction, OldRef is the match number of the corrected trade.
 	Filled
-	// Cancelled (report Canceled): nothing is left open. Reason says why. If it was asked for,
-	// OrigID is the order's id and ClientID the request's (the order's again, if the request had
-	// none); otherwise ClientID is the order's. Feed D if the order rested. Reason
-	// SelfTradePrevented, by decrementing, and the session is of OUCH: LastQty at LastPrice would
-	// have traded, Resting; also by CancelOldest, with Code 'O'.
+	// Cancelled reports that an order's open quantity was cancelled, and Reason says why. It is
+	// feed D if the order was displayed. ClientID is the order's client order id. If a request
+	// caused the cancel, OrigID has that id too, and ClientID is the request's own id if it had
+	// one.
+	//
+	// For an OUCH session, a cancel by DecrementAndCancel or CancelOldest also describes the
+	// prevented trade in LastQty, LastPrice and Resting. With CancelOldest, Code is 'O'.
 	Cancelled
-	// Reduced (report Replaced): lower quantity, priority kept. Feed X; LastQty: the quantity taken
-	// off. Reason SelfTradePrevented: nobody asked; to OUCH LastPrice and Resting as in Cancelled.
+	// Reduced reports a change of an order that keeps its time priority. LastQty is the quantity
+	// that was taken off. The event is feed X if the displayed quantity falls, or feed D if a
+	// displayed order has nothing left open. If the Reason is SelfTradePrevented, the owner did not
+	// ask for the change, and an OUCH session also gets LastPrice and Resting as in Cancelled.
 	Reduced
-	// Replaced (report Replaced): new price or quantity, priority lost. Ref is the new reference,
-	// OldRef the old one. Feed U when the whole rest lies in the book again untraded; otherwise
-	// feed D for OldRef, and fills and a Rested may follow.
+	// Replaced reports a replacement by which the order loses its time priority. Ref is the new
+	// order reference, and OldRef is the old one. For a displayed order, the event is feed U if the
+	// order rests again at once without trading. Otherwise it is feed D for OldRef, and fills and a
+	// Rested may follow.
 	Replaced
-	// CancelRejected (FIX 9): a Cancel, Replace or Reduce was refused. Reason; Code 'F' or 'G' is
-	// what was refused. OrderID 0 if unknown.
+	// CancelRejected (FIX MsgType 9) reports that a Cancel, Replace or Reduce was refused, and
+	// Reason says why. Code is RefusedReplace for a Replace, and RefusedCancel otherwise. OrderID
+	// is 0 if the order is unknown.
 	CancelRejected
-	// SessionMessageSent: a session message with an outbound number. Code: FIX MsgType; the rest as
-	// in the command.
+	// SessionMessageSent is a session-level message to a client, such as a Logon or a Heartbeat.
+	// Code is its FIX MsgType. If a SessionMessage command caused the event, the event has a copy
+	// of that command's content.
 	SessionMessageSent
-	// SessionClosed: the connection Epoch of the session is over (no number). With Flags
-	// ResetNumbers the stream of a session of OUCH has ended, and ClientID is the name of the next
-	// one. With a Reason a session of OUCH was retired. Both have a LastOutbound.
+	// SessionClosed says that the session's connection with the given Epoch has ended. It has no
+	// sequence number. For an OUCH session, two special cases also set LastOutbound:
+	//
+	//   - The flag ResetNumbers means that the SoupBinTCP session has ended. ClientID is the name
+	//     of the next SoupBinTCP session.
+	//   - A Reason means that the session was removed, or was moved to another participant.
 	SessionClosed
-	// CommandDropped: a command of an old connection or with a number that is not the expected one
-	// changed nothing (no number). NextInbound is the expected number.
+	// CommandDropped says that the market has ignored a command. Usually the command came from an
+	// old connection or had an unexpected sequence number, and NextInbound returns the expected
+	// sequence number. The event itself has no sequence number.
 	CommandDropped
-	// Triggered (report Triggered): the stop price was reached, the order comes in now: fills and a
-	// Rested may follow. StopPrice.
+	// Triggered reports that a stop order has reached its StopPrice, and enters the book now. Fills
+	// and a Rested may follow.
 	Triggered
-	// Refreshed (feed A): the shown part of an iceberg was filled, the next one stands at the back
-	// of its price under Ref. No report, except to OUCH.
+	// Refreshed (feed A) says that the displayed part of an iceberg was filled. The next part is
+	// now the newest order at its price, under the new order reference Ref. Only an OUCH session
+	// gets the event as a report.
 	Refreshed
-	// MassCancelled: the answer to a MassCancel, behind the orders' own events. Qty: how many
-	// orders; Reason: why none could be. OrderID not 0: it is given again, and was first with the
-	// command of that Index.
+	// MassCancelled answers a MassCancel, after the events of the cancelled orders. Qty is the
+	// count of those orders, and Reason is set if the request was refused. If OrderID is not 0, the
+	// event repeats an earlier answer, and OrderID is the Index of that answer.
 	MassCancelled
-	// Told answers a Status with an order's present state; OrigID is the request's id. Without an
-	// OrderID there is no such order: Reason says whether it is over (TooLateToCancel) or never
-	// existed. Code is that of the Status. StatusOfAll has a StatusCount.
+	// Told is a status report, which answers a Status or a repeated request. Code is StatusOfOrder
+	// or StatusOfAll, and an answer with StatusOfAll has a StatusCount. OrigID is the Status
+	// request's own id. If the market cannot describe the order, OrderID is 0 and Reason says why.
+	// For example, TooLateToCancel means that the order has ended, and UnknownOrder that it never
+	// existed.
 	Told
-	// Operated: an operator's action is done. Qty: how many orders ended by it; the rest as in
-	// Operate. No number.
+	// Operated says that an operator's action is complete. Qty is the count of orders that the
+	// action has ended, and the other fields are as in the Operate command. The event is not sent
+	// to a session or on the feed.
 	Operated
-	// RecordDone and RecordRefused (with a Reason) answer a Record, behind its other events. Code
-	// and InSeq as in RecordPart. ClientID: the record's first field, if that is a text. Qty: how
-	// many orders end by it. No number.
+	// RecordDone and RecordRefused answer a Record, after the record's other events. Code and InSeq
+	// are as in the RecordPart, and RecordRefused has a Reason. ClientID is the record's first
+	// field, if that is a string. Qty is the count of orders that the record ends. These events are
+	// not sent to a session or on the feed.
 	RecordDone
 	RecordRefused
-	// CarriedOver is a report from before a reset of the session's numbers, under a number of the
-	// new sequence period (session_delivery.go). It tells nothing new. Original gives the report. Flags
-	// PossResend: the client may have it already.
+	// CarriedOver repeats a report from before a reset of the session's sequence numbers, under a
+	// new sequence number (session_delivery.go). It changes no order. Event.Original returns the
+	// original report. The flag PossResend means that the client may already have that report.
 	CarriedOver
-	// ReportsLost: Qty reports that the client may not have could not be carried over. It has a
-	// number only in a session of FIX.
+	// ReportsLost says that Qty undelivered reports were dropped, and so cannot be repeated after a
+	// reset. It has a sequence number only in a FIX session.
 	ReportsLost
-	// ReferenceChanged: an entry was added, changed or removed. Code: OfInstrument or the like.
-	// ClientID: its name. Qty: its number. No number on the feed or in a session.
+	// ReferenceChanged says that an entry of the reference data was added, changed or removed. Code
+	// is the kind of entry, such as OfInstrument. ClientID is the entry's name, and Qty is its
+	// internal number, if it has one. The event is not sent to a session or on the feed.
 	ReferenceChanged
-	// Indicated (feed I) has the Indication of an Instrument's call. Code: the cross type.
+	// Indicated (feed I) publishes the indicative price of an Instrument in a call phase.
+	// Event.Indication returns the values, and Code is the cross type.
 	Indicated
-	// Uncrossed (feed Q) follows an auction's fills, with its Indication and a Match of its own.
-	// Code: the cross type.
+	// Uncrossed (feed Q) follows the fills of an auction. Event.Indication returns the auction's
+	// result, Code is the cross type, and Match is a separate match number for the whole auction.
 	Uncrossed
-	// CallTimed (feed J) has the CallTiming of a volatility call that begins, or of an extension.
+	// CallTimed (feed J) announces that a volatility call phase begins, or that a call phase is
+	// extended. Event.CallTiming returns the values.
 	CallTimed
-	// TradeCancelled (report Trade Cancel): the trade Match, of LastQty at LastPrice, is void. Each
-	// owner gets one. The first has Resting and is the feed's B. With Code Correction,
-	// two Filled follow, and a session of FIX gets only those. See also Event.Amends.
+	// TradeCancelled reports that an operator has cancelled the trade Match, of LastQty at
+	// LastPrice. There is one event for each of the two orders. The first event has Resting, and is
+	// feed B. With the Code Correction, two Filled events follow, and a FIX session gets only its
+	// Filled event. See also Event.Amends.
 	TradeCancelled
-	// TradeLogged is an entry of the day's log of trades. Only WithTradeLog makes it.
+	// TradeLogged is an entry of the day's trade log. Apply never returns it: only WithTradeLog
+	// creates it.
 	TradeLogged
-	// Reprinted follows the cancel or correction of an auction's trade, twice. Feed B breaks the
-	// auction's print Match. Feed Q has the Indication of what is left, under a new Match.
+	// Reprinted corrects an auction's Cross Trade on the feed, after one of the auction's trades
+	// was cancelled or corrected. There are always two such events. The first (feed B) breaks the
+	// old Cross Trade. The second (feed Q) has the remaining volume in its Indication, and a new
+	// Match.
 	Reprinted
 	eventKinds
 )
 
-// Reason says why an order or request was refused or cancelled. On session messages it is FIX 373
-// or 380 instead.
+// Reason says why an order or a request was refused or cancelled. In a session message, the value
+// is a FIX SessionRejectReason (373) or BusinessRejectReason (380) instead.
 type Reason uint8
 
 const (
@@ -142,45 +178,50 @@ const (
 	ExpireTimePast
 	StopPriceOutOfRange
 	NoReferencePrice
-	// BudgetNotMet: all of the quantity was there, for another sum than the budget allows.
+	// BudgetNotMet means that the book had enough quantity, but not at prices that meet the budget.
 	BudgetNotMet
 	BudgetOutOfRange
-	// BudgetInexact and BudgetNeedsFillOrKill are a gateway's: a sum that ticks x lots cannot say,
-	// and one with an order that has no use for it.
+	// BudgetInexact means that a budget is not a multiple of the tick size times the lot size.
+	// BudgetNeedsFillOrKill is a gateway's reason for a budget on any order other than a
+	// fill-or-kill market order.
 	BudgetInexact
 	BudgetNeedsFillOrKill
-	// OrderDiffers: the order that the id leads to has another side, instrument or number than the
-	// request says.
+	// OrderDiffers means that the request's side, instrument or order id does not match the order
+	// that its client order id names.
 	OrderDiffers
-	// ShareOfIDsFull: the session has used as many of the day's client ids as are left for all.
+	// ShareOfIDsFull means that the session has used its share of the day's client order ids
+	// (session_id_quota.go).
 	ShareOfIDsFull
-	// TooManyMassCancels: that many of the session are under way.
+	// TooManyMassCancels means that the session has too many mass cancels in progress, or that
+	// another mass cancel would delay an auction or the end of the day.
 	TooManyMassCancels
-	// ShareOfOrdersFull: the participant has its share of open orders (order_quota.go).
+	// ShareOfOrdersFull means that the participant has used its share of the open orders
+	// (order_quota.go).
 	ShareOfOrdersFull
-	// ParticipantBlocked: an operator has blocked it. CancelledByExchange: an operator has
-	// cancelled the order.
+	// ParticipantBlocked means that an operator has blocked the participant. CancelledByExchange
+	// means that an operator has cancelled the order.
 	ParticipantBlocked
 	CancelledByExchange
-	// ShareOfTrailingFull: the participant has its share of an instrument's trailing stops
-	// (match_trailing.go).
+	// ShareOfTrailingFull means that the participant has used its share of an instrument's trailing
+	// stops (match_trailing.go).
 	ShareOfTrailingFull
-	// UnknownRecord: the rules in force have no such kind of Record, or no such field.
+	// UnknownRecord means that the cluster version in effect does not know the kind of a Record, or
+	// one of its fields.
 	UnknownRecord
 	MalformedRecord
-	// Why a Listing is refused.
+	// The next reasons say why a Listing is refused.
 	SymbolInvalid
 	SymbolListed
 	TickOutOfRange
 	LotOutOfRange
 	InstrumentsFull
-	// Why orders end when reference data changes.
+	// The next reasons say why a change of reference data ends an order.
 	InstrumentRemoved
 	ParticipantRemoved
 	SessionRemoved
 	SessionMoved
 	NoLongerFits
-	// Why a change of reference data is refused.
+	// The next reasons say why a change of reference data is refused.
 	EntryExists
 	NoSuchEntry
 	NameInvalid
@@ -198,14 +239,14 @@ const (
 	SessionsFull
 	OperatorsFull
 	NotesFull
-	// Why a phase refuses a request, or ends an order.
+	// The next reasons say why the instrument's phase causes a reject or ends an order.
 	InstrumentClosed
 	NotInCall
 	OpeningCallOnly
 	AuctionUnderWay
 	CallBegan
 	AuctionEnded
-	// The limits: see Reason.IsLimit.
+	// The next reasons name the limit that an order exceeds. Reason.IsLimit relies on their order.
 	OutsideCollar
 	AboveMaxQty
 	AboveMaxValue
@@ -214,7 +255,7 @@ const (
 	AboveMaxDayValue
 	AboveMaxPosition
 	AboveMaxOrderRate
-	// Why a calendar, limits or a TradeCancel are refused.
+	// The next reasons say why a calendar, a limit, a TradeCancel or an API key is refused.
 	CalendarInvalid
 	CalendarInUse
 	CalendarsFull
@@ -226,10 +267,11 @@ const (
 	TradeOfOldRevision
 	TradeCancelsFull
 	APIKeysFull
-	// Why funds refuse or end an order, or refuse a withdrawal.
+	// The next two reasons mean that a participant lacks the buying power for an order or a
+	// withdrawal.
 	InsufficientFunds
 	FundsNeedLimit
-	// Why funds refuse a record.
+	// The next reasons say why a record is refused because of the participants' funds.
 	AmountInvalid
 	TransferIDUsed
 	OrdersWithoutFunds
@@ -237,57 +279,70 @@ const (
 	FundsGone
 	TradeBeforeFunds
 	CurrenciesFixed
-	// Why an OnReopen order is refused.
+	// IntradayCallOnly means that an OnReopen order came outside an intraday or volatility call
+	// phase.
 	IntradayCallOnly
-	// Why a command is dropped whose key or password no longer holds.
+	// CredentialsChanged means that a command was dropped because its API key or password is no
+	// longer valid.
 	CredentialsChanged
-	// SetAsideByOperator: the replicas could not execute the request (operator_set_aside.go).
+	// SetAsideByOperator means that the replicas could not execute the request, and an operator has
+	// set it aside (operator_set_aside.go).
 	SetAsideByOperator
-	// TooManyFills: an order that must trade at once would meet more than MaxFillsAtOnce orders.
+	// TooManyFills means that an order that must trade in one step would meet more than
+	// MaxFillsAtOnce resting orders.
 	TooManyFills
-	// The participant has its share of an instrument's all-or-none orders, or of its price levels.
+	// ShareOfAllOrNoneFull and ShareOfLevelsFull mean that the participant has used its share of an
+	// instrument's all-or-none orders, or of the price levels.
 	ShareOfAllOrNoneFull
 	ShareOfLevelsFull
-	// Why an order is too small (Reason.IsLimit), and why a withdrawal or a fee is refused.
+	// BelowMinValue means that an order's value is below the instrument's minimum. The three
+	// reasons after it say why a withdrawal or a change that concerns fees is refused.
 	BelowMinValue
 	NotDeposited
 	FeesInvalid
 	GetsFees
-	// NoAuction: the order was only for an auction that does not take place.
+	// NoAuction means that the order was only for an auction, and that auction does not take place.
 	NoAuction
-	// InstrumentBusy: a TradeCancel meets a backlog in an instrument with trailing stops.
+	// InstrumentBusy refuses a TradeCancel while the instrument is still matching a large order and
+	// has trailing stops.
 	InstrumentBusy
-	// LogonOutdated: a later Logon of the session was accepted while this one waited.
+	// LogonOutdated means that a later Logon of the session was accepted while this Logon waited.
 	LogonOutdated
-	// The participant has its share of the requests that wait for their turn, or of an instrument's
-	// stops.
+	// ShareOfWaitingFull means that too many of the participant's requests are waiting for busy
+	// instruments. ShareOfStopsFull means that the participant has used its share of an
+	// instrument's stop orders.
 	ShareOfWaitingFull
 	ShareOfStopsFull
-	// ResetBeforeTurn: the session's numbers were reset while the request waited for its turn.
+	// ResetBeforeTurn means that the session's sequence numbers were reset while the request waited
+	// for a busy instrument.
 	ResetBeforeTurn
-	// Why a TradeCancel is refused (trade_cancel_bounds.go).
+	// BeyondOrderLimit refuses a correction whose price an order of the trade does not allow.
+	// NotCovered refuses a TradeCancel that would break the rule of required buying power. See
+	// trade_cancel_bounds.go.
 	BeyondOrderLimit
 	NotCovered
-	// TransfersFull: the market has as many ids of transfers as it can keep.
+	// TransfersFull means that the market has no room to remember another transfer id.
 	TransfersFull
 	reasons
 )
 
-// Event is one consequence of a command: flat, fixed size, no pointers. An event with OutSeq is a
-// message to its session, an event with FeedSeq is a message of the feed; one event can be both.
+// Event is one result of a command. It has a fixed size and no pointers. An event with an OutSeq is
+// a message to its session, and an event with a FeedSeq is a message on the feed. One event can be
+// both.
 type Event struct {
 	Kind EventKind
-	// Feed is the ITCH message type that the event is on the feed, 0 if none.
+	// Feed is the event's ITCH message type, or 0 if the event is not on the feed.
 	Feed   byte
 	Side   Side
 	Type   OrderType
 	TIF    TimeInForce
 	Code   byte
 	Reason Reason
-	// Resting tells that the order of a Filled was the resting one, or would have been.
+	// Resting is true in the Filled event of a trade's resting order. For a trade that self-trade
+	// prevention has stopped, it marks the order that was resting.
 	Resting    bool
 	Instrument uint16
-	// Session the message goes to, 0 if it goes to none.
+	// Session is the session that the event is for, or 0 if there is none.
 	Session uint16
 	// Seconds, RefTag, RefMsgType and NextIn carry different values in different kinds. Use the
 	// methods in view_*.go, such as Details, Source and NextInbound.
@@ -297,46 +352,50 @@ type Event struct {
 	Flags      uint8
 	Conditions Conditions
 	Epoch      uint32
-	// OutSeq is the outbound number of the message in its session, from 1.
+	// OutSeq is the message's outbound sequence number in its session, from 1.
 	OutSeq uint64
-	// FeedSeq is the number of the message on the feed, from 1.
+	// FeedSeq is the message's feed number, from 1.
 	FeedSeq uint64
-	// Index numbers the command that caused the event: the count of commands applied, from 1.
+	// Index identifies the command that caused the event. It counts the applied commands, from 1.
 	Index uint64
-	// Time is the command's time, ns since the Unix epoch.
+	// Time is the market's time when it applied the command, in ns since the Unix epoch.
 	Time int64
-	// InSeq is the inbound sequence number that the command carried.
+	// InSeq is the inbound sequence number of the command. For NextIn, see the comment at Seconds.
 	NextIn, InSeq uint64
-	// OrderID is the order's number, from 1, for ever the same. Ref is its reference on the feed,
-	// new whenever priority is lost.
+	// OrderID is the order id, which never changes. Ref is the order reference on the feed, which
+	// changes whenever the order loses its time priority. OldRef is the previous order reference,
+	// in an event that changes it.
 	OrderID, Ref, OldRef uint64
-	// Match numbers the trade, from 1.
+	// Match is the trade's match number, from 1.
 	Match uint64
-	// Price is the order's limit in ticks (0 for market orders, of a Budget its sum in ticks x
-	// lots), Qty its total in lots.
+	// Price is the order's limit price in ticks, or 0 for a market order. For a Budget order, it is
+	// the budget in ticks times lots. Qty is the order's total quantity in lots.
 	Price, Qty int64
-	// LastPrice in ticks and LastQty in lots are of this fill, or of the one that was prevented.
+	// LastPrice (in ticks) and LastQty (in lots) describe this fill, or the trade that self-trade
+	// prevention has stopped.
 	LastPrice, LastQty int64
-	// StopPrice in ticks is the order's, 0 if it has none.
+	// StopPrice is the order's stop price in ticks, or 0 if it has none.
 	StopPrice int64
-	// Shown is the quantity for the feed (A, U, X) in lots where it shows less than Leaves or
-	// LastQty: an iceberg's. 0: there is no difference.
+	// Shown is the quantity in lots that the feed publishes for an iceberg, if that differs from
+	// Leaves or LastQty. If Shown is 0, the feed uses Leaves or LastQty.
 	Shown int64
-	// Cum is what has been filled, Leaves what is open: both after this event. Cum + Leaves = Qty
-	// while the order lives.
+	// Cum is the order's filled quantity after this event, and Leaves is its open quantity. While
+	// the order is open, Cum + Leaves = Qty.
 	Cum, Leaves int64
-	// Notional is the sum of price (ticks) x quantity (lots) over all fills of the order, for the
-	// average price: within MaxFeedPrice x MaxShares it fits.
+	// Notional is the sum of price times quantity over all fills of the order, in ticks times lots.
+	// Reports compute the average price from it. It cannot overflow, because it is at most
+	// MaxFeedPrice times MaxShares.
 	Notional int64
-	// ClientID is the order's id (after a Replace: the new one); OrigID the id it had before, or
-	// that was asked for.
+	// ClientID is the order's client order id, which after a Replace is the new id. OrigID is the
+	// order's previous id, or the id by which a request named the order.
 	ClientID, OrigID ClientID
-	// Fee is what the owner pays for a Filled, or gets back with a TradeCancelled, in the units of
-	// Decimals.Fee. A rebate is negative. A TradeLogged has the seller's in SellFee.
+	// Fee is the fee that the order's owner pays for a Filled, or gets back with a TradeCancelled,
+	// in the units of Decimals.Fee. A rebate is negative. A TradeLogged has the buyer's fee in Fee,
+	// and the seller's fee in SellFee.
 	Fee, SellFee int64
-	// New fields go here (command_added_fields.go).
+	// Add new fields here. See command_added_fields.go.
 }
 
-// Rests reports whether an order came to lie in the book with the event, with Leaves open: behind
-// its fills, or at once.
+// Rests reports whether the event says that an order has entered the book, with the open quantity
+// Leaves. This is true for a Rested, and for an Accepted that is also on the feed.
 func (e *Event) Rests() bool { return e.Kind == Rested || e.Kind == Accepted && e.Feed != 0 }

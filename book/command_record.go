@@ -11,25 +11,31 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A Record is a change of the state with named fields, for what does not fit a Command: a struct
-// whose fields are strings, integers and bools, each with the tag `record:"name"`. The fields of
-// an embedded struct count as its own.
+// A Record is a change of the state that does not fit into a Command, such as a change of reference
+// data. Each kind of record is a struct whose fields are strings, integers and bools, each with the
+// tag `record:"name"`. The fields of an embedded struct count as fields of the record.
 //
-// In the log a record is one or more RecordPart commands. Together they carry its fields: the name
-// behind a length of 1 byte, the value behind one of 2. Fields that are 0 or empty are left out.
-// The last part gives RecordDone or RecordRefused. A first part drops what a leader before has left
-// unfinished.
+// A record passes through the log in these steps:
+//
+//  1. AppendRecord encodes each field that is not zero: a 1-byte length, the name, a 2-byte length
+//     and the value. It splits the bytes into one or more RecordPart commands.
+//  2. The market collects the parts. A first part discards any unfinished record, which an earlier
+//     leader may have left.
+//  3. After the last part, the market decodes and applies the record. It answers with RecordDone or
+//     RecordRefused.
 type Record interface {
-	// apply makes the change, or changes nothing and returns the reason.
+	// apply makes the change and returns NoReason. If it returns another reason, it must have
+	// changed nothing.
 	apply(m *Market) Reason
 }
 
 type recordKind struct {
-	since rulesVersion // the first version of the rules that has it
+	since rulesVersion // the first cluster version that has this kind
 	typ   reflect.Type
 }
 
-// recordKinds has the records by their numbers in the log, which never change.
+// recordKinds lists the kinds of records. The index of a kind is stored in the log, so it must
+// never change.
 var recordKinds = [...]recordKind{
 	1:  {RecordBehaviour, reflect.TypeFor[Listing]()},
 	2:  {secondDayBehaviour, reflect.TypeFor[Schedule]()},
@@ -52,7 +58,7 @@ var recordKinds = [...]recordKind{
 	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
 }
 
-// recordFields has the fields of each kind.
+// recordFields lists the struct fields of each kind of record, indexed like recordKinds.
 var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
 	for kind := 1; kind < len(all); kind++ {
 		all[kind] = slices.DeleteFunc(reflect.VisibleFields(recordKinds[kind].typ),
@@ -61,7 +67,8 @@ var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
 	return all
 }()
 
-// fieldBytes returns the value of a field in the log: a text, or a number of 8 bytes.
+// fieldBytes encodes a field's value for the log. A string is stored unchanged, and an integer or a
+// bool takes 8 bytes.
 func fieldBytes(v reflect.Value) []byte {
 	switch {
 	case v.CanInt():
@@ -74,7 +81,7 @@ func fieldBytes(v reflect.Value) []byte {
 	return []byte(v.String())
 }
 
-// setField returns the reverse; false: the field cannot have the value.
+// setField reverses fieldBytes. It returns false if b is not a valid value for the field's type.
 func setField(v reflect.Value, b []byte) bool {
 	switch {
 	case v.Kind() == reflect.String:
@@ -91,16 +98,17 @@ func setField(v reflect.Value, b []byte) bool {
 	return bytes.Equal(fieldBytes(v), b)
 }
 
-// MaxRecordLen bounds the encoded fields of a record, in bytes.
+// MaxRecordLen is the maximum size of a record's encoded fields, in bytes.
 const MaxRecordLen = 4096
 
-// ErrBehaviour says that the rules in force do not have what is asked for.
+// ErrBehaviour means that the cluster version in effect is too old for a request.
 var ErrBehaviour = errors.New("book: the cluster version in effect is too old")
 
-// AppendRecord appends the commands that bring a record into the log. They must be proposed in
-// their order. The record's event will have request as its InSeq.
+// AppendRecord appends the RecordPart commands that carry a record into the log. The caller must
+// propose them in this order. The event that answers the record will have request as its InSeq.
 func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Command, error) {
-	v, c := reflect.Indirect(reflect.ValueOf(r)), state.Codec{}
+	v := reflect.Indirect(reflect.ValueOf(r))
+	c := state.Codec{}
 	kind := slices.IndexFunc(recordKinds[:], func(k recordKind) bool { return k.typ == v.Type() })
 	if kind < 0 || recordKinds[kind].since > m.rules {
 		return dst, fmt.Errorf("%w for a %T: cluster version %d (`behaviour`)", ErrBehaviour, r, m.rules)
@@ -121,7 +129,7 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	return dst, nil
 }
 
-// unfinishedRecord is what has come of a record that has more parts.
+// unfinishedRecord collects the parts of a record until the last part arrives.
 type unfinishedRecord struct {
 	recordHead
 	fields []byte
@@ -134,7 +142,8 @@ func (u *unfinishedRecord) code(c *state.Codec) {
 	}
 }
 
-// take adds a part. last: no other one follows; then why says if the parts give no record.
+// take adds the RecordPart c to the record. If more parts must follow, last is false. Otherwise
+// take returns the record's encoded fields, or MalformedRecord if the parts do not fit together.
 func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reason) {
 	head, offset := c.recordPart()
 	if offset == 0 {
@@ -152,7 +161,8 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 	return fields, true, why
 }
 
-// recordPart takes a part, and applies the record behind its last one.
+// recordPart applies a RecordPart command. After the last part, it checks, applies and answers the
+// record.
 func (m *Market) recordPart() {
 	if !m.rules.hasRecords() {
 		return
@@ -182,10 +192,11 @@ func (m *Market) recordPart() {
 	copy(e.ClientID[:], subject)
 }
 
-// A RecordReader puts records together from the commands of a log, without a market.
+// A RecordReader assembles records from the commands of a log, and needs no Market for that.
 type RecordReader struct{ parts unfinishedRecord }
 
-// Read takes a RecordPart. last: it ends a record, which is nil if it is malformed or unknown.
+// Read adds a RecordPart command. last is true if the command ends a record. In that case Read also
+// returns the record, or nil if the record is malformed or unknown.
 func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	fields, last, why := r.parts.take(c)
 	if last && why == NoReason {
@@ -194,13 +205,14 @@ func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	return record, last
 }
 
-// decodeRecord returns a record, or why there is none. subject is its first field, if that is a
-// string.
+// decodeRecord decodes a record, or returns the reason why it cannot. subject is the value of the
+// record's first field, if that field is a string.
 func decodeRecord(kind byte, fields []byte, rules rulesVersion) (r Record, subject string, why Reason) {
 	if kind == 0 || int(kind) >= len(recordKinds) || recordKinds[kind].since > rules {
 		return nil, "", UnknownRecord
 	}
-	v, c := reflect.New(recordKinds[kind].typ).Elem(), state.Codec{Reading: true, Bytes: fields}
+	v := reflect.New(recordKinds[kind].typ).Elem()
+	c := state.Codec{Reading: true, Bytes: fields}
 	known := recordFields[kind]
 	for len(c.Bytes) > 0 {
 		name, value := state.Sized[uint8](&c, nil), state.Sized[uint16](&c, nil)

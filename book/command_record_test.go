@@ -27,7 +27,8 @@ func partsOf(t *testing.T, r Record, request uint64) []Command {
 	return parts
 }
 
-// told applies commands as they come out of the log, and describes the events.
+// told encodes and decodes each command as the log would, applies it, and returns a description of
+// all events.
 func told(t *testing.T, m *Market, commands ...Command) string {
 	t.Helper()
 	var all []string
@@ -149,7 +150,8 @@ func TestUnfinishedRecord(t *testing.T) {
 		"record-refused 1 LLLLLLLLL " + SymbolInvalid.String(): parts[2:],
 		"record-refused 1  " + MalformedRecord.String():        parts[1:2],
 		"record-refused 2  " + MalformedRecord.String():        partsOf(t, Listing{strings.Repeat("M", 150), 1, 1}, 2)[2:],
-		"listed 0 ABC; trading-state 0; record-done 3 ABC":     partsOf(t, Listing{"ABC", 1, 1}, 3), // of the next leader
+		// a new leader begins another record
+		"listed 0 ABC; trading-state 0; record-done 3 ABC": partsOf(t, Listing{"ABC", 1, 1}, 3),
 	} {
 		on := restored(t, recordLimits, m)
 		if got := told(t, on, commands...); got != want || on.record.fields != nil {

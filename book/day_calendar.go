@@ -9,30 +9,44 @@ import (
 	"exchange/internal/localtime"
 )
 
-// Calendar has the times of a trading day. The market only keeps it: a leader turns it into
-// commands (AppendPhaseCommands), since hosts' time zone databases may differ.
+// A calendar changes the phases of its instruments in these steps:
+//
+//  1. A CalendarChange record stores the calendar in the market.
+//  2. The leader regularly calls AppendPhaseCommands, which compares each instrument's phase with
+//     its calendar, and proposes the resulting commands.
+//  3. Each replica applies those commands (day_phase.go).
+//
+// A point of a calendar is a time at which the calendar changes the phase.
+
+// Calendar has the times at which the phases of a trading day begin. The market only stores it, and
+// the leader turns it into commands (AppendPhaseCommands). The replicas cannot each do that,
+// because their time zone databases may differ.
 type Calendar struct {
 	Name string `record:"name"`
-	// The phases begin so many seconds after midnight, by the clocks of the market's zone. Times
-	// from 86,400 on are on the next date. A call that begins when the next phase does is left out.
+	// These are the start times of the phases, in seconds after midnight in the market's time zone.
+	// A value of 86,400 or more is on the next date. A call phase is skipped if it has the same
+	// start time as the next phase.
 	OpeningCall int64 `record:"opening_call"`
 	Continuous  int64 `record:"continuous"`
 	ClosingCall int64 `record:"closing_call"`
 	Close       int64 `record:"close"`
-	// Weekdays has the bit 1<<time.Weekday of each trading day; 0: all seven.
+	// Weekdays has the bit 1<<time.Weekday set for each trading day. The value 0 means all seven
+	// days.
 	Weekdays uint8 `record:"weekdays"`
-	// Holidays are dates like 2027-01-01, with a blank between them.
+	// Holidays lists dates such as 2027-01-01, separated by spaces.
 	Holidays string `record:"holidays"`
-	// Every is 0, or the length in seconds of a short day that repeats. Its times then count from
-	// each multiple of Every since the Unix epoch, and it has no Weekdays and no Holidays.
+	// Every is 0 for a normal calendar. Otherwise it is the length in seconds of a short trading
+	// day that repeats. The start times then count from each multiple of Every since the Unix
+	// epoch, and Weekdays and Holidays must be empty.
 	Every int64 `record:"every"`
 }
 
 const (
-	// MaxCalendars is how many calendars a market keeps.
+	// MaxCalendars is the maximum count of calendars in a market.
 	MaxCalendars = 256
 	secondsOfDay = 24 * 60 * 60
-	// daysBack is how far the last trading day is searched: beyond all holidays of a record.
+	// daysBack is how many days PhaseAt goes back to find a trading day. It is enough even if a
+	// calendar trades on only one weekday, and has as many holidays as fit into a Record.
 	daysBack = 8 * MaxRecordLen / len(time.DateOnly)
 )
 
@@ -79,9 +93,11 @@ func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, 
 	return PhaseClosed, 1
 }
 
-// momentsOf returns when the phases of a date begin, or those of the short day with a number, the
-// close first. A time that summer time skips comes an hour later. If that is not before the next
-// time of the calendar, it comes as long before that one as on other days.
+// momentsOf returns the start times of one day's phases, latest first, in ns since the Unix epoch.
+// The day is date, or in a repeating calendar the short day with the index shortDay.
+//
+// If the change to summer time skips a start time, that phase begins an hour later. If it would
+// then not begin before the next phase, it begins early enough to have its usual length.
 func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location) (moments [4]int64) {
 	moment := func(at int64) int64 {
 		if k.Every != 0 {
@@ -101,15 +117,18 @@ func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location
 	return moments
 }
 
-// CalendarChange is the Record that adds, changes or removes a calendar. An instrument goes to the
-// phase that is due by the new calendar, if that phase began at another time than its present one.
+// CalendarChange is the Record that adds, changes or removes a calendar. After a change, an
+// instrument moves to the phase that the new calendar gives, unless that phase has the same start
+// time as the last change of phase that the old calendar made.
 type CalendarChange struct {
 	Calendar
 	Op Op `record:"op"`
 }
 
 func (ve *venue) findCalendar(name string) (at int, found bool) {
-	return slices.BinarySearchFunc(ve.calendars, name, func(k Calendar, name string) int { return strings.Compare(k.Name, name) })
+	return slices.BinarySearchFunc(ve.calendars, name, func(k Calendar, name string) int {
+		return strings.Compare(k.Name, name)
+	})
 }
 
 func (r CalendarChange) check(m *Market) Preview {
@@ -147,18 +166,21 @@ func (r CalendarChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// Calendars lists all calendars by name.
+// Calendars returns all calendars, sorted by name.
 func (m *Market) Calendars() []Calendar { return slices.Clone(m.venue.calendars) }
 
-// AppendPhaseCommands appends the commands that are due at a time: points of calendars, ends of
-// calls, and indications. A leader calls it several times a second, and proposes them. A command
-// that is proposed twice changes nothing. secret is a random number that the leader keeps: the
-// random ends of calls are drawn from it, and with 0 there are none. It takes time in proportion to
-// the instruments.
+// AppendPhaseCommands appends the commands that are due at the time now: changes of phase by the
+// calendars, ends of call phases, and updates of indicative prices. The leader calls it several
+// times a second, and proposes the commands. Proposing a command twice is harmless. The cost is
+// proportional to the count of instruments.
+//
+// secret is a random value that only the leader knows, and the random ends of call phases are
+// derived from it. If secret is 0, call phases have no random end.
 func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Location, secret uint64) []Command {
 	var points [MaxCalendars]struct {
 		phase TradingPhase
-		// since is when the phase began, and closed when the calendar closed last.
+		// since is the time at which the phase began, and closed is the time of the calendar's last
+		// close.
 		since, closed int64
 	}
 	for i := range m.venue.calendars {
@@ -181,7 +203,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		at, has := m.venue.findCalendar(v.calendar)
 		switch {
 		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
-			v.next == PhaseClosed && m.rules.finishesExtendedClose(): // the close was extended until the next opening
+			v.next == PhaseClosed && m.rules.finishesExtendedClose():
+			// The closing call phase is still extended at the next opening.
 			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
@@ -198,10 +221,11 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 	return dst
 }
 
-// daysAhead is how far the next time of a calendar is searched.
+// daysAhead is how many days nextPoint looks ahead.
 const daysAhead = 31
 
-// nextPoint returns the calendar's first change of phase after a time; at is 0 if none is found.
+// nextPoint returns the calendar's first change of phase after the given time. at is 0 if there is
+// none within daysAhead days.
 func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPhase, at int64) {
 	year, month, day := time.Unix(0, after).In(zone).Date()
 	for ahead := -1; ahead <= daysAhead; ahead++ { // yesterday's close may be after midnight
@@ -212,7 +236,7 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 				continue
 			}
 			phase, at = k.PhaseAt(moment, zone)
-			if at == moment { // not on a holiday
+			if at == moment { // false on a day without trading
 				return phase, at
 			}
 		}
@@ -220,10 +244,10 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 	return PhaseClosed, 0
 }
 
-// CallEnd returns between which times an instrument's call phase is due to end, by its timer or by
-// its calendar, in ns since the Unix epoch. The times differ by the instrument's random end. An
-// extension or a halt can move them. Both are 0 outside a call phase, and if only an operator
-// ends it.
+// CallEnd returns the earliest and the latest time at which an instrument's call phase is due to
+// end, by its timer or by its calendar. The times are in ns since the Unix epoch, and differ by the
+// instrument's RandomEndSeconds. An extension or a halt can still delay the end. Both results are 0
+// if the instrument is not in a call phase, or if only an operator can end that phase.
 func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, latest int64) {
 	v := m.venue.of[instrument]
 	if !v.phase.IsCall() || v.extended&forOperator != 0 {
@@ -236,12 +260,13 @@ func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, lates
 		if v.hasPassed(at) {
 			phase, at = k.nextPoint(at, zone)
 		}
-		// Two calls can follow each other, but the close always comes after them.
+		// Go through the calendar's next changes of phase. One call phase may turn into another,
+		// but the loop ends at the next close at the latest.
 		for ; at != 0 && (earliest == 0 || at < earliest); phase, at = k.nextPoint(at, zone) {
 			switch closes := earliest != 0 && v.next == PhaseClosed; {
 			case phase == PhaseClosed, closes, phase == PhaseContinuous && earliest == 0:
 				earliest = at
-			case phase.IsCall(): // the call phase goes on as the calendar's, without its timer
+			case phase.IsCall(): // the calendar's call phase replaces this one, and cancels its timer
 				earliest = 0
 			}
 		}

@@ -1,24 +1,30 @@
 package book
 
-// A new day begins with the orders that live on: each gets its id and its details noted again, and
-// those that others see are listed on the feed. A million of them take more than a second, so that
-// is done in pieces too, one with each Tick. Nothing else can be done meanwhile: any other command
-// first does all that is left. The leader lets none come between (Opening).
+// Good-till orders stay open when a new day begins. The market registers each order's client order
+// id and details for the new day, and publishes each visible order in the new feed session. For a
+// million orders this takes more than a second, so each Tick does one batch.
+//
+// The market can do nothing else during that time: any other command first finishes all remaining
+// batches. To avoid that delay, the leader proposes only Ticks while Market.Opening is true.
 
-// opening is what is left to be done of it.
+// opening is the progress of carrying the open orders into a new day.
 type opening struct {
 	busy bool
-	// pass goes through the market a second time if instruments have a new revision: then it is
-	// busy, and cancels the orders that could not move. No order may end before all ids are noted.
+	// pass is the position in a walk through all open orders. If an instrument has a new tick or
+	// lot size, a second walk may follow, during which pass.busy is true. It cancels the orders
+	// that could not be converted. This needs its own walk, because no order may end before all ids
+	// are registered.
 	pass pass
-	// kept is the first number of details that the new day keeps.
+	// kept is the first number in the DetailsTable that belongs to the new day.
 	kept uint32
 }
 
-// Opening reports whether a new day is beginning, so that only Ticks should come.
+// Opening reports whether the market is still carrying orders into a new day. The leader should
+// propose only Ticks during that time.
 func (m *Market) Opening() bool { return m.opening.busy }
 
-// openOn takes over the next orders. Behind the last one market hours begin.
+// openOn carries the next batch of orders into the new day. After the last order, it begins market
+// hours.
 func (m *Market) openOn() {
 	t, p, left := &m.sweeps, &m.opening.pass, m.sweeps.pieceNow(m.rules)
 	for left > 0 {
@@ -40,8 +46,10 @@ func (m *Market) openOn() {
 	}
 }
 
-// carryIntoDay does with an order what the pass is for. An order that moves to a new revision is
-// met again there, since that has a higher number.
+// carryIntoDay handles one order of the walk. In the second walk, it cancels the order. In the
+// first walk, it registers and publishes the order, or moves it to the instrument's new revision
+// after a change of the tick or lot size. The new revision has a higher instrument number, so the
+// walk meets the order again there.
 func (m *Market) carryIntoDay(slot uint32) {
 	switch retired := m.ref.Instruments[m.order(slot).Instrument].Retired; {
 	case m.opening.pass.busy:
@@ -57,6 +65,7 @@ func (m *Market) carryIntoDay(slot uint32) {
 	}
 }
 
+// opened begins system hours and market hours, after all orders are carried into the new day.
 func (m *Market) opened() {
 	m.tookOver()
 	m.opening = opening{}

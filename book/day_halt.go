@@ -1,7 +1,7 @@
 package book
 
-// An instrument is halted by itself, or with the whole market. When the market resumes, the
-// instruments that were halted by themselves stay halted.
+// An operator can halt a single instrument or the whole market. When the whole market resumes, the
+// instruments that were halted individually stay halted.
 
 // Halted reports whether the whole market is halted.
 func (m *Market) Halted() bool { return m.reference.halted }
@@ -39,6 +39,8 @@ func (m *Market) haltMarket(halt bool) {
 	}
 }
 
+// tradingState sets an instrument's state to StateTrading or StateHalted, and publishes it together
+// with the instrument's phase.
 func (m *Market) tradingState(number uint16, state byte) *Event {
 	m.ref.Instruments[number].State = state
 	e := m.event(TradingStateChanged)

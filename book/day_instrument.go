@@ -8,25 +8,28 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// venue is what VenueBehaviour adds to the state: phases (day_phase.go), calendars (day_calendar.go),
-// auctions (auction_call.go, auction_uncross.go), corridors (match_price_band.go), limits (order_limits.go) and the day's trades
-// (trade_cancel.go).
+// venue holds the state that exists from VenueBehaviour on: phases (day_phase.go), calendars
+// (day_calendar.go), auctions (auction_call.go, auction_uncross.go), price bands
+// (match_price_band.go), limits (order_limits.go) and the day's trades (trade_cancel.go).
 type venue struct {
-	// of is by instrument. The revisions of an instrument share one element.
+	// of is indexed by instrument number. An instrument gets a new number (a revision) when its
+	// tick or lot size changes, and all its numbers share one tradingDay.
 	of        []*tradingDay
-	calendars []Calendar // by name
-	// working are the instruments whose step is not noStep. The first one gets the next piece.
+	calendars []Calendar // sorted by name
+	// working lists the instruments that have an unfinished auction step. The next Tick continues
+	// with the first of them.
 	working []uint16
 	swept   sweptSessions
 	trades  trades.Store
-	prints  []crossPrint // of the day's auctions, the oldest first
-	// breached is the value of the limit that has refused the command.
+	prints  []crossPrint // the Cross Trades of the day's auctions, oldest first
+	// breached is the value of the limit that the current order has exceeded, for its reject.
 	breached int64
-	// curves is memory for the price of an auction.
+	// curves has reusable buffers for computing an auction price, indexed by Side.
 	curves [2][]auction.Level
 }
 
-// tradingDay is an instrument's phase, with its rules and the positions in it.
+// tradingDay holds an instrument's phase, its limits and fees, and the participants' positions in
+// it.
 type tradingDay struct {
 	callState
 	InstrumentLimits
@@ -34,72 +37,83 @@ type tradingDay struct {
 	positions  risk.Positions
 	backlog    backlog
 	fixedTerms fixedTerms
-	// deferred is a change of phase that waits for the end of the step, or of the backlog.
+	// deferred is a change of phase that waits until the instrument has finished its auction step
+	// or its backlog of matching.
 	deferred phaseChange
-	// frozenFrom is the first order id that came too late for the auction, while the instrument is
-	// purging; otherwise 0.
+	// frozenFrom is used while an auction waits for cancels and expiries (the step purging). It is
+	// the next order id at the time when the wait began. Otherwise it is 0.
 	frozenFrom uint64
-	// limited reports whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone
-	// count the open orders of these kinds. All four are derived.
+	// limited is true if any field of InstrumentLimits is set. postOnly, auctionOnly and allOrNone
+	// count the instrument's open orders of those kinds. Snapshots do not store these four fields,
+	// because they can be recomputed.
 	limited                          bool
 	postOnly, auctionOnly, allOrNone int
-	// paidWith keeps the currencies of Market.product, by side.
+	// paidWith caches the currency that each Side pays with, for Market.product.
 	paidWith [2]string
 	fees     feeSchedule
 }
 
-// callState is in snapshots as it lies in memory.
+// callState holds an instrument's phase and the state of its auction. Snapshots store its bytes
+// unchanged, so its layout is fixed.
 type callState struct {
-	// point is the time of the calendar's last point that was applied. endsAt is when a call with
-	// a timer ends at the earliest; 0: it has none. indicatedAt is when it was indicated last.
+	// point is the scheduled time of the calendar's last change of phase that was applied or
+	// skipped. endsAt is the earliest end of a call phase with a timer, or 0 if there is no timer.
+	// indicatedAt is the time at which the indicative price was last computed.
 	point, endsAt, indicatedAt int64
-	// static is the centre of the static corridor, and valuation the price at which the held
-	// market orders count as open value. Both are in units, and 0 if there is none.
+	// static is the centre of the static price band. valuation is the price at which market orders
+	// that wait for the auction count against the participants' limits. Both are in the
+	// instrument's price units, not in ticks, and are 0 if there is no such price.
 	static, valuation int64
-	// indicated is what the feed knows. fixed is the result of the uncross that is under way, of
-	// which left lots are still to be filled.
+	// indicated is the indicative result that the feed last published. fixed is the result of the
+	// auction that is being executed, and left is the quantity in lots that it must still fill.
 	indicated, fixed auction.Result
 	left             int64
-	// next is the phase that follows a call whose end is due.
+	// phase is the current phase. next is the phase that begins when the current call phase ends.
 	phase, next TradingPhase
 	step        step
 	extended    extensions
-	// changed is 1 if the orders have changed since the call was indicated.
+	// changed is 1 if the indicative price must be computed again, for example because orders have
+	// changed.
 	changed uint8
-	// spent is 1 for a side whose first order is an iceberg that has no peak left on the feed.
+	// spent is indexed by Side. It is 1 if the auction has filled the whole displayed part of that
+	// side's first order, an iceberg whose next part is not yet on the feed.
 	spent [2]uint8
-	// origin says where point comes from.
+	// origin says who set point.
 	origin pointOrigin
 }
 
-// pointOrigin says what has set an instrument's point. It is fromCalendar before TurnsBehaviour.
+// pointOrigin says who set callState.point. Before TurnsBehaviour, it is always fromCalendar.
 type pointOrigin uint8
 
 const (
 	fromCalendar pointOrigin = iota
 	fromOperator
-	// fromSetTime: the point is the time to which the market went back during an operator's phase.
+	// fromSetTime means that SetTime moved the time back while an operator's phase was in effect.
+	// point is then the market's new time.
 	fromSetTime
 )
 
-// hasPassed reports whether a point of the calendar that is due must not change the phase any more.
+// hasPassed reports whether the calendar's change of phase at the time point must be ignored,
+// because it has already been applied or an operator has overridden it.
 func (s *callState) hasPassed(point int64) bool {
 	return point == s.point || s.origin == fromSetTime && point < s.point
 }
 
-// beginVenue starts to keep trades. Those before cannot be cancelled, and move no position.
+// beginVenue starts to keep trades when the cluster version is raised to VenueBehaviour. Earlier
+// trades cannot be cancelled, and do not count in the positions.
 func (m *Market) beginVenue() {
 	m.capture.after = m.counters.match
 	m.venue.trades.NewDay(m.counters.match)
 	for number := range m.ref.Instruments {
 		d := &m.ref.Instruments[number].Day
-		m.venue.of[number].static = m.ref.LastPrice(uint16(number)) // in place of the previous close
+		m.venue.of[number].static = m.ref.LastPrice(uint16(number)) // the previous close is not known
 		m.venue.trades.Older[number] = trades.Prices{Through: m.counters.match, Open: d.Open, High: d.High, Low: d.Low,
 			Last: d.Last, LastQty: d.LastQty}
 	}
 }
 
-// renewVenue begins a day: positions and traded values are 0, and the last price is the close.
+// renewVenue resets the instruments for a new day. Positions and traded values return to 0, and
+// each static price band is centred on the last price.
 func (m *Market) renewVenue() {
 	if !m.rules.renewsInstrumentDays() {
 		return
@@ -110,8 +124,8 @@ func (m *Market) renewVenue() {
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]
-		v.static = m.ref.LastPrice(uint16(number)) // the newest revision comes last
-		if v.phase.IsCall() {                      // the new feed has no indication yet
+		v.static = m.ref.LastPrice(uint16(number)) // if revisions share v, the newest one sets it last
+		if v.phase.IsCall() {                      // the new feed session needs the indicative price
 			v.changed, v.indicatedAt, v.indicated = 1, 0, auction.Result{}
 		}
 		for _, p := range v.positions.Held {
@@ -121,7 +135,8 @@ func (m *Market) renewVenue() {
 	m.ledger.newDay()
 }
 
-// shareRevisions gives the revisions of each restored instrument one tradingDay.
+// shareRevisions makes all revisions of each instrument share one tradingDay, after a snapshot has
+// been read.
 func (ve *venue) shareRevisions(ref *catalog) {
 	for number := 1; number < len(ve.of); number++ {
 		if next := ref.Entries[number].Next; next != 0 {
@@ -130,7 +145,8 @@ func (ve *venue) shareRevisions(ref *catalog) {
 	}
 }
 
-// codeVenue is the section of all but the trades.
+// codeVenue writes or reads the snapshot section of the venue. The trades themselves have a
+// separate section.
 func (m *Market) codeVenue(c *state.Codec) {
 	t := &m.venue
 	for i := range state.Each[uint16](c, len(t.calendars), MaxCalendars, "calendars") {

@@ -7,7 +7,12 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// Listing is the Record that lists an instrument, with its Tick in 1/10,000 and its Lot in shares.
+// This file has the basic commands that add instruments, participants and sessions. (reference.go
+// has the records that also change and remove them.) It also has SystemEvent, which moves the
+// market through the points of a day, from StartOfMessages to EndOfMessages.
+
+// Listing is the Record that lists an instrument. Tick is in units of 1/10,000, and Lot is in
+// shares.
 type Listing struct {
 	Symbol string `record:"symbol"`
 	Tick   int64  `record:"tick"`
@@ -22,8 +27,8 @@ func (l Listing) apply(m *Market) Reason {
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
-// limitNow returns a limit, or the lower one of the rules before ReferenceBehaviour; 0: they have
-// none.
+// limitNow returns the limit on instruments or participants that applies under these rules. Before
+// ReferenceBehaviour, earlier applies if it is lower than limit and is not 0.
 func (rules rulesVersion) limitNow(limit, earlier int) int {
 	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
@@ -31,8 +36,8 @@ func (rules rulesVersion) limitNow(limit, earlier int) int {
 	return limit
 }
 
-// list lists an instrument, or returns why it cannot. Like addParticipant and addSession, it does
-// not bring back a name that was removed.
+// list adds an instrument, or returns the reason why it cannot. Like addParticipant and addSession,
+// it refuses a name that has been used and removed.
 func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 	symbol := id.Text()
 	switch {
@@ -44,17 +49,20 @@ func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 		return TickOutOfRange
 	case lot < 1 || lot > MaxShares:
 		return LotOutOfRange
-	case m.ref.NumListed() >= m.rules.limitNow(m.limits.Instruments, m.limits.EarlierInstruments) || m.ref.NumbersLeft() == 0:
+	case m.ref.NumListed() >= m.rules.limitNow(m.limits.Instruments, m.limits.EarlierInstruments),
+		m.ref.NumbersLeft() == 0:
 		return InstrumentsFull
 	}
 	m.announce(m.newInstrument(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot}, symbol, 0), *id)
 	return NoReason
 }
 
-// announce says on the feed that an instrument is listed, and its state.
+// announce publishes an instrument's listing and its trading state on the feed.
 func (m *Market) announce(number uint16, symbol ClientID) {
-	in, entry, e := &m.ref.Instruments[number], &m.ref.Entries[number], m.event(InstrumentListed)
-	l := listed{instrument: number, locate: entry.Locate, symbol: symbol, tick: in.Tick, lot: in.Lot, decimals: Decimals(entry.Decimals)}
+	in, entry := &m.ref.Instruments[number], &m.ref.Entries[number]
+	e := m.event(InstrumentListed)
+	l := listed{instrument: number, locate: entry.Locate, symbol: symbol, tick: in.Tick, lot: in.Lot,
+		decimals: Decimals(entry.Decimals)}
 	if entry.Name != in.Symbol {
 		l.name = MakeClientID(entry.Name)
 	}
@@ -63,8 +71,9 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 	m.tradingState(number, in.State)
 }
 
-// onOpenFeed is onFeed, unless the day's last message has been sent. The next day begins with all
-// instruments and their states.
+// onOpenFeed is like onFeed, but from ReferenceBehaviour on it does nothing after the day's last
+// feed message. Subscribers miss nothing, because the next day's feed begins with all instruments
+// and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
 	if m.phase != EndOfMessages || !m.rules.keepsEndedFeedSilent() {
 		m.onFeed(e, message)
@@ -89,7 +98,9 @@ func (m *Market) addSession() {
 	if number := m.reference.named[name]; number != 0 {
 		s := &m.sessions.All[number]
 		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
-		if m.rules.changesSessionSettings() && s.Protocol == uint8(c.Protocol) && !m.reference.setByRecord(number) && flags != s.Flags {
+		mayChange := m.rules.changesSessionSettings() && s.Protocol == uint8(c.Protocol) &&
+			!m.reference.setByRecord(number)
+		if mayChange && flags != s.Flags {
 			s.Flags = flags
 			m.reference.countChange(m.rules)
 		}
@@ -104,26 +115,29 @@ func (m *Market) addSession() {
 	}
 }
 
-// setByRecord reports whether a SessionChange has set or removed a session.
+// setByRecord reports whether a SessionChange record has configured or removed a session.
 func (r *reference) setByRecord(session uint16) bool {
 	return r.sessions[session].settings != "" || r.sessions[session].retired != NoReason
 }
 
-// pointOfDay returns the place of a system event in the day, from 1. 0 is before the first, and a
-// negative result is none.
+// pointOfDay returns the position of a system event in the day, from 1 for StartOfMessages to 6 for
+// EndOfMessages. It returns 0 for the code 0, which stands for the time before the first event, and
+// -1 for an unknown code.
 func pointOfDay(code byte) int {
 	return bytes.IndexByte([]byte{0, StartOfMessages, StartOfSystemHours, StartOfMarketHours, EndOfMarketHours,
 		EndOfSystemHours, EndOfMessages}, code)
 }
 
-// systemEvent moves the day on. Points may be left out but not gone back to, so a second Q of a new
-// leader changes nothing; O after the end of market hours begins a new day, with the ids of the day
-// before forgotten. At M (or what comes in its place) the day's orders end: nothing could trade
-// with them any more.
+// systemEvent applies a SystemEvent command. The day may skip points, but never returns to an
+// earlier one, so a new leader can safely repeat StartOfMarketHours. As an exception,
+// StartOfMessages after market hours begins a new day. When the day reaches or skips
+// EndOfMarketHours, the day orders end, because they can no longer trade.
 func (m *Market) systemEvent() {
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
 	newDay := now >= end && m.cmd.Code == StartOfMessages
-	// Under bounded rules the work goes on after M, and the leader waits for it with later points.
+	// Unfinished auctions, matching and mass cancels must be completed at once before the day ends.
+	// From IsolationBehaviour on, they may continue after EndOfMarketHours, and the leader normally
+	// waits for them before it proposes a later point.
 	if !m.rules.bounded() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
@@ -154,8 +168,9 @@ func (m *Market) systemEvent() {
 	}
 }
 
-// newDay frees the client ids of the day before, except those of the orders that live on, and
-// forgets its trades. After a NewDay the outcomes of its orders stay known.
+// newDay resets the day's state: it frees all client order ids except those of open orders, and
+// forgets the day's trades. If a NewDay command began the day, the market keeps the outcomes of the
+// old day's orders for status requests.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
 	if m.opening.busy && m.rules.keepsPastOutcomes() {
@@ -168,7 +183,7 @@ func (m *Market) newDay() {
 	m.ref.NewDay()
 	m.renewVenue()
 	if m.opening.busy {
-		return // nextDay takes the orders over in pieces
+		return // openOn will take the orders over in batches
 	}
 	for slot := range m.orders.All {
 		m.takeOver(slot)
@@ -176,7 +191,7 @@ func (m *Market) newDay() {
 	m.tookOver()
 }
 
-// takeOver notes the id and the details of an order that lives on for the new day.
+// takeOver registers an open order's client order id and details for the new day.
 func (m *Market) takeOver(slot uint32) {
 	o := m.order(slot)
 	m.ids.TakeOver(o.Session, &o.Entry)
@@ -184,12 +199,13 @@ func (m *Market) takeOver(slot uint32) {
 		t := m.orders.Terms(slot)
 		m.details.takeOver(&t.Details, m.opening.kept)
 		if m.rules.anchorsTrailingStops() {
-			m.anchors.set(o, t.Stop, m.counters.match) // the trades before are final
+			m.anchors.set(o, t.Stop, m.counters.match) // trades of earlier days can no longer be cancelled
 		}
 	}
 }
 
-// tookOver is called when all orders have been taken over.
+// tookOver is called after takeOver has run for all open orders. It keeps each session's latest
+// details, and frees the old details that nothing refers to.
 func (m *Market) tookOver() {
 	for i := range m.sessions.All {
 		m.details.takeOver(&m.sessions.All[i].Details, m.opening.kept)

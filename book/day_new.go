@@ -5,48 +5,60 @@ import (
 	"exchange/book/internal/state"
 )
 
-// day is what a market knows of its present day.
+// day holds the state of the current trading day.
 type day struct {
-	bounds Bounds // zero: none were set
-	// began is when it began, ns since the Unix epoch; 0: not known.
+	bounds Bounds // zero if no SetBounds has been applied
+	// began is the time at which the day began, in ns since the Unix epoch, or 0 if it is not
+	// known.
 	began int64
-	// session is the id of the feed's session, streams that of the day on which the sessions'
-	// numbers began at 1; empty: the configured one.
+	// session is the id of the current feed session. streams is the id of the feed session on the
+	// day of the last reset of all sequence numbers. If either is empty, the replicas use the id
+	// from their configuration.
 	session, streams ClientID
-	// next is the id of the session of the day that is to begin when the orders of this one have
-	// ended, and reset whether the sessions' numbers begin at 1 then; empty: none.
+	// next and reset store a NewDay command that waits for this day's orders to end. next is the id
+	// of the next feed session, and is empty if no NewDay is waiting. reset is true if the command
+	// resets all sequence numbers.
 	next  ClientID
 	reset bool
 }
 
-// maxFeedSession is the longest id of a feed's session: MoldUDP64 and SoupBinTCP have ten bytes.
+// maxFeedSession is the maximum length of a feed session's id. MoldUDP64 and SoupBinTCP have ten
+// bytes for it.
 const maxFeedSession = 10
 
-// FeedSession returns the id of the feed's session since the last NewDay, empty before the first.
+// FeedSession returns the id of the current feed session. It is empty until a NewDay or a
+// RaiseBehaviour has given the market an id.
 func (m *Market) FeedSession() string { return m.day.session.Text() }
 
-// Streams returns the id of the feed's session on the day on which all sessions' numbers began at
-// 1; empty: no NewDay has reset them. The streams of OUCH sessions are named after it.
+// Streams returns the id of the feed session on the day when a NewDay last reset the sequence
+// numbers of all sessions. It is empty if that has never happened. The id is also the name of the
+// SoupBinTCP session of each OUCH account that has had no later reset (see Stream).
 func (m *Market) Streams() string { return m.day.streams.Text() }
 
-// DayBegan returns when the day began, or when the rules version was raised in it, ns since the
-// Unix epoch; 0: not known.
+// DayBegan returns the time at which the trading day began, in ns since the Unix epoch, or 0 if it
+// is not known. If the cluster version was raised from 1 during this day, it returns the time of
+// that change.
 func (m *Market) DayBegan() int64 { return m.day.began }
 
-// nextDay ends the day as far as it has not ended, and opens the next one.
+// nextDay applies a NewDay command. It takes these steps, and skips the system events that the day
+// has already had:
 //
-//  1. On the feed's old session: the end of market hours with the day's orders.
-//  2. The end of system hours, and of messages.
-//  3. If it is asked for, every connection is closed, and all sessions' numbers begin at 1.
-//  4. The feed's new session, which stands for itself: the start of messages, the instruments, the
-//     orders that live on, and the start of system and market hours.
+//  1. Market hours end in the old feed session, and the day orders end.
+//  2. System hours and messages end.
+//  3. Each session whose sequence numbers are due for a reset is disconnected and reset.
+//  4. The new feed session begins. It has all that a subscriber needs: the start of messages, the
+//     instruments, the open orders, and the start of system hours and market hours.
 //
-// Where many orders end, 1 is done in pieces (order_sweep.go), and the rest when the command
-// comes again.
-// Where many live on, 4 is (day_carry_over.go). A command that comes again after that changes nothing.
+// If many orders end, Ticks finish step 1 in batches (order_sweep.go), and the leader must then
+// propose the command again for the other steps. If many orders stay open, Ticks also finish step 4
+// (day_carry_over.go). After the day has changed, a repeated command has no effect.
 func (m *Market) nextDay() {
-	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
-	if n := len(session.Text()); !m.rules.hasNewDay() || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
+	from, d := len(m.out), &m.day
+	session := textOnly(&m.cmd.ClientID)
+	n := len(session.Text())
+	validID := n != 0 && n <= maxFeedSession
+	anotherWaits := d.next != (ClientID{}) && session != d.next
+	if !m.rules.hasNewDay() || !validID || session == d.session || anotherWaits {
 		return
 	}
 	if d.next == (ClientID{}) {
@@ -58,21 +70,20 @@ func (m *Market) nextDay() {
 	}
 	if len(m.sweeps.asked) == 0 && (!m.rules.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
 		if m.rules.copiesExpiriesAtNewDay() {
-			from = m.copied // orders may have expired at the start of this command
+			from = m.copied // also copy the expiries from the start of this command
 		}
 		m.changeDay(from)
 	}
 }
 
-// pointOfNewDay is a system event in place of the command.
+// pointOfNewDay replaces m.cmd with a SystemEvent that has the given code, and applies it.
 func (m *Market) pointOfNewDay(code byte) {
 	c := m.instead(SystemEvent)
 	c.ClientID, c.Flags, c.Code = ClientID{}, 0, code
 	m.systemEvent()
 }
 
-// changeDay does steps 2 to 4 of nextDay. The reports of the command that have no copies yet begin
-// at from.
+// changeDay does steps 2 to 4 of nextDay. The reports in m.out[from:] have no drop copies yet.
 func (m *Market) changeDay(from int) {
 	session, reset := m.day.next, m.day.reset
 	m.day.next = ClientID{}
@@ -85,7 +96,7 @@ func (m *Market) changeDay(from int) {
 		m.day.streams = session
 	}
 	if reset || m.schedule.newDay != 0 {
-		m.copyReports(from) // they have the numbers of the day that they are of
+		m.copyReports(from) // before the reset, so that the copies get the old day's sequence numbers
 		m.copied = len(m.out)
 		for number := 1; number < len(m.sessions.All); number++ {
 			if !m.resetsWithDay(uint16(number)) {
@@ -99,7 +110,8 @@ func (m *Market) changeDay(from int) {
 			}
 		}
 	}
-	m.day.reset, m.schedule.newDay = false, 0
+	m.day.reset = false
+	m.schedule.newDay = 0
 	m.counters.feed = 0
 	m.opening = opening{busy: true, pass: pass{ladder: beforeFirst}}
 	first := len(m.out)
@@ -118,27 +130,30 @@ func (m *Market) changeDay(from int) {
 	m.openOn()
 }
 
-// NextDay returns the id of the feed's session on the day that is to begin when the orders of this
-// one have ended; empty: none is.
+// NextDay returns the id of the next feed session, while a NewDay command waits for this day's
+// orders to end. Otherwise it returns an empty string.
 func (m *Market) NextDay() string { return m.day.next.Text() }
 
-// codeDay is the day's section of a snapshot.
+// codeDay writes or reads the snapshot section with the cluster version and the day.
 func (m *Market) codeDay(c *state.Codec) {
 	d := &m.day
 	c.Values(&m.rules, &d.began)
 	if m.rules > knownBehaviour {
-		c.Fail("it has cluster version %d, this program knows 1 to %d: run the newer program on this replica", m.rules, knownBehaviour)
+		c.Fail("it has cluster version %d, this program knows 1 to %d: run the newer program on this replica",
+			m.rules, knownBehaviour)
 	}
 	codeFeedSession(c, &d.session)
 	codeFeedSession(c, &d.streams)
 	b := d.bounds
 	if c.Format >= 8 {
-		b = Bounds{state.Count[uint32](c, b.Orders), state.Count[uint32](c, b.ClientIDs), state.Count[uint32](c, b.PriceNodes)}
+		b = Bounds{state.Count[uint32](c, b.Orders), state.Count[uint32](c, b.ClientIDs),
+			state.Count[uint32](c, b.PriceNodes)}
 	}
 	if c.Format != m.rules.snapshotFormat() || b != (Bounds{}) && !b.valid() {
 		c.Fail("the day")
 	} else if c.Reading {
-		d.bounds, m.details.renews = b, m.rules.renewsDetails()
+		d.bounds = b
+		m.details.renews = m.rules.renewsDetails()
 		m.bound()
 	}
 }

@@ -7,16 +7,21 @@ import (
 	"exchange/internal/planted"
 )
 
-// An instrument is in one phase. A halt lies over the phase, and does not change it. A call ends
-// in these steps:
+// An instrument is always in exactly one phase. A halt is separate from the phase, and does not
+// change it. A call phase ends in these steps:
 //
-//  1. SetPhase or CallTimer says that its end is due.
-//  2. The queued orders join it, and the void ones end (order_overdue.go).
-//  3. Unless an operator asked, the call may be extended (match_price_band.go).
-//  4. The price and the fills are fixed, and go out in pieces (auction_uncross.go).
+//  1. A SetPhase or CallTimer command says that the end is due.
+//  2. Orders that wait in the busy instrument join the call phase. Orders whose cancel or expiry is
+//     still pending end (order_overdue.go).
+//  3. The call phase may be extended, unless an operator ends it (match_price_band.go).
+//  4. The auction's price and fills are fixed, and the fills are reported in batches
+//     (auction_uncross.go).
 //  5. The next phase begins.
+//
+// Work that takes several commands, such as reporting the fills, is called the instrument's step
+// (tradingDay.step).
 
-// TradingPhase is the phase of an instrument. It is PhaseContinuous until a SetPhase.
+// TradingPhase is the trading phase of an instrument. A new instrument is in PhaseContinuous.
 type TradingPhase uint8
 
 const (
@@ -24,14 +29,15 @@ const (
 	PhaseClosed
 	PhaseOpeningCall
 	PhaseClosingCall
-	// PhaseIntradayCall is an operator's call, or the one that ends a halt.
+	// PhaseIntradayCall is a call phase that an operator has set, or that follows a halt.
 	PhaseIntradayCall
-	// PhaseVolatilityCall begins when a trade would be outside a corridor. SetPhase cannot set it.
+	// PhaseVolatilityCall begins when a trade would take place outside a price band. SetPhase
+	// cannot set this phase.
 	PhaseVolatilityCall
 	tradingPhases
 )
 
-// IsCall reports whether orders are collected for an auction.
+// IsCall reports whether p is a call phase, in which orders are collected for an auction.
 func (p TradingPhase) IsCall() bool { return p >= PhaseOpeningCall }
 
 func (p TradingPhase) String() string {
@@ -39,31 +45,36 @@ func (p TradingPhase) String() string {
 		"unknown phase"}[min(p, tradingPhases)]
 }
 
-// PhaseStatus is where an instrument is in its day.
+// PhaseStatus describes an instrument's current phase.
 type PhaseStatus struct {
 	Phase TradingPhase
-	// EndsAt is the earliest end of a call that has a timer, ns since the Unix epoch; 0: none.
+	// EndsAt is the earliest end of a call phase with a timer, in ns since the Unix epoch. It is 0
+	// if there is no timer.
 	EndsAt     int64
 	Extensions int
-	// NeedsOperator: the price is beyond the wide corridor, so only an operator ends the call.
+	// NeedsOperator is true if only an operator can end the call phase, because the auction price
+	// would be outside the wide price band.
 	NeedsOperator bool
-	// Uncrossing: the price is fixed, and the instrument is frozen until the fills are out.
+	// Uncrossing is true while the auction is being executed. The instrument accepts no orders
+	// during that time.
 	Uncrossing bool
 }
 
-// PhaseStatus returns the phase of an instrument. Instrument reports whether it is halted.
+// PhaseStatus returns the phase of an instrument. To find out whether the instrument is halted, use
+// Market.Instrument.
 func (m *Market) PhaseStatus(instrument uint16) PhaseStatus {
 	v := m.venue.of[instrument]
 	return PhaseStatus{v.phase, v.endsAt, v.extended.count(), v.extended&forOperator != 0, v.frozen()}
 }
 
-// live reports whether the market is open and an instrument is not halted.
+// live reports whether the market is in market hours and the instrument is not halted.
 func (m *Market) live(instrument uint16) bool {
 	return m.phase == StartOfMarketHours && m.ref.Instruments[instrument].State == StateTrading
 }
 
-// phaseOfCommand returns the tradingDay that a SetPhase or CallTimer is about; nil: it changes
-// nothing.
+// phaseOfCommand returns the tradingDay of the instrument in a SetPhase or CallTimer command. It
+// returns nil if the command must be ignored, because the instrument is not listed or the cluster
+// version has no phases.
 func (m *Market) phaseOfCommand() *tradingDay {
 	if n := m.cmd.Instrument; m.rules.hasPhases() && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
 		return m.venue.of[n]
@@ -71,7 +82,7 @@ func (m *Market) phaseOfCommand() *tradingDay {
 	return nil
 }
 
-// setPhase follows a point of the calendar, or an operator.
+// setPhase applies a SetPhase command, which comes from the calendar or from an operator.
 func (m *Market) setPhase() {
 	v, number, p := m.phaseOfCommand(), m.cmd.Instrument, m.cmd.phasePoint()
 	to, point, byOperator := p.to, p.at, p.at == 0
@@ -80,7 +91,7 @@ func (m *Market) setPhase() {
 		return
 	}
 	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {
-		return // it was proposed before an operator's phase was applied
+		return // this missed close was proposed before an operator set a phase, and must not undo it
 	}
 	if byOperator && m.rules.operatorPassesPoint() && !planted.Bug("a point that is due undoes an operator's phase") {
 		v.point, v.origin = cmp.Or(p.due, v.point), fromOperator
@@ -99,14 +110,15 @@ func (m *Market) setPhase() {
 	}
 }
 
-// phaseChange is a change of phase that an operator or the calendar has asked for.
+// phaseChange is a change of phase that has to wait. due is false if no change is waiting.
 type phaseChange struct {
 	due, byOperator bool
 	to              TradingPhase
 }
 
-// defers reports whether a change of phase has to wait for the end of the instrument's step, and
-// keeps the change if so. Before IsolationBehaviour the step is finished at once.
+// defers reports whether a change of phase must wait until the instrument has finished its auction
+// step. If so, it stores the change in v.deferred. Before IsolationBehaviour, it finishes the step
+// at once, and returns false.
 func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
 	if !m.rules.bounded() {
 		m.finishStep(v)
@@ -116,7 +128,7 @@ func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
 	return v.step != noStep
 }
 
-// changeDeferred makes the change of phase that has waited, if there is one.
+// changeDeferred applies an instrument's deferred change of phase, if there is one.
 func (m *Market) changeDeferred(number uint16) {
 	v := m.venue.of[number]
 	if change := v.deferred; change.due {
@@ -125,32 +137,34 @@ func (m *Market) changeDeferred(number uint16) {
 	}
 }
 
-// isIn reports whether an instrument is in a phase, and nothing is due to end it.
+// isIn reports whether the instrument is in the given phase, with no timer and no extension.
 func (v *tradingDay) isIn(phase TradingPhase) bool {
 	return phase == v.phase && v.endsAt == 0 && v.extended == 0
 }
 
-// changePhase takes an instrument that has no step left to a phase.
+// changePhase moves an instrument to the phase to. The instrument must have no unfinished auction
+// step.
 func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	switch v := m.venue.of[number]; {
 	case v.isIn(to):
 	case to.IsCall():
 		m.beginCall(number, to, 0)
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator && v.frozenFrom == 0:
-		// The timer ends it.
+		// Do nothing, because the call phase's own timer will begin continuous trading.
 	case v.phase.IsCall(),
 		to == PhaseClosed && m.rules.auctionsOnCloseOrders() && m.orders.firstHeld(number, levels.ForClose) != 0,
 		to == PhaseClosed && m.waitsForClose(number):
 		m.endCall(number, to, byOperator)
 	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
-		m.beginCall(number, PhaseOpeningCall, 0) // a close during a halt may have left the book crossed
+		// Open with an auction, because a close during a halt may have left the book crossed.
+		m.beginCall(number, PhaseOpeningCall, 0)
 		m.endCall(number, to, byOperator)
 	default:
 		m.leaveWithoutAuction(number, to)
 	}
 }
 
-// callTimer ends a call whose time is over, or indicates its price.
+// callTimer applies a CallTimer command, which ends a call phase or publishes its indicative price.
 func (m *Market) callTimer() {
 	switch v, c := m.phaseOfCommand(), m.cmd; {
 	case v != nil && c.Code == finishesClose:
@@ -163,7 +177,7 @@ func (m *Market) callTimer() {
 	}
 }
 
-// enterPhase changes the phase, and publishes it.
+// enterPhase sets an instrument's phase, and publishes the phase if it has changed.
 func (m *Market) enterPhase(number uint16, to TradingPhase) {
 	v, l := m.venue.of[number], &m.ref.Instruments[number]
 	if was := v.phase; to != was {
@@ -174,12 +188,13 @@ func (m *Market) enterPhase(number uint16, to TradingPhase) {
 	}
 }
 
-// beginCall begins a call, or turns one call into another. Continuous trading follows at endsAt,
-// unless that is 0.
+// beginCall begins a call phase, or turns the current call phase into another kind. endsAt is the
+// earliest time at which continuous trading follows, or 0 if the call phase has no timer.
 func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 	v := m.venue.of[number]
 	was := v.phase
-	v.endsAt, v.next, v.extended, v.changed, v.indicatedAt = endsAt, PhaseContinuous, 0, 1, 0
+	v.endsAt, v.next, v.extended = endsAt, PhaseContinuous, 0
+	v.changed, v.indicatedAt = 1, 0
 	m.enterPhase(number, phase)
 	if was.IsCall() && onlyFor(was) != onlyFor(phase) && v.auctionOnly > 0 && m.rules.endsOrdersOfOtherCall() {
 		m.sweep(sweep{whose: ofTIF, code: byte(onlyFor(was)), instrument: number, why: NoAuction})
@@ -192,11 +207,15 @@ func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 	}
 }
 
-// endCall ends a call whose end is due, if it can.
+// endCall tries to end a call phase with an auction, after which the phase next begins. The end may
+// be delayed by a halt, an outage, unfinished work or an extension. If the instrument closes during
+// a halt, there is no auction.
 func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	v := m.venue.of[number]
 	if v.phase == PhaseClosingCall && v.next != PhaseClosed && next != PhaseClosed && m.rules.endsOrdersOfOtherCall() {
-		m.beginCall(number, PhaseIntradayCall, 0) // this is no close, so the on-close orders end
+		// The instrument does not close after all. Leaving the closing call phase cancels the
+		// on-close orders.
+		m.beginCall(number, PhaseIntradayCall, 0)
 	}
 	switch live := m.live(number); {
 	case !live && next == PhaseClosed:
@@ -214,7 +233,7 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	if !byOperator && m.holdCall(number, next) {
 		return
 	}
-	if m.busy(number) { // the queued orders take part
+	if m.busy(number) { // wait, so that the queued orders can take part in the auction
 		v.deferred = phaseChange{true, byOperator, next}
 		return
 	}
@@ -231,14 +250,17 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	}
 }
 
-// leaveWithoutAuction goes to the next phase, and cancels the orders that needed the auction.
+// leaveWithoutAuction moves an instrument to the phase next without an auction. It cancels the
+// orders that could trade only in that auction.
 func (m *Market) leaveWithoutAuction(number uint16, next TradingPhase) {
 	v := m.venue.of[number]
 	v.next, v.endsAt, v.extended = next, 0, 0
 	m.beginStep(number, releasing)
 }
 
-// resume ends a halt. An instrument with a calendar or with calls of its own reopens by a call.
+// resume ends an instrument's halt. If the instrument was trading continuously, and has a calendar,
+// a price band or CallSeconds, it reopens with an intraday call phase. The timer of an interrupted
+// call phase starts again.
 func (m *Market) resume(number uint16) {
 	v := m.venue.of[number]
 	switch reopens := v.calendar != "" || v.hasCalls(); {
@@ -251,14 +273,16 @@ func (m *Market) resume(number uint16) {
 		return
 	}
 	m.tradingState(number, StateTrading)
-	if m.rules.retriesAfterHaltOrReplace() { // a queued all-or-none order may have come to rest
+	// the halt may have made an all-or-none order rest without an attempt to fill it
+	if m.rules.retriesAfterHaltOrReplace() {
 		m.retry(number, Buy)
 		m.retry(number, Sell)
 		m.followUp()
 	}
 }
 
-// DefaultCallSeconds is the length of a call with a timer, if InstrumentLimits has none.
+// DefaultCallSeconds is the length of a call phase with a timer, if InstrumentLimits.CallSeconds is
+// 0.
 const DefaultCallSeconds = 120
 
 func (l *InstrumentLimits) callLength() int64 {

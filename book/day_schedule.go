@@ -7,45 +7,49 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The schedule says when a day begins, and whose sequence numbers are reset then. The market keeps
-// it so that every leader follows the same one. Only a leader turns it into times, since hosts'
-// time zone databases may differ: the day still begins with the command NewDay.
+// The schedule says when a trading day begins, and which sessions have their sequence numbers reset
+// at that time. The market stores it so that every leader follows the same schedule. Only the
+// leader converts it into times and proposes NewDay, because the replicas' time zone databases may
+// differ.
 
 // Schedule is the Record that replaces the schedule.
 type Schedule struct {
-	// BeginsAt is the local time at which a day begins, like "22:00"; empty: only by a command.
+	// BeginsAt is the local time at which a day begins, such as "22:00". If it is empty, a day
+	// begins only when an operator asks for it.
 	BeginsAt string `record:"begins_at"`
-	// TimeZone is the name of the market's zone, like "Europe/Berlin".
+	// TimeZone is the name of the market's time zone, such as "Europe/Berlin".
 	TimeZone string `record:"time_zone"`
-	// Reset is the rule of the sessions without a ResetRule: ResetDaily, ResetWeekly or ResetNever.
+	// Reset says when sequence numbers are reset in sessions that have no rule of their own:
+	// ResetDaily, ResetWeekly or ResetNever.
 	Reset string `record:"reset"`
 	// WeekBegins is the time.Weekday on which a week begins.
 	WeekBegins int64 `record:"week_begins"`
 }
 
-// ResetRule is the Record that says when a session's sequence numbers are reset. An empty Reset
-// means as in the Schedule. It is refused for a session that a SessionChange has set.
+// ResetRule is the Record that says when one session's sequence numbers are reset. If Reset is
+// empty, the session follows the Schedule. The record is refused for a session that a SessionChange
+// has configured, because that record has its own reset rule.
 type ResetRule struct {
 	Session string `record:"session"`
 	Reset   string `record:"reset"`
 }
 
-// The rules for resets.
+// These are the values of Schedule.Reset and ResetRule.Reset.
 const (
 	ResetDaily  = "daily"
 	ResetWeekly = "weekly"
 	ResetNever  = "never"
 )
 
-// The Codes of a NewDay that resets sequence numbers by the sessions' rules. With Code 0 only the
-// flag ResetNumbers resets them.
+// With one of these Codes, a NewDay resets sequence numbers according to each session's reset rule.
+// With the Code 0, it resets them only if it has the flag ResetNumbers.
 const (
 	ScheduledDay  = 'D'
-	ScheduledWeek = 'W' // the day also begins a week
+	ScheduledWeek = 'W' // the new day also begins a new week
 )
 
 const (
-	// maxZones is how many of its time zones the market remembers.
+	// maxZones is how many time zones the market remembers: the current one, and those before it.
 	maxZones    = 16
 	maxZoneName = 255
 )
@@ -54,10 +58,10 @@ var resetRules = []string{"", ResetDaily, ResetWeekly, ResetNever}
 
 type schedule struct {
 	Schedule
-	since int64    // when BeginsAt or TimeZone changed last
-	zones []string // the oldest first; empty: there is no Schedule
-	rules []uint8  // by session: index in resetRules
-	// newDay is the Code of the NewDay that is under way.
+	since int64    // the time of the last change of BeginsAt or TimeZone
+	zones []string // current and earlier time zones, oldest first; empty until a Schedule is applied
+	rules []uint8  // each session's index in resetRules, indexed by session number
+	// newDay is the Code of the NewDay command that is in progress, or 0.
 	newDay byte
 }
 
@@ -105,17 +109,18 @@ func (r ResetRule) apply(m *Market) Reason {
 	return NoReason
 }
 
-// Schedule returns the schedule in force, and since when its times hold, ns since the Unix epoch.
-// decided is false until the log has one.
-func (m *Market) Schedule() (s Schedule, since int64, decided bool) {
+// Schedule returns the schedule in effect. since is the time at which BeginsAt or TimeZone last
+// changed, in ns since the Unix epoch. committed is false until a Schedule record has been applied.
+func (m *Market) Schedule() (s Schedule, since int64, committed bool) {
 	return m.schedule.Schedule, m.schedule.since, len(m.schedule.zones) > 0
 }
 
-// TimeZones returns the time zones that the market has had, the present one last. Open orders may
-// end with a date of any of them. The caller must not change the list.
+// TimeZones returns the market's earlier time zones, followed by the current one. An open order's
+// expiry date may have been converted in any of these zones. The caller must not change the slice.
 func (m *Market) TimeZones() []string { return m.schedule.zones }
 
-// ResetRule returns a session's own rule; empty: it has none.
+// ResetRule returns a session's own reset rule, or an empty string if the session follows the
+// Schedule.
 func (m *Market) ResetRule(session uint16) string {
 	if int(session) < len(m.sessions.All) && m.reference.setByRecord(session) {
 		return m.reference.sessions[session].reset
@@ -126,7 +131,7 @@ func (m *Market) ResetRule(session uint16) string {
 	return ""
 }
 
-// resetsWithDay reports whether the day that is beginning resets a session's sequence numbers.
+// resetsWithDay reports whether the NewDay in progress resets a session's sequence numbers.
 func (m *Market) resetsWithDay(session uint16) bool {
 	if m.sessions.All[session].IsWeb() {
 		return false
@@ -139,7 +144,8 @@ func (m *Market) resetsWithDay(session uint16) bool {
 		(rule == ResetDaily || rule == ResetWeekly) && s.newDay == ScheduledWeek
 }
 
-// beginNewDay notes the Code of a NewDay. Without a schedule the Code has no meaning.
+// beginNewDay stores the Code of a NewDay command. It ignores the Code if the market has no
+// schedule.
 func (s *schedule) beginNewDay(code byte) {
 	if len(s.zones) > 0 {
 		s.newDay = code

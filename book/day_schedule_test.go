@@ -8,7 +8,8 @@ import (
 
 var scheduleLimits = Limits{Sessions: 4, Participants: 1}
 
-// scheduled has the sessions USUAL, DAILY, WEEKLY and NEVER; all but the first have a rule.
+// scheduled returns a market with the sessions USUAL, DAILY, WEEKLY and NEVER. USUAL follows the
+// schedule's reset rule, which is usual. Each other session has the rule that its name says.
 func scheduled(t *testing.T, usual string) *Market {
 	m := NewMarket(scheduleLimits)
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY0")}, nil)
@@ -21,7 +22,8 @@ func scheduled(t *testing.T, usual string) *Market {
 	return m
 }
 
-// decide applies a record at a time, and returns why it was refused.
+// decide applies a record at the time at. It returns the reject reason, or NoReason if the record
+// was accepted.
 func decide(t *testing.T, m *Market, at int64, r Record) (why Reason) {
 	t.Helper()
 	parts, err := m.AppendRecord(nil, r, 0)

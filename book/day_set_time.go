@@ -1,20 +1,22 @@
 package book
 
-// The market's time is that of its latest command. Only the command SetTime takes it back, after
-// wrong clocks have moved it ahead. Orders, trades and balances keep the times that they have.
+// The market's time normally only advances, with the times of its commands. If wrong clocks have
+// moved it into the future, an operator can move it back with the command SetTime. Orders, trades
+// and balances keep their recorded times.
 
-// setsTime is the Code of the Tick of SetTime.
+// setsTime is the Code of the Tick that SetTime returns.
 const setsTime = 'T'
 
-// SetTime returns the command whose Time becomes the market's time, even if that is earlier. It
-// needs TurnsBehaviour.
+// SetTime returns a command that sets the market's time to the command's Time, even if that moves
+// the time back. It needs the cluster version TurnsBehaviour.
 func SetTime() Command { return Command{Kind: Tick, Code: setsTime} }
 
-// SetsTime reports whether a command is that of SetTime.
+// SetsTime reports whether c is a command that SetTime has returned.
 func SetsTime(c *Command) bool { return c.Kind == Tick && c.Code == setsTime }
 
-// setTime takes the time back. A timer keeps the time that it has left, and nothing that has
-// happened stays in the future.
+// setTime moves the market's time back. Running timers move by the same amount, so they keep their
+// remaining time. The times of past events are lowered to the new time, so that none of them lies
+// in the future.
 func (m *Market) setTime() {
 	now := m.cmd.Time
 	back := m.counters.time - now
@@ -29,8 +31,8 @@ func (m *Market) setTime() {
 	}
 	limit := func(past *int64) { *past = min(*past, now) }
 
-	// The day's beginning always changes. So a reader of the journal knows that the time was not
-	// set back between two snapshots that have the same one.
+	// Always change day.began, if only by 1 ns. If two snapshots have the same value, a reader of
+	// the journal then knows that the time was not set back between them.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
 	limit(&m.capture.horizon.earlier)
@@ -39,7 +41,8 @@ func (m *Market) setTime() {
 	for _, v := range m.venue.of {
 		shift(&v.endsAt)
 		limit(&v.indicatedAt)
-		if v.origin != fromCalendar && v.point > now { // it holds until the calendar's next point
+		// The operator's phase stays until the calendar's next change of phase after the new time.
+		if v.origin != fromCalendar && v.point > now {
 			v.point, v.origin = now, fromSetTime
 		}
 	}

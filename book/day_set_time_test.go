@@ -59,7 +59,7 @@ func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	m.NoteDuePoint(&closes, wrong, time.UTC)
 	apply(wrong, closes)
 
-	// A leader looks at the calendar with the new time before SetTime is applied.
+	// The leader may already use the new time for the calendar before SetTime has been applied.
 	apply(right, m.AppendPhaseCommands([]Command{SetTime()}, right, time.UTC, 0)...)
 	expect(right, PhaseClosed)
 	loaded, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
@@ -70,7 +70,7 @@ func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	expect(right+hour, PhaseClosed)
 	expect(right+24*hour, PhaseContinuous)
 
-	// A phase of the calendar follows the time back.
+	// If the calendar set the current phase, the phase changes with the time when that is set back.
 	apply(right+6*hour, SetTime())
 	expect(right+6*hour, PhaseClosed)
 }

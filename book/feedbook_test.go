@@ -2,11 +2,11 @@ package book
 
 import "fmt"
 
-// feedBook is what somebody who sees the feed alone knows: orders by reference, and when a price
-// last changed.
+// feedBook is the order book as a subscriber would build it from the feed alone. It has the orders
+// by their order references, and the last change of each price level.
 type feedBook struct {
 	orders  map[uint64]feedOrder
-	changed map[feedPrice]uint64 // index of the command
+	changed map[feedPrice]uint64 // the Index of the command that last changed the level
 }
 
 func newFeedBook() *feedBook { return &feedBook{map[uint64]feedOrder{}, map[feedPrice]uint64{}} }
@@ -22,7 +22,7 @@ type feedOrder struct {
 	qty int64
 }
 
-// less takes quantity off an order that is shown.
+// less removes qty from the displayed order with the order reference ref.
 func (f *feedBook) less(ref uint64, qty int64, e *Event) error {
 	o, known := f.orders[ref]
 	if !known || qty < 1 || qty > o.qty {
@@ -38,7 +38,7 @@ func (f *feedBook) less(ref uint64, qty int64, e *Event) error {
 	return nil
 }
 
-// take takes an event of the feed in; any other says nothing.
+// take applies an event to the book. It ignores events that are not on the feed.
 func (f *feedBook) take(e *Event) error {
 	shown := func(all int64) int64 {
 		if e.Shown != 0 {
@@ -75,8 +75,8 @@ func (f *feedBook) take(e *Event) error {
 	return nil
 }
 
-// compare checks that the feed's books are those of the market as far as they are shown, level by
-// level, and that each level's stamp is that of its last change on the feed.
+// compare checks that the feed's price levels equal the market's displayed depth. It also checks
+// that each level's Stamp is the Index of the level's last change on the feed.
 func (f *feedBook) compare(m *Market) error {
 	want := map[feedPrice]PriceLevel{}
 	for _, o := range f.orders {

@@ -7,58 +7,75 @@ import (
 	"exchange/internal/planted"
 )
 
-// Session is one counterparty's session: its numbers outlive its connections, and leaders.
+// This file has the sequence numbers and the connections of sessions. A FIX session goes through
+// these steps:
+//
+//  1. A Logon opens a connection, and gives the session a new epoch (takeLogon).
+//  2. Each command must have that epoch and the expected inbound sequence number (accept). So a
+//     command that is repeated, or that comes from an old connection, has no effect.
+//  3. Each message to the client gets the next outbound sequence number (send).
+//  4. A Disconnect or the exchange ends the connection (sessionClosed). The sequence numbers
+//     continue with the next Logon.
+//
+// A sequence period is the time from one reset of a session's sequence numbers to the next
+// (session_delivery_period.go). session_ouch.go and session_web.go describe how OUCH and REST
+// differ from FIX.
+
+// Session describes a client's session. Its sequence numbers continue across connections and across
+// changes of leader.
 type Session struct {
 	Name        string
 	Participant uint16
 	Protocol    Protocol
 	Flags       uint8
 	Connected   bool
-	// Epoch is the connection's number: that of the last Logon which was taken. Logons are numbered
-	// from 1.
+	// Epoch identifies the session's latest connection. The session's Logons are counted from 1,
+	// and Epoch is that count at the last accepted Logon.
 	Epoch uint32
-	// NextIn is the inbound number expected next (of OUCH: in channel 0), NextOut the outbound
-	// number given next.
+	// NextIn is the next expected inbound sequence number. For OUCH, it is the next UserRefNum of
+	// channel 0. NextOut is the sequence number of the next outbound message.
 	NextIn, NextOut uint64
-	// OpenOrders is how many of its orders rest.
+	// OpenOrders is the count of the session's open orders.
 	OpenOrders int
 	Heartbeat  uint16
-	// LeftAt is when its last connection ended, ns since the Unix epoch; 0: not known. From
-	// IsolationBehaviour on.
+	// LeftAt is the time at which the session's last connection ended, in ns since the Unix epoch.
+	// It is 0 if that time is not known. The market records it from IsolationBehaviour on.
 	LeftAt int64
-	// Waiting is how many of its requests wait for their turn in a busy instrument.
+	// Waiting is the count of the session's requests that wait for their turn in a busy instrument.
 	Waiting int
 }
 
-// NumSessions returns how many sessions there are; they are numbered from 1.
+// NumSessions returns the count of sessions. Session numbers go from 1 to that count.
 func (m *Market) NumSessions() int { return len(m.sessions.All) - 1 }
 
-// Session returns a session.
+// Session returns the session with the given session number.
 func (m *Market) Session(number uint16) Session {
 	s := &m.sessions.All[number]
-	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut, s.OpenOrders,
-		s.Heartbeat, m.outage.left(number), m.waiting.ofSession[number]}
+	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut,
+		s.OpenOrders, s.Heartbeat, m.outage.left(number), m.waiting.ofSession[number]}
 }
 
-// SessionSettings are the Flags that AddSession changes where the session is there already.
+// SessionSettings are the Flags that AddSession can change in an existing session.
 const SessionSettings = CancelOnDisconnect | MayReset
 
-// LoggedOut in a session's Flags: its last connection ends, or has ended, with the client's own
-// Logout or with that of a new day. From secondDayBehaviour on.
+// LoggedOut is a bit in Session.Flags, from secondDayBehaviour on. It means that the session's last
+// connection is ending or has ended with a Logout: either the client's own, or the exchange's
+// Logout at a new day.
 const LoggedOut uint8 = 1 << 6
 
-// DayOrdersOnly as the Code of a CancelSession spares the orders that outlive a day. Rules before
-// secondDayBehaviour cancel those too.
+// DayOrdersOnly is a Code of CancelSession that keeps good-till orders open. Cluster versions
+// before secondDayBehaviour ignore it, and cancel all orders.
 const DayOrdersOnly = 'D'
 
-// Proof returns what the last Logon of a session that was taken brought in ClientID: by it a new
-// leader knows a password that was checked before. It means nothing to the book.
+// Proof returns the latest value that an accepted Logon of the session has carried in ClientID.
+// With this value, a new leader recognizes a password that has already been checked. The market
+// only stores the value.
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
-// SessionByName finds a session's number.
+// SessionByName returns the number of the session with the given name, and whether it exists.
 func (m *Market) SessionByName(name string) (uint16, bool) { return m.reference.sessionNamed(name) }
 
-// send gives the event its number in its session.
+// send addresses an event to a session, and gives it the session's next outbound sequence number.
 func (m *Market) send(e *Event, session uint16) {
 	s := &m.sessions.All[session]
 	e.Session, e.OutSeq, e.Epoch = session, s.NextOut, s.Epoch
@@ -69,7 +86,7 @@ func (m *Market) send(e *Event, session uint16) {
 	}
 }
 
-// sessionOf returns the command's session, nil if there is none.
+// sessionOf returns the command's session, or nil if the command has no valid session number.
 func (m *Market) sessionOf() *session.State {
 	if m.cmd.Session == 0 || int(m.cmd.Session) >= len(m.sessions.All) {
 		return nil
@@ -77,8 +94,9 @@ func (m *Market) sessionOf() *session.State {
 	return &m.sessions.All[m.cmd.Session]
 }
 
-// connection returns the command's session, if the command comes from its present connection. A
-// request that has waited for its turn came from the connection of that time.
+// connection returns the command's session if the command comes from the session's current
+// connection, and nil otherwise. A request that has waited for a busy instrument always passes,
+// because its connection was checked when it arrived.
 func (m *Market) connection() *session.State {
 	if s := m.sessionOf(); s != nil && (s.Connected && s.Epoch == m.cmd.Epoch || m.turn.request != nil) {
 		return s
@@ -86,9 +104,10 @@ func (m *Market) connection() *session.State {
 	return nil
 }
 
-// accept checks that the command comes from the session's present connection under the expected
-// number, and consumes that. Otherwise nothing happens: the number was consumed before, or the
-// connection is over.
+// accept reports whether the market should execute the command. The command must come from the
+// session's current connection, and must have the expected inbound sequence number or none. If so,
+// accept consumes the sequence number. Otherwise it usually answers with CommandDropped. A web
+// session has no connections and no sequence numbers, so only the command's Protocol is checked.
 func (m *Market) accept() bool {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil {
@@ -98,7 +117,7 @@ func (m *Market) accept() bool {
 		return c.Protocol == Web
 	}
 	if m.turn.request != nil {
-		return true // its number was consumed when it came
+		return true // the sequence number was consumed when the request arrived
 	}
 	next := m.cmd.nextNumber(s)
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
@@ -115,8 +134,8 @@ func (m *Market) accept() bool {
 	return true
 }
 
-// resetNumbers sets both numbers to 1 if the command asks for it and the session may, and returns
-// the flag if so.
+// resetNumbers sets both sequence numbers to 1, if the command asks for that and the session allows
+// it. It returns the flag ResetNumbers if it did so, and 0 otherwise.
 func (m *Market) resetNumbers(s *session.State) uint8 {
 	if m.cmd.Flags&ResetNumbers == 0 || s.Flags&MayReset == 0 {
 		return 0
@@ -127,26 +146,28 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 	return ResetNumbers
 }
 
-// openPeriod answers the login of an OUCH session, whose inbound messages have no numbers and whose
-// outbound messages are reports only: the answer has no number either; it says InSeq again, by
-// which its connection knows it.
+// openPeriod accepts the login of an OUCH session. After a reset, it first repeats the undelivered
+// reports. In OUCH only reports have sequence numbers, so the answer has none. The answer repeats
+// the command's InSeq, by which the connection recognizes it.
 func (m *Market) openPeriod(s *session.State) {
-	st, carried := &m.delivery.periods[m.cmd.Session], 0
-	if st.waiting && st.len() > 0 {
-		m.delivery.beginPeriod(m.cmd, s, st)
+	p, carried := &m.delivery.periods[m.cmd.Session], 0
+	if p.waiting && p.len() > 0 {
+		m.delivery.beginPeriod(m.cmd, s, p)
 		carried = m.carryOver(m.cmd.Session)
 		m.tellDaySoFar(m.cmd.Session)
 	}
-	st.waiting, s.Connected = false, true
-	st.noteOffer(m.rules, m.counters.index)
+	p.waiting = false
+	s.Connected = true
+	p.noteOffer(m.rules, m.counters.index)
 	e := m.event(SessionMessageSent)
-	e.setOUCHLogin(OUCHLogin{Carried: carried, DayStart: st.dayStart})
+	e.setOUCHLogin(OUCHLogin{Carried: carried, DayStart: p.dayStart})
 	e.Code, e.InSeq, e.Session, e.Epoch = MsgLogon, m.cmd.InSeq, m.cmd.Session, s.Epoch
 	e.setNextInbound(s.NextIn)
 }
 
-// takeLogon opens a connection: a new epoch. If the one before was still open, the higher epoch is
-// all that says it is over.
+// takeLogon accepts or refuses a Logon. An accepted Logon gives the session a new epoch. If an
+// older connection was still open, no SessionClosed is sent for it: the higher epoch alone shows
+// that it has ended.
 func (m *Market) takeLogon(s *session.State) {
 	c := m.cmd
 	m.keepReports()
@@ -162,26 +183,27 @@ func (m *Market) takeLogon(s *session.State) {
 		m.openPeriod(s)
 		return
 	}
-	flags, st := m.resetNumbers(s), &m.delivery.periods[c.Session]
-	if flags == 0 && st.continuesOldNumbers(m.cmd, m.counters.time) {
+	flags := m.resetNumbers(s)
+	p := &m.delivery.periods[c.Session]
+	if flags == 0 && p.continuesOldNumbers(m.cmd, m.counters.time) {
 		m.refuseLogon([]byte(NumbersWereReset))
 		return
 	}
-	begins := st.waiting || st.mayPassReports(m.cmd, s)
+	begins := p.waiting || p.mayPassReports(m.cmd, s)
 	if begins {
-		m.delivery.beginPeriod(m.cmd, s, st)
+		m.delivery.beginPeriod(m.cmd, s, p)
 	}
-	m.answerLogon(s, st, flags)
+	m.answerLogon(s, p, flags)
 	if begins {
 		m.carryOver(c.Session)
 	}
 	if s.Connected {
-		st.noteOffer(m.rules, m.counters.index)
+		p.noteOffer(m.rules, m.counters.index)
 	}
 }
 
-// answerLogon checks the numbers of a Logon of FIX, and accepts or refuses it.
-func (m *Market) answerLogon(s *session.State, st *period, flags uint8) {
+// answerLogon checks the sequence numbers of a FIX Logon, and then accepts or refuses it.
+func (m *Market) answerLogon(s *session.State, p *period, flags uint8) {
 	c, terms := m.cmd, m.cmd.LogonTerms()
 	if c.InSeq < s.NextIn && c.Flags&PossDup == 0 {
 		m.refuseNumbers("MsgSeqNum too low, expecting ", s.NextIn, c.InSeq)
@@ -203,12 +225,12 @@ func (m *Market) answerLogon(s *session.State, st *period, flags uint8) {
 		s.Proof = c.ClientID
 	}
 	if flags == 0 {
-		st.noteDoubt(m.cmd, s)
+		p.noteDoubt(m.cmd, s)
 	}
 	e := m.event(SessionMessageSent)
 	e.Code, e.InSeq, e.Flags = MsgLogon, c.InSeq, flags
 	requests := m.capture.resume(c.Session, flags&ResetNumbers != 0)
-	e.setFIXLogon(FIXLogon{Heartbeat: terms.Heartbeat, ResetAt: st.began, TradeRequests: len(requests)})
+	e.setFIXLogon(FIXLogon{Heartbeat: terms.Heartbeat, ResetAt: p.began, TradeRequests: len(requests)})
 	m.send(e, c.Session)
 	for i := range requests {
 		m.giveBack(&requests[i])
@@ -220,38 +242,44 @@ func (m *Market) answerLogon(s *session.State, st *period, flags uint8) {
 	}
 }
 
-// refuseNumbers refuses a Logon for a number that it has.
+// refuseNumbers refuses a Logon with a wrong sequence number. The Logout's text begins with why,
+// and gives the expected and the received value.
 func (m *Market) refuseNumbers(why string, expected, received uint64) {
 	var buf [MaxText]byte
 	b := append(strconv.AppendUint(append(buf[:0], why...), expected, 10), " but received "...)
 	m.refuseLogon(strconv.AppendUint(b, received, 10))
 }
 
-// refuseLogon answers with a Logout and leaves the session without a connection. Its epoch stays:
-// who was away still is, and its orders are cancelled in time.
+// refuseLogon answers a Logon with a Logout, and leaves the session disconnected. The session keeps
+// its epoch, so a refused Logon does not stop a pending cancel on disconnect.
 //
-// Refusals in a row share one number, and those before a sequence period begins use none. Such a
-// Logout has no OutSeq; LastOutbound is the number that it is sent under.
+// A client that keeps retrying must not use up outbound sequence numbers. So consecutive refusals
+// share one sequence number, and refusals between a reset and the first accepted Logon use none. A
+// Logout that uses no new sequence number has no OutSeq, and the gateway sends it under
+// LastOutbound.
 func (m *Market) refuseLogon(why []byte) {
-	s, st := m.sessionOf(), &m.delivery.periods[m.cmd.Session]
+	s, p := m.sessionOf(), &m.delivery.periods[m.cmd.Session]
 	if planted.Bug("a refused Logon ends an absence") {
 		s.Epoch = s.Logons
 	}
 	e := m.logOut(m.cmd.Session, why)
-	if st.waiting || st.refusal != 0 && st.refusal == e.OutSeq-1 {
-		e.setLastOutbound(max(st.refusal, 1))
+	if p.waiting || p.refusal != 0 && p.refusal == e.OutSeq-1 {
+		e.setLastOutbound(max(p.refusal, 1))
 		e.OutSeq = 0
 		s.NextOut--
 	} else if m.rules.reusesRefusalNumber() {
-		st.refusal = e.OutSeq
+		p.refusal = e.OutSeq
 	}
 	e.InSeq, e.Epoch = m.cmd.InSeq, s.Logons
 	m.sessionClosed(m.cmd.Session, e.Epoch)
 }
 
+// sessionClosed marks a session as disconnected, and appends the SessionClosed event for the
+// connection with the given epoch.
 func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	m.keepReports()
-	s, e := &m.sessions.All[session], m.event(SessionClosed)
+	s := &m.sessions.All[session]
+	e := m.event(SessionClosed)
 	if s.Connected && m.rules.handlesOutages() {
 		m.outage.noteLeft(session, m.counters.time)
 	}
@@ -261,22 +289,23 @@ func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	e.setNextInbound(s.NextIn)
 }
 
+// sessionMessage applies a SessionMessage command.
 func (m *Market) sessionMessage() {
 	c, s := m.cmd, m.sessionOf()
 	flags := c.Flags &^ ResetNumbers
-	// a reset comes under the number 1, whatever was expected
+	// A message that resets the sequence numbers has MsgSeqNum 1, whatever the session expected.
 	if m.connection() != nil && c.InSeq <= 1 {
 		flags |= m.resetNumbers(s)
-		if st := &m.delivery.periods[c.Session]; st.waiting {
-			m.delivery.beginPeriod(m.cmd, s, st)
+		if p := &m.delivery.periods[c.Session]; p.waiting {
+			m.delivery.beginPeriod(m.cmd, s, p)
 			defer m.carryOver(c.Session)
 		}
 	}
 	if !m.accept() {
 		return
 	}
-	if st := &m.delivery.periods[c.Session]; st.provesOldNumbers(m.cmd, s) {
-		m.waitAgain(c.Session, st)
+	if p := &m.delivery.periods[c.Session]; p.provesOldNumbers(m.cmd, s) {
+		m.waitAgain(c.Session, p)
 		return
 	}
 	if c.InSeq != 0 {
@@ -309,8 +338,8 @@ func (m *Market) disconnect() {
 	}
 }
 
-// cancelSession ends the orders of a session that stayed away, in the order of the books. What is
-// asked again, by the next leader, changes nothing.
+// cancelSession applies a cancel on disconnect: it starts a sweep (order_sweep.go) that cancels the
+// session's orders. A new leader may propose the same command again, and that changes nothing.
 func (m *Market) cancelSession() {
 	s := m.sessionOf()
 	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || !m.hasOrdersOrRequests(m.cmd.Session) {
@@ -328,13 +357,15 @@ func (m *Market) cancelSession() {
 	m.sweep(w)
 }
 
-// hasOrdersOrRequests reports whether a sweep of a session's orders could find any.
+// hasOrdersOrRequests reports whether a session has open orders, or requests that wait for a busy
+// instrument. If it has neither, a mass cancel has nothing to do.
 func (m *Market) hasOrdersOrRequests(session uint16) bool {
 	return m.sessions.All[session].OpenOrders+m.waiting.ofSession[session] > 0
 }
 
-// closeSession ends the connection of a session from our side, if it has one. With reset the
-// session's numbers begin at 1, behind the Logout.
+// closeSession ends a session's connection from the exchange's side, if the session is connected. A
+// FIX client gets a Logout with the text why. If reset is true, both sequence numbers restart at 1
+// after that Logout.
 func (m *Market) closeSession(number uint16, why string, reset bool) {
 	s := &m.sessions.All[number]
 	if s.Connected && s.IsFIX() {
@@ -353,7 +384,7 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 	}
 }
 
-// logOut sends a session a Logout that says why.
+// logOut sends a session a Logout with the text why, and returns the event.
 func (m *Market) logOut(session uint16, why []byte) *Event {
 	e := m.event(SessionMessageSent)
 	e.Code = MsgLogout

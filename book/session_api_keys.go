@@ -7,10 +7,10 @@ import (
 	"exchange/book/internal/state"
 )
 
-// MaxAPIKeys bounds the API keys of all participants together.
+// MaxAPIKeys is the maximum count of API keys, for all participants together.
 const MaxAPIKeys = 4096
 
-// OfAPIKey is the Code of a ReferenceChanged about an API key.
+// OfAPIKey is the Code of a ReferenceChanged event about an API key.
 const OfAPIKey byte = 'K'
 
 // APIKey lets a program act for a participant over REST and WebSocket. The market does not
@@ -21,13 +21,15 @@ type APIKey struct {
 	Settings    string `record:"settings"`
 }
 
-// storedKey reads a key from its text: the participant, a line end, and the settings.
+// storedKey decodes an API key from its stored text, which has the participant's name, a newline
+// and the settings.
 func storedKey(t refdata.Text) APIKey {
 	participant, settings, _ := strings.Cut(t.Text, "\n")
 	return APIKey{t.Name, participant, settings}
 }
 
-// APIKeyChange is the Record that adds, changes or removes an API key. It ends no order.
+// APIKeyChange is the Record that adds, changes or removes an API key. Open orders stay in the
+// book, even if their key is removed.
 type APIKeyChange struct {
 	APIKey
 	Op Op `record:"op"`
@@ -70,7 +72,8 @@ func (r APIKeyChange) apply(m *Market) Reason {
 	return NoReason
 }
 
-// removeAPIKeys removes the keys of a participant that is removed.
+// removeAPIKeys removes all API keys of a participant. The market calls it when it removes the
+// participant.
 func (m *Market) removeAPIKeys(participant string) {
 	for _, key := range m.APIKeys() {
 		if key.Participant == participant {
@@ -79,13 +82,13 @@ func (m *Market) removeAPIKeys(participant string) {
 	}
 }
 
-// APIKey finds an API key.
+// APIKey returns the API key with the given id, and whether it exists.
 func (m *Market) APIKey(id string) (APIKey, bool) {
 	text := m.apiKeys.Get(id)
 	return storedKey(refdata.Text{Name: id, Text: text}), text != ""
 }
 
-// APIKeys lists all API keys by id.
+// APIKeys returns all API keys, sorted by id.
 func (m *Market) APIKeys() []APIKey { return m.apiKeys.list() }
 
 func (all *apiKeys) list() (keys []APIKey) {

@@ -8,27 +8,32 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A web client keeps no state of its own, and asks for its orders and fills. So the market keeps a
-// blotter of each web session, over days. It follows from the session's reports, and has all open
-// orders, and the newest ended orders and fills.
+// A REST client may keep no state of its own, and ask the exchange for its orders and fills. So the
+// market keeps a list of them for each web (REST) session, which is called a blotter. A blotter has
+// all open orders of its session, and the newest ended orders and fills, also from earlier days.
+// The market updates it from the session's reports (blotters.note).
 
 const (
-	// KeptWebOrders and KeptWebFills bound the ended orders and the fills of all blotters together.
-	// Beyond them the oldest go, of the blotter that has most.
+	// KeptWebOrders and KeptWebFills limit the ended orders and the fills in all blotters together.
+	// Above a limit, the blotter with the most entries loses its oldest ones.
 	KeptWebOrders = 1 << 17
 	KeptWebFills  = 1 << 17
-	// droppedAtOnce makes the search for that blotter rare.
+	// droppedAtOnce is how many entries a blotter loses at a time, so that the market seldom has to
+	// search for the fullest blotter.
 	droppedAtOnce = 32
 )
 
-// WebOrder is an order of a blotter. Prices, quantities and values are in the units of the
-// instrument's Decimals, so a new tick or lot does not change them. Times are ns since the Unix
-// epoch; 0: not yet, or never. Snapshots have a WebOrder as it lies in memory, up to its Fee.
+// WebOrder is an order in a blotter. Its prices, quantities and values are in the units of the
+// instrument's Decimals, so a new tick or lot size does not change them. Its times are in ns since
+// the Unix epoch, and are 0 if they do not apply or have not happened yet.
+//
+// Snapshots store the bytes of the fields before Fee unchanged, so the layout is fixed.
 type WebOrder struct {
 	ID                                uint64
 	Created, Triggered, Ended, Expire int64
 	Price, StopPrice, Qty, Display    int64
-	// Cum is what is filled, for the sum Value. Funds bounds that sum; 0: nothing does.
+	// Cum is the filled quantity, and Value is the total value of the fills. Funds is the client's
+	// limit on that value, or 0 if there is none.
 	Cum, Value, Funds int64
 	ClientID          ClientID
 	Instrument        uint16
@@ -37,44 +42,47 @@ type WebOrder struct {
 	TIF               TimeInForce
 	Conditions        Conditions
 	SelfTrade         SelfTrade
-	// Reason is why the order was cancelled.
+	// Reason says why the order was cancelled, if it was.
 	Reason Reason
-	// Fee is the sum of the fees of its fills, in the units of Decimals.Fee.
+	// Fee is the total fee of the order's fills, in the units of Decimals.Fee.
 	Fee int64
 }
 
-// WebFill is a fill of a blotter, in the units of a WebOrder. A cancelled trade leaves the blotter.
+// WebFill is a fill in a blotter, in the same units as a WebOrder. If its trade is cancelled, the
+// fill is removed from the blotter.
 type WebFill struct {
 	Match, OrderID   uint64
 	Time, Price, Qty int64
 	Instrument       uint16
 	Side             Side
 	Resting          bool
-	spare            uint32 // in the place of padding, which would have any bytes
+	spare            uint32 // always 0; replaces padding, whose bytes would be undefined in a snapshot
 	Fee              int64
 }
 
-// key orders the fills. A participant may be on both sides of a trade.
+// key returns the fill's sort key, which WebFills calls its position. The match number alone is not
+// unique, because a participant may be on both sides of a trade.
 func (f *WebFill) key() uint64 { return 2*f.Match + state.Flag(!f.Resting) }
 
 type blotter struct {
-	open, ended sorted.List[WebOrder] // by ID
-	endings     []uint64              // the ids of ended, in the order in which they ended
+	open, ended sorted.List[WebOrder] // sorted by order id
+	endings     []uint64              // the order ids in ended, in the order in which the orders ended
 	fills       sorted.List[WebFill]
-	named       map[ClientID]uint64 // the ids of the orders; derived
+	named       map[ClientID]uint64 // maps client order ids to order ids; not stored in snapshots
 	horizon     WebHorizon
 }
 
 func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len() }
 
-// blotters are those of all web sessions.
+// blotters holds the blotters of all web sessions.
 type blotters struct {
-	of                 []*blotter     // by session; nil: it has none
-	open, ended, fills int            // in all of them
-	watcher            BlotterWatcher // nil: there is none
+	of                 []*blotter     // indexed by session number; nil if the session has no blotter
+	open, ended, fills int            // the counts in all blotters together
+	watcher            BlotterWatcher // may be nil
 }
 
-// noBlotter is that of a session without orders. It stays empty.
+// noBlotter is the empty blotter that read returns for a session that has none. It must never be
+// changed.
 var noBlotter blotter
 
 func (all *blotters) read(session uint16) *blotter {
@@ -84,6 +92,7 @@ func (all *blotters) read(session uint16) *blotter {
 	return &noBlotter
 }
 
+// write returns a session's blotter, and creates it if necessary.
 func (all *blotters) write(session uint16) *blotter {
 	for len(all.of) <= int(session) {
 		all.of = append(all.of, nil)
@@ -94,7 +103,7 @@ func (all *blotters) write(session uint16) *blotter {
 	return all.of[session]
 }
 
-// clear empties the blotter of a number that goes to another participant.
+// clear removes a session's blotter, before the session number is used for another session.
 func (all *blotters) clear(session uint16) {
 	b := all.write(session)
 	all.open, all.ended, all.fills = all.open-b.open.Len(), all.ended-b.ended.Len(), all.fills-b.fills.Len()
@@ -108,7 +117,7 @@ func (b *blotter) find(id uint64) *WebOrder {
 	return b.ended.Find(id)
 }
 
-// order, ordersFrom and fillsFrom answer WebOrder, WebOrders and WebFills.
+// order implements Market.WebOrder.
 func (all *blotters) order(session uint16, id uint64, name *ClientID) *WebOrder {
 	b := all.read(session)
 	if id == 0 {
@@ -136,11 +145,11 @@ func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T
 	return l.Below(key)
 }
 
-// changesBlotter reports whether reports of a kind change a blotter.
+// changesBlotter reports whether a report of the given kind changes a blotter.
 func changesBlotter(k EventKind) bool { return copied(k) && k != Rejected }
 
-// note takes such a report into its session's blotter. c is the command that has caused it, and u
-// are the units of its instrument.
+// note updates a web session's blotter with the report e. c is the command that caused the report,
+// and u has the units of the report's instrument.
 func (all *blotters) note(e *Event, c *Command, u units) {
 	b := all.write(e.Session)
 	if e.Kind == Accepted {
@@ -152,7 +161,8 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 		all.open++
 		return
 	}
-	fill := WebFill{Match: e.Match, OrderID: e.OrderID, Time: e.Time, Instrument: e.Instrument, Side: e.Side, Resting: e.Resting}
+	fill := WebFill{Match: e.Match, OrderID: e.OrderID, Time: e.Time, Instrument: e.Instrument, Side: e.Side,
+		Resting: e.Resting}
 	switch e.Kind {
 	case Filled:
 		fill.Price, fill.Qty = e.LastPrice*u.tick, e.LastQty*u.lot
@@ -168,7 +178,7 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 		all.tellFill(e.Session, fill, o)
 	}
 	if o == nil {
-		return // a trade is cancelled whose order has left the blotter
+		return // the event cancels or corrects a trade of an order that the blotter has already dropped
 	}
 	o.Cum, o.Value, o.Fee = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty, o.Fee+fill.Fee
 	if o.Ended != 0 {
@@ -187,11 +197,14 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	}
 }
 
-// tellFill takes the fill as a value, so that only a watched market allocates it.
+// tellFill passes a fill to the watcher. It takes the fill by value, so that the fill escapes to
+// the heap only in a market that has a watcher.
 func (all *blotters) tellFill(session uint16, f WebFill, o *WebOrder) {
 	all.watcher.Filled(session, &f, o == nil || o.Ended != 0)
 }
 
+// end moves an order from the open to the ended orders of b. Above KeptWebOrders, it then drops the
+// oldest ended orders of the fullest blotter.
 func (all *blotters) end(b *blotter, o WebOrder) {
 	b.open.Delete(o.ID)
 	b.ended.Insert(o.ID, &o)
@@ -206,10 +219,13 @@ func (all *blotters) end(b *blotter, o WebOrder) {
 		delete(b.named, b.ended.Find(id).ClientID)
 		b.horizon.dropOrder(b.ended.Find(id))
 		b.ended.Delete(id)
-		b.endings, all.ended = b.endings[1:], all.ended-1
+		b.endings = b.endings[1:]
+		all.ended--
 	}
 }
 
+// addFill adds a fill to b. Above KeptWebFills, it then drops the oldest fills of the fullest
+// blotter.
 func (all *blotters) addFill(b *blotter, f *WebFill) {
 	b.fills.Insert(f.key(), f)
 	all.fills++
@@ -227,7 +243,8 @@ func (all *blotters) addFill(b *blotter, f *WebFill) {
 	}
 }
 
-// removeFill removes a fill whichever side has rested: the cancel of an old trade does not know.
+// removeFill removes the fill of a cancelled trade. It tries both values of Resting, because the
+// cancel of an old trade does not know which order was resting.
 func (all *blotters) removeFill(b *blotter, f WebFill) {
 	for _, f.Resting = range [...]bool{true, false} {
 		if kept := b.fills.Find(f.key()); kept != nil && kept.Side == f.Side {
@@ -237,7 +254,8 @@ func (all *blotters) removeFill(b *blotter, f WebFill) {
 	}
 }
 
-// fullest returns the first blotter that has most of something.
+// fullest returns the blotter for which count is highest. If several have the same count, it
+// returns the first.
 func (all *blotters) fullest(count func(*blotter) int) *blotter {
 	fullest := &noBlotter
 	for _, b := range all.of {
@@ -250,13 +268,13 @@ func (all *blotters) fullest(count func(*blotter) int) *blotter {
 
 func (all *blotters) empty() bool { return all.open+all.ended+all.fills == 0 }
 
-// snapshotBytes is about what the section takes.
+// snapshotBytes estimates the size of the blotters' snapshot section.
 func (all *blotters) snapshotBytes() int {
 	return (all.open+all.ended)*int(unsafe.Sizeof(WebOrder{})) + 8*all.ended + all.fills*int(unsafe.Sizeof(WebFill{}))
 }
 
-// section returns the blotters' section of a snapshot. It is large, so hash takes its place in the
-// state's hash.
+// section returns the snapshot section of the blotters. The section is large, so the state hash
+// skips it and uses the method hash instead.
 func (all *blotters) section(sessions, instruments int) state.Section {
 	return state.Section{Name: "blotters", Empty: all.empty(), Large: true,
 		Code: func(c *state.Codec) { all.code(c, sessions, instruments) }}
@@ -291,7 +309,8 @@ func (all *blotters) code(c *state.Codec, sessions, instruments int) {
 	}
 }
 
-// codeFees writes or reads the Fee of each order and fill, after code.
+// codeFees writes or reads the Fee of each order and fill, which the method code leaves out. It
+// must run after code.
 func (all *blotters) codeFees(c *state.Codec) {
 	for _, b := range all.of {
 		if b != nil {
@@ -302,7 +321,7 @@ func (all *blotters) codeFees(c *state.Codec) {
 	}
 }
 
-// hash takes the blotters into a rolling hash; ok is false if stop said so.
+// hash adds the blotters to the hash h. If stop returns true, it gives up, and ok is false.
 func (all *blotters) hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for session, b := range all.of {
 		if b != nil && b.len() > 0 {

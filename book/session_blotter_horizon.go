@@ -2,15 +2,19 @@ package book
 
 import "exchange/book/internal/state"
 
-// The blotters and the trade log reach back only so far. From IsolationBehaviour on the market
-// keeps where they end, so that no answer lacks its older part without saying so.
+// The blotters drop old orders and fills, and the trade log has only the current day. A horizon
+// records how far back such a list is complete, so that an answer can tell the client that older
+// entries are missing. The market keeps horizons from IsolationBehaviour on.
 
-// WebHorizon describes what a blotter has dropped. All zero: nothing.
+// WebHorizon describes the newest entries that a blotter has dropped. It is all zero if the blotter
+// has dropped nothing.
 type WebHorizon struct {
-	// Order and Created are the highest id and the latest creation time of the dropped orders.
+	// Order is the highest order id among the dropped orders, and Created is their latest creation
+	// time.
 	Order   uint64
 	Created int64
-	// Fill and FillTime are the position and the time of the newest dropped fill.
+	// Fill is the position (see Market.WebFills) of the newest dropped fill, and FillTime is its
+	// time.
 	Fill     uint64
 	FillTime int64
 }
@@ -30,15 +34,18 @@ func (h *WebHorizon) dropOrder(o *WebOrder) {
 
 func (h *WebHorizon) dropFill(f *WebFill) { h.Fill, h.FillTime = f.key(), f.Time }
 
-// logHorizon has the times of the last entries of the trade log.
+// logHorizon records which times the day's trade log does not cover. Its fields are in ns since the
+// Unix epoch.
 type logHorizon struct {
-	// earlier is that of the last trade or trade cancel before this day; 0: there was none.
+	// earlier is the time of the last trade or trade cancel before this day, or 0 if there was
+	// none.
 	earlier int64
-	// cancel is that of the last trade cancel.
+	// cancel is the time of the latest trade cancel.
 	cancel int64
 }
 
-// endLogDay is called before the market forgets the day's trades.
+// endLogDay records the time of the day's last trade or trade cancel. It must be called before the
+// market forgets the day's trades.
 func (m *Market) endLogDay() {
 	h, s := &m.capture.horizon, &m.venue.trades
 	if s.Len() > 0 {
@@ -46,8 +53,9 @@ func (m *Market) endLogDay() {
 	}
 }
 
-// beginHorizons is called when the rules are raised. It overwrites what was noted before, which is
-// in no snapshot, with the latest times that are possible.
+// beginHorizons initializes the horizons when the cluster version is raised to IsolationBehaviour.
+// Older versions do not store horizons in snapshots, so the values in memory may differ between
+// replicas. It therefore overwrites them with the latest times that are possible.
 func (m *Market) beginHorizons() {
 	for _, b := range m.blotters.of {
 		if b != nil {
@@ -63,7 +71,8 @@ func (m *Market) beginHorizons() {
 	}
 }
 
-// horizonsSection returns the section of both horizons, which is also hashed.
+// horizonsSection returns the snapshot section with the horizons of the trade log and the blotters.
+// The state hash includes this section.
 func (m *Market) horizonsSection() state.Section {
 	empty := m.capture.horizon == logHorizon{}
 	for _, b := range m.blotters.of {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The horizon covers all that a blotter has dropped, also from before the rules were raised, and is
-// the same after a snapshot.
+// A blotter's horizon must cover all entries that the blotter has dropped, including those dropped
+// before the cluster version was raised. A snapshot must preserve the horizon.
 func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 	s := newWebStory(t)
 	var events []Event

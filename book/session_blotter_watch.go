@@ -1,15 +1,16 @@
 package book
 
-// BlotterWatcher is told what the blotters get, so that it can keep that for longer than they do.
-// Its methods are called within a command. They may read the market's sessions and participants,
-// and must not keep their arguments.
+// BlotterWatcher is notified of the ended orders and the fills of web sessions, so that it can keep
+// them for longer than the blotters do. The market calls its methods while it applies a command.
+// The methods may read the market's sessions and participants, but must not keep the pointers that
+// they get.
 type BlotterWatcher interface {
-	// Ended gets an order when it ends.
+	// Ended is called when an order ends.
 	Ended(session uint16, o *WebOrder)
-	// Filled gets each fill, and for a cancelled trade one whose Qty and Fee are negated. amends
-	// says that the order has ended before.
+	// Filled is called for each fill. For a cancelled trade, it is called with a negated Qty and
+	// Fee. amends is true if the fill's order had already ended.
 	Filled(session uint16, f *WebFill, amends bool)
 }
 
-// WatchBlotters gives a market its watcher, which is no part of the state.
+// WatchBlotters sets a market's watcher. The watcher is not part of the replicated state.
 func WatchBlotters(m *Market, w BlotterWatcher) { m.blotters.watcher = w }

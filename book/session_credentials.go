@@ -6,27 +6,30 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A gateway checks a signature or a password against the state that it has applied, and that state
-// may be old. So a command names the credentials that the gateway has accepted, and from
-// IsolationBehaviour on the market checks that they still hold at the command's place in the log.
-// A command that fails this check changes nothing, and uses no sequence number.
+// A gateway checks a signature or a password against its own copy of the state, which may be out of
+// date. So a command carries a fingerprint of the credentials that the gateway has accepted. From
+// IsolationBehaviour on, the market checks that these credentials are still valid when it applies
+// the command. A command that fails this check has no effect, and uses no sequence number.
 
-// fingerprint returns a value of Command.Credentials. It is never 0.
+// fingerprint hashes texts into a value for Command.Credentials. The result is never 0.
 func fingerprint(texts ...string) int64 { return int64(state.HashTexts(state.Seed, texts...) | 1) }
 
-// Credentials returns the Command.Credentials of a request that this key has signed.
+// Credentials returns the value of Command.Credentials for a request that was signed with this key.
 func (k APIKey) Credentials() int64 { return fingerprint(k.ID, k.Participant, k.Settings) }
 
-// Credentials returns the Command.Credentials of a Logon that was checked against these settings.
+// Credentials returns the value of Command.Credentials for a Logon that was checked against these
+// settings.
 func (s SessionSpec) Credentials() int64 { return fingerprint(s.Name, s.Participant, s.Settings) }
 
-// apiKeys are the API keys by id.
+// apiKeys stores the API keys by their ids.
 type apiKeys struct {
 	refdata.Texts
-	// holders has the participant of each key, by the key's Credentials. It is derived.
+	// holders maps the Credentials of each key to the name of its participant. Snapshots do not
+	// store it, because it can be rebuilt from the keys.
 	holders map[int64]clientid.ID
 }
 
+// admit adds a key to holders, so that the market accepts commands with its Credentials.
 func (all *apiKeys) admit(k APIKey) {
 	if all.holders == nil {
 		all.holders = map[int64]clientid.ID{}
@@ -43,7 +46,8 @@ func (m *Market) hasValidKey(participant uint16) bool {
 	return !c.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
 }
 
-// refusesKey drops a command of a web session if its key is not one of the participant's.
+// refusesKey reports whether the API key of a web session's command is not a current key of the
+// participant. If so, it answers with CommandDropped.
 func (m *Market) refusesKey(participant uint16) bool {
 	c := m.cmd
 	if m.hasValidKey(participant) {
@@ -54,9 +58,10 @@ func (m *Market) refusesKey(participant uint16) bool {
 	return true
 }
 
-// refusesOldLogon drops a Logon that was checked against settings which the session no longer has,
-// or that the leader has found outdated. A connection that the session has at another gateway
-// stays.
+// refusesOldLogon reports whether a Logon must be dropped, and if so answers with CommandDropped.
+// It drops a Logon that was checked against settings that have since changed, or that the leader
+// has marked as outdated. If the session is connected at another gateway, that connection stays
+// open.
 func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
 	var why Reason

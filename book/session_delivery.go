@@ -8,37 +8,45 @@ import (
 	"exchange/internal/planted"
 )
 
-// A reset ends what a client can ask for again. So the market keeps each report that its client may
-// not have, and sends it once more in the next sequence period:
+// After a reset of its sequence numbers, a client can no longer ask for earlier messages. So the
+// market keeps each report that the client may not have received, and sends it again after the
+// reset. A sequence period is the time from one reset to the next.
 //
-//  1. Each fill, cancel and expiry is kept, and each drop copy (keep).
-//  2. The gateway confirms what its client has received, and that is dropped (confirm).
-//  3. The Logon that begins a period is followed by all that is left (takeMissed).
-//     These CarriedOver reports are kept in turn, until they are confirmed.
+//  1. keep stores a copy of each fill, cancel, expiry and drop copy.
+//  2. The gateway sends receipts for the messages that its client has received, and confirm drops
+//     those reports.
+//  3. At the first Logon of a new period, takeMissed yields the remaining reports. The market sends
+//     them as CarriedOver events, and keeps those too until they are confirmed.
 
-// Bounds of the undelivered reports, of which each takes 272 bytes. Beyond them the oldest go, of
-// the session that has most. One command carries over all of a session's.
+// These constants limit the undelivered reports of one session, and of all sessions together. At a
+// limit, the session with the most reports loses its oldest ones. The limits bound the memory
+// (about 300 bytes for each report), and also the work of a Logon, which repeats all reports of its
+// session in one command.
 const (
 	maxUndelivered      = 1 << 17
 	maxUndeliveredOfAll = 1 << 20
 )
 
-// delivery keeps each session's sequence period (session_delivery_period.go) and undelivered reports. The
-// market passes it reports, receipts and Logons (session_reset.go, session.go).
+// delivery keeps each session's undelivered reports, and the state of its sequence period
+// (session_delivery_period.go). The market passes it reports, receipts and Logons, in
+// session_reset.go and session.go.
 type delivery struct {
-	periods []period // by session
+	periods []period // indexed by session number
 	reports reportPool
 }
 
 func newDelivery(sessions int) delivery { return delivery{periods: make([]period, sessions+1)} }
 
-// undelivered are the reports that a session's client may not have.
+// undelivered holds the reports that a session's client may not have received.
 type undelivered struct {
-	// missed are those that only the next period can bring. They are older than the pending ones.
+	// pending has the reports that wait for a receipt. missed has older reports that no receipt
+	// will confirm, so they stay until the next sequence period repeats them.
 	missed, pending reportQueue
-	// offered is the Index of the last Logon: the client may have asked for the reports up to it.
+	// offered is the Index of the session's last accepted Logon, or of the start of a new history.
+	// The client may have received any report up to that Index through a resend.
 	offered uint64
-	// lost is how many went beyond the bounds; a receipt up to lostUpTo covers them all.
+	// lost counts the reports that were dropped at a limit. If a receipt reaches the sequence
+	// number lostUpTo, the client has received them all, and lost returns to 0.
 	lost, lostUpTo uint64
 }
 
@@ -46,66 +54,71 @@ func (u *undelivered) queues() [2]*reportQueue { return [...]*reportQueue{&u.mis
 
 func (u *undelivered) len() int { return u.missed.len + u.pending.len }
 
-// madeWhen is the state of a report's session when the report was made.
+// madeWhen records the state of a session at the time when one of its reports was created.
 type madeWhen uint8
 
 const (
-	madeAway      madeWhen = iota // the session had no connection: the client has to ask for it
-	madeConnected                 // it may have been written
-	madeWaiting                   // the period waited: no client knows its number
+	madeAway      madeWhen = iota // the session was disconnected, so the client must ask for the report
+	madeConnected                 // the session was connected, so the report may have been sent
+	madeWaiting                   // no Logon had come since a reset, so the client cannot ask for it
 )
 
-// outlivesReset reports whether a message is carried over. Other answers to requests are not: the
-// client knows that it waits for one, and asks for the order's status.
+// outlivesReset reports whether a report must be repeated after a reset. Most answers to requests
+// need not be, because the client knows that it is waiting for an answer, and can ask for the
+// order's status.
 func outlivesReset(e *Event) bool {
 	return e.Flags&DropCopy != 0 && copied(e.Kind) || carriedKinds[e.Kind] ||
 		e.Kind == Reduced && e.Reason == SelfTradePrevented
 }
 
-// carriedKinds are the kinds of reports that are always carried over.
+// carriedKinds marks the kinds of reports that are always repeated after a reset.
 var carriedKinds = [256]bool{Filled: true, Cancelled: true, Triggered: true, CarriedOver: true, TradeCancelled: true}
 
-// keep notes a report, and keeps it if it outlives a reset. connected is true if the report's
-// session has a connection, and sessions is how many periods are in use.
+// keep is called for each message to a session, and stores a copy if the message must be repeated
+// after a reset. connected says whether the session has a connection. sessions is the count of
+// elements of d.periods that are in use.
 func (d *delivery) keep(e *Event, connected bool, sessions int) {
-	st := &d.periods[e.Session]
-	if e.OutSeq == 1 && st.len() == 0 {
-		st.oldestDetails = math.MaxUint32
+	p := &d.periods[e.Session]
+	if e.OutSeq == 1 && p.len() == 0 {
+		p.oldestDetails = math.MaxUint32
 	}
-	st.noteDetails(e.Details())
+	p.noteDetails(e.Details())
 	if !outlivesReset(e) {
 		return
 	}
 	made := madeAway
-	if st.waiting {
+	if p.waiting {
 		made = madeWaiting
 	} else if connected {
 		made = madeConnected
 	}
-	if st.len() >= maxUndelivered || d.reports.len >= maxUndeliveredOfAll {
-		d.makeRoom(st, sessions)
+	if p.len() >= maxUndelivered || d.reports.len >= maxUndeliveredOfAll {
+		d.makeRoom(p, sessions)
 	}
-	r := d.reports.push(&st.pending)
+	r := d.reports.push(&p.pending)
 	r.number, r.made = e.OutSeq, made
 	r.set(e)
 }
 
-// noteDetails keeps the details of a report from being forgotten; number 0: it has none.
-func (st *period) noteDetails(number uint32) {
+// noteDetails records that a report refers to the entry of the DetailsTable with the given number,
+// so that the market keeps that entry. The number 0 means that the report has no details.
+func (p *period) noteDetails(number uint32) {
 	if number != 0 {
-		st.oldestDetails = min(st.oldestDetails, number)
+		p.oldestDetails = min(p.oldestDetails, number)
 	}
 }
 
-// makeRoom drops reports of a period that is at its own bound, or else of the fullest period.
-func (d *delivery) makeRoom(st *period, sessions int) {
-	if st.len() < maxUndelivered {
-		st = fullest(d.periods[:sessions])
+// makeRoom drops the oldest reports of p if p has reached the limit for one session. Otherwise it
+// drops the oldest reports of the session that has the most.
+func (d *delivery) makeRoom(p *period, sessions int) {
+	if p.len() < maxUndelivered {
+		p = fullest(d.periods[:sessions])
 	}
-	d.loseOldest(st)
+	d.loseOldest(p)
 }
 
-// fullest returns the first period that has most undelivered reports.
+// fullest returns the period with the most undelivered reports. If several have the same count, it
+// returns the first.
 func fullest(periods []period) *period {
 	most := &periods[0]
 	for i := range periods {
@@ -116,42 +129,44 @@ func fullest(periods []period) *period {
 	return most
 }
 
-// loseOldest drops several reports at a time, so that the fullest period is seldom looked for.
-func (d *delivery) loseOldest(st *period) {
-	for range min(reportsInChunk, st.len()) {
-		q := &st.pending
-		if st.missed.len > 0 {
-			q = &st.missed
+// loseOldest drops the oldest reports of a session, and counts them as lost. It drops several at a
+// time, so that makeRoom seldom has to search for the fullest session.
+func (d *delivery) loseOldest(p *period) {
+	for range min(reportsInChunk, p.len()) {
+		q := &p.pending
+		if p.missed.len > 0 {
+			q = &p.missed
 		}
 		upTo := q.first().number
-		if q == &st.missed || q.first().made == madeWaiting {
+		if q == &p.missed || q.first().made == madeWaiting {
 			upTo = math.MaxUint64
 		}
-		st.lost, st.lostUpTo = st.lost+1, max(st.lostUpTo, upTo)
+		p.lost, p.lostUpTo = p.lost+1, max(p.lostUpTo, upTo)
 		d.reports.pop(q)
 	}
 }
 
-// confirm drops the reports that a receipt covers. A report that was made before the connection and
-// has not been asked for is missed.
+// confirm drops the pending reports that a receipt confirms. A report from a time when the session
+// was disconnected may lie before receipt.From, which means that the client never asked for it.
+// Such a report moves to the queue missed instead.
 func (d *delivery) confirm(session uint16, receipt Receipt) {
-	st := &d.periods[session]
-	for st.pending.len > 0 {
-		r := st.pending.first()
+	p := &d.periods[session]
+	for p.pending.len > 0 {
+		r := p.pending.first()
 		if r.made == madeWaiting || r.number > receipt.To {
 			break
 		}
 		if r.made == madeAway && r.number < receipt.From {
-			*d.reports.push(&st.missed) = *r
+			*d.reports.push(&p.missed) = *r
 		}
-		d.reports.pop(&st.pending)
+		d.reports.pop(&p.pending)
 	}
-	if receipt.To >= st.lostUpTo {
-		st.lost, st.lostUpTo = 0, 0
+	if receipt.To >= p.lostUpTo {
+		p.lost, p.lostUpTo = 0, 0
 	}
 }
 
-// drop drops all reports of a session.
+// drop discards all undelivered reports of a session.
 func (d *delivery) drop(session uint16) {
 	for _, q := range d.periods[session].queues() {
 		for q.len > 0 {
@@ -160,41 +175,46 @@ func (d *delivery) drop(session uint16) {
 	}
 }
 
-// setAside makes the pending reports missed ones, at the beginning of a period. If the connection
-// goes on, follows is the lowest number that it has written, else 0. Those reports arrive before
-// the new period's first message, so a receipt for that covers them.
-func (d *delivery) setAside(st *period, follows uint64) {
-	for range st.pending.len {
-		if r := *st.pending.first(); follows != 0 && r.number >= follows {
+// setAside moves the pending reports to the queue missed when a new sequence period begins.
+//
+// If the reset happens within a connection, follows is the lowest sequence number that was sent on
+// that connection. Otherwise it is 0. Reports from follows on reach the client before the new
+// period's first message. So they stay pending under the sequence number 1, and a receipt for that
+// message confirms them.
+func (d *delivery) setAside(p *period, follows uint64) {
+	for range p.pending.len {
+		if r := *p.pending.first(); follows != 0 && r.number >= follows {
 			r.number, r.made = 1, madeConnected
 			if !planted.Bug("a reset inside a session drops details") {
-				st.noteDetails(r.Details())
+				p.noteDetails(r.Details())
 			}
-			*d.reports.push(&st.pending) = r
+			*d.reports.push(&p.pending) = r
 		} else {
-			*d.reports.push(&st.missed) = r
+			*d.reports.push(&p.missed) = r
 		}
-		d.reports.pop(&st.pending)
+		d.reports.pop(&p.pending)
 	}
-	if follows != 0 && st.lostUpTo != math.MaxUint64 {
-		st.lost, st.lostUpTo = 0, 0
+	if follows != 0 && p.lostUpTo != math.MaxUint64 {
+		p.lost, p.lostUpTo = 0, 0
 	}
 }
 
-// noteOffer is called when the Logon with an index has been accepted.
+// noteOffer records that the client can ask for all reports up to the command with the given index.
+// The market calls it for each accepted Logon.
 func (u *undelivered) noteOffer(rules rulesVersion, index uint64) {
 	if rules.carriesReportsOver() {
 		u.offered = index
 	}
 }
 
+// offerAll calls noteOffer for all sessions, when a new history begins.
 func (d *delivery) offerAll(rules rulesVersion, index uint64, sessions int) {
 	for number := 1; number <= sessions; number++ {
 		d.periods[number].noteOffer(rules, index)
 	}
 }
 
-// takeLost returns how many reports went beyond the bounds, and forgets that.
+// takeLost returns the count of reports that were dropped at a limit, and resets that count.
 func (u *undelivered) takeLost() (lost uint64) {
 	lost = u.lost
 	if lost > 0 {
@@ -203,24 +223,24 @@ func (u *undelivered) takeLost() (lost uint64) {
 	return lost
 }
 
-// takeMissed yields and drops a session's missed reports as they were first sent. Each comes with
-// whether the client may have it already.
+// takeMissed yields the original form of each missed report of a session, and removes it from the
+// queue. The second value is true if the client may already have the report.
 func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
 	return func(yield func(Event, bool) bool) {
-		for st := &d.periods[session]; st.missed.len > 0; d.reports.pop(&st.missed) {
-			r := st.missed.first()
+		for p := &d.periods[session]; p.missed.len > 0; d.reports.pop(&p.missed) {
+			r := p.missed.first()
 			if planted.Bug("reports made while away are forgotten") && r.made == madeAway {
 				continue
 			}
-			if !yield(r.Original(), r.made == madeConnected || r.Index <= st.offered || r.Flags&PossResend != 0) {
+			if !yield(r.Original(), r.made == madeConnected || r.Index <= p.offered || r.Flags&PossResend != 0) {
 				return
 			}
 		}
 	}
 }
 
-// reportsSection returns the section of the undelivered reports. It is large, so hashReports takes
-// its place in the state's hash.
+// reportsSection returns the snapshot section of the undelivered reports. The section is large, so
+// the state hash skips it and uses hashReports instead.
 func (d *delivery) reportsSection(sessions int) state.Section {
 	return state.Section{Name: "undelivered", Empty: d.reports.len == 0, Large: true, Code: func(c *state.Codec) {
 		for number := range state.Each[uint16](c, sessions, sessions, "sessions with reports") {
@@ -231,7 +251,8 @@ func (d *delivery) reportsSection(sessions int) state.Section {
 	}}
 }
 
-// hashReports takes the reports into a hash; ok is false if stop said so.
+// hashReports adds the undelivered reports to the hash h. If stop returns true, it gives up, and ok
+// is false.
 func (d *delivery) hashReports(h uint64, sessions int, stop func() bool) (_ uint64, ok bool) {
 	for number := 0; d.reports.len > 0 && number <= sessions; number++ {
 		for _, q := range d.periods[number].queues() {

@@ -9,161 +9,189 @@ import (
 	"exchange/internal/planted"
 )
 
-// A session's sequence period is its messages from one reset of the sequence numbers to the next.
-// Nothing that a FIX client sent before a reset may be carried out after it:
+// A sequence period lasts from one reset of a session's sequence numbers to the next. The market
+// must never execute a request after a reset if a FIX client first sent it before the reset. But a
+// client may have missed the reset, so the market follows these rules:
 //
-//  1. After a reset the period waits. Its messages have numbers that no client sees.
-//  2. A Logon that continues the old numbers is refused, and the period goes on waiting.
-//  3. Any other Logon begins the period, and is answered under the number 1. The undelivered
+//  1. After a reset, the period is waiting for its first Logon. New messages get sequence numbers,
+//     but no client sees them.
+//  2. A Logon that continues the old sequence numbers is refused, and the period keeps waiting.
+//  3. Any other Logon begins the period, and its answer has sequence number 1. The undelivered
 //     reports follow (session_delivery.go).
-//  4. A Logon with a gap may have had old numbers all the same. Then its client logs out because
-//     our number is too low, and the period waits again. If no such Logout comes and there are
-//     reports to lose, the next Logon of that kind begins the period again.
+//  4. An accepted Logon with a gap may still come from a client with old sequence numbers, and is
+//     then called doubted. Such a client logs out because the exchange's sequence number is too
+//     low, and the period waits again. If that Logout does not arrive and reports are undelivered,
+//     the next Logon with a gap begins the period again.
 //  5. The answer to each Logon tells the gateway when the period began, by the client's clock. The
-//     gateway refuses requests that were first sent earlier.
+//     gateway refuses requests that were first sent before that time.
 
-// NumbersWereReset is the text of the Logout for a client that has not reset its numbers.
+// NumbersWereReset is the text of the Logout for a client that has missed a reset of the sequence
+// numbers.
 const NumbersWereReset = "sequence numbers were reset: set both to 1, and log on again"
 
-// NumberTooLow is the Reason of a MsgLogout that answers a client which has logged out
-// because our sequence number was too low.
+// NumberTooLow is a Reason of a SessionMessage with the Code MsgLogout. The gateway sets it if the
+// client has logged out because the exchange's sequence number was too low.
 const NumberTooLow Reason = 2
 
 const (
 	second = int64(1_000_000_000)
-	// doubtAfter is for how long Logons are refused before one is answered. A client that has reset
-	// its numbers and lost many messages looks like one that has not.
+	// doubtAfter is how long the market refuses Logons that seem to have old sequence numbers, in
+	// ns. It cannot refuse them for ever, because a client that did reset, and has used many
+	// sequence numbers since, sends the same kind of Logon.
 	doubtAfter = 60 * second
 )
 
-// period is the state of a session's sequence period, besides the sequence numbers.
+// period is the state of a session's sequence period. The sequence numbers themselves are in
+// session.State.
 type period struct {
-	// waiting: the numbers were reset at resetAt, and no client has logged on with the new ones.
+	// waiting is true from a reset until a client logs on with the new sequence numbers. resetAt is
+	// the time of the reset.
 	waiting bool
 	resetAt int64
-	// A Logon with a number from oldFirst to oldLast continues the old numbers. Such Logons have
-	// been refused since refusedAt; 0: none was.
+	// A Logon with a MsgSeqNum from oldFirst to oldLast is taken to continue the old sequence
+	// numbers. refusedAt is the time at which the market began to refuse such Logons, or 0 if it
+	// has refused none.
 	oldFirst, oldLast uint64
 	refusedAt         int64
-	// doubted is the number of the last Logon that was accepted although it might be an old one.
+	// doubted is the MsgSeqNum of the last Logon that was accepted although it may have had old
+	// sequence numbers. It is 0 if there was none.
 	doubted uint64
-	// began is when the period began by the client's clock, ns since the Unix epoch; 0: not known.
+	// began is the time at which the period began by the client's clock, in ns since the Unix
+	// epoch. It is 0 if that time is not known.
 	began int64
-	// refusal is the number of the last Logout that refused a Logon.
+	// refusal is the outbound sequence number of the last Logout that refused a Logon.
 	refusal uint64
-	// oldestDetails is the lowest number of details that its reports may have.
+	// oldestDetails is the lowest number in the DetailsTable that the period's reports may refer
+	// to.
 	oldestDetails uint32
-	// Of OUCH: the period's name (empty: that of the last reset of all), and where the day begins
-	// in it.
+	// name and dayStart are used only for OUCH. name is the name of the SoupBinTCP session, and if
+	// it is empty, Market.Streams gives that name. dayStart is the sequence number at which the
+	// current day began.
 	name     ClientID
 	dayStart uint64
 	undelivered
 }
 
-// reset lets the period wait for a Logon with new numbers. nextIn was expected until now.
-func (st *period) reset(nextIn uint64, now int64) {
-	st.waiting, st.resetAt, st.refusedAt, st.doubted, st.refusal = true, now, 0, 0, 0
-	if nextIn > 1 { // otherwise the client may still have the numbers of an earlier period
-		st.oldFirst, st.oldLast = nextIn, 0
-		st.expectOld(nextIn)
+// reset makes the period wait for a Logon with new sequence numbers. nextIn is the inbound sequence
+// number that the session expected before the reset.
+func (p *period) reset(nextIn uint64, now int64) {
+	p.waiting, p.resetAt = true, now
+	p.refusedAt, p.doubted, p.refusal = 0, 0, 0
+	if nextIn > 1 { // otherwise keep the range: the client may have missed the previous reset too
+		p.oldFirst, p.oldLast = nextIn, 0
+		p.expectOld(nextIn)
 	}
 }
 
-// waitAgain takes the period back, since its client has shown old numbers.
-func (st *period) waitAgain(now int64) {
-	st.expectOld(st.doubted + 2) // after its Logon and its Logout
-	st.waiting, st.refusedAt, st.doubted, st.refusal = true, now, 0, 0
+// waitAgain returns the period to the waiting state, because its client has turned out to use old
+// sequence numbers.
+func (p *period) waitAgain(now int64) {
+	p.expectOld(p.doubted + 2) // the client has used two sequence numbers, for its Logon and its Logout
+	p.waiting, p.refusedAt = true, now
+	p.doubted, p.refusal = 0, 0
 }
 
-// noteEarlierResets is called if secondDayBehaviour comes into force after a reset. A client that
-// has sent nothing since an earlier reset may still have its old numbers, and the market does not
-// know them.
+// noteEarlierResets is called when the cluster version is raised to secondDayBehaviour, if sequence
+// numbers were reset under an older version. A FIX client that has sent nothing since that reset
+// may still use its old sequence numbers. The older version did not record those, so this function
+// marks the periods of such clients as well as it can.
 func (d *delivery) noteEarlierResets(sessions []session.State, dayBegan, now int64) {
 	for number := 1; number < len(sessions); number++ {
-		switch s, st := &sessions[number], &d.periods[number]; {
+		switch s, p := &sessions[number], &d.periods[number]; {
 		case !s.IsFIX() || s.Logons == 0 || s.NextIn > 1:
 		case s.NextOut == 1:
-			st.waiting, st.resetAt, st.oldFirst = true, dayBegan, 2
-		default: // the period must go on, because its messages cannot be carried over
-			st.began = now
+			p.waiting, p.resetAt, p.oldFirst = true, dayBegan, 2
+		default: // messages were sent and no copies were kept, so the period cannot begin again
+			p.began = now
 		}
 	}
 }
 
-// expectOld lets a number, and those that a client soon gets to from there, count as old ones.
-func (st *period) expectOld(number uint64) { st.oldLast = max(st.oldLast, number+number/2) }
+// expectOld extends the range of old sequence numbers up to 1.5 times number. The margin allows for
+// a client that uses more sequence numbers while it retries.
+func (p *period) expectOld(number uint64) { p.oldLast = max(p.oldLast, number+number/2) }
 
-// continuesOldNumbers reports whether the Logon is to be refused because its client has missed the
-// reset.
-func (st *period) continuesOldNumbers(c *Command, now int64) bool {
+// continuesOldNumbers reports whether a Logon must be refused because its client has missed the
+// reset. It also updates refusedAt and the range of old sequence numbers.
+func (p *period) continuesOldNumbers(c *Command, now int64) bool {
 	switch {
-	case !st.waiting || c.InSeq == 1 || c.LogonTerms().NextExpected == 1 || planted.Bug("old numbers are let in"):
+	case !p.waiting || c.InSeq == 1 || c.LogonTerms().NextExpected == 1 || planted.Bug("old numbers are let in"):
 		return false
-	case c.LogonTerms().NextExpected > 2: // quickfixgo says 2 where it expects 1
+	case c.LogonTerms().NextExpected > 2: // not > 1, because quickfixgo sends 2 when it expects 1
 		return true
-	case c.InSeq < st.oldFirst || c.InSeq > st.oldLast:
+	case c.InSeq < p.oldFirst || c.InSeq > p.oldLast:
 		return false
-	case st.refusedAt == 0:
-		st.refusedAt = now
-	case now-st.refusedAt >= doubtAfter:
+	case p.refusedAt == 0:
+		p.refusedAt = now
+	case now-p.refusedAt >= doubtAfter:
 		return false
 	}
-	st.expectOld(c.InSeq + 1)
+	p.expectOld(c.InSeq + 1)
 	return true
 }
 
-// beginPeriod lets a period that waits begin at 1, and sets its undelivered reports aside for
-// takeMissed.
-func (d *delivery) beginPeriod(c *Command, s *session.State, st *period) {
+// beginPeriod begins a sequence period at the outbound sequence number 1, and prepares the
+// undelivered reports for takeMissed. c is the command that begins the period, usually a Logon.
+func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	follows := uint64(0)
 	if s.Connected && s.Epoch == c.Epoch {
 		follows = c.receipt().From
 	}
-	st.waiting, st.refusal, st.oldestDetails, s.NextOut = false, 0, math.MaxUint32, 1
-	d.setAside(st, follows)
-	// All messages after a Logon with the number 1 are of the new period. After a gap, the
-	// period began as long before the Logon's SendingTime as the reset was before its arrival. That
-	// is too early by the Logon's delay, and the two times may be of different leaders' clocks. So
-	// it is not for a client that may still have the old period's requests.
+	p.waiting, p.refusal, p.oldestDetails = false, 0, math.MaxUint32
+	s.NextOut = 1
+	d.setAside(p, follows)
+	// Compute when the period began by the client's clock. If the Logon has MsgSeqNum 1, the period
+	// begins at the Logon's SendingTime. If the Logon has a gap, the client has sent earlier
+	// messages in this period. So go back from SendingTime by the time between the reset and the
+	// Logon's arrival.
+	//
+	// That estimate is too early by the Logon's transit time, and the two times may come from
+	// different leaders' clocks. So it is not used for a client that may still resend requests of
+	// the old period.
 	sent, arrived := c.SentAndArrived()
-	st.began = sent
-	if c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
+	p.began = sent
+	if c.InSeq > 1 && sent > 0 && (!p.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
 		roundedOff := second * int64(state.Flag(sent%second == 0))
-		st.began = min(sent, sent+roundedOff-(arrived-st.resetAt))
+		p.began = min(sent, sent+roundedOff-(arrived-p.resetAt))
 	}
 }
 
-// noteDoubt notes an accepted Logon whose number may be an old one.
-func (st *period) noteDoubt(c *Command, s *session.State) {
-	if s.NextIn == 1 && st.mayBeOld(c.InSeq) {
-		st.doubted = c.InSeq
+// noteDoubt records an accepted Logon as doubted, if its MsgSeqNum may continue the old sequence
+// numbers.
+func (p *period) noteDoubt(c *Command, s *session.State) {
+	if s.NextIn == 1 && p.mayBeOld(c.InSeq) {
+		p.doubted = c.InSeq
 	}
 }
 
-// mayBeOld reports whether a client can have got to a number without a reset.
-func (st *period) mayBeOld(number uint64) bool { return st.oldFirst > 0 && number >= st.oldFirst }
+// mayBeOld reports whether a client that missed the reset could send the given sequence number.
+func (p *period) mayBeOld(number uint64) bool { return p.oldFirst > 0 && number >= p.oldFirst }
 
-// mayPassReports reports whether the Logon follows a doubted one, whose client has shown neither
-// old nor new numbers. With old ones it would skip the reports below the number that it expects.
-func (st *period) mayPassReports(c *Command, s *session.State) bool {
-	return st.doubted != 0 && s.NextIn == 1 && c.InSeq > st.doubted && c.LogonTerms().NextExpected == 0 && st.len() > 0 &&
+// mayPassReports reports whether the period must begin again to protect undelivered reports. That
+// is the case if this Logon follows a doubted Logon, and it is still unclear whether the client has
+// reset. A client with old sequence numbers would skip all reports below the sequence number that
+// it expects.
+func (p *period) mayPassReports(c *Command, s *session.State) bool {
+	return p.doubted != 0 && s.NextIn == 1 && c.InSeq > p.doubted && c.LogonTerms().NextExpected == 0 && p.len() > 0 &&
 		!planted.Bug("a lost Logout lets old numbers in")
 }
 
-// provesOldNumbers reports whether the command shows that the doubted Logon had old numbers.
-func (st *period) provesOldNumbers(c *Command, s *session.State) bool {
-	return c.Code == MsgLogout && c.Reason == NumberTooLow && st.doubted != 0 && s.NextIn == 1
+// provesOldNumbers reports whether the command shows that the client of the doubted Logon has
+// missed the reset.
+func (p *period) provesOldNumbers(c *Command, s *session.State) bool {
+	return c.Code == MsgLogout && c.Reason == NumberTooLow && p.doubted != 0 && s.NextIn == 1
 }
 
-// periodsSection returns the section of the periods, without their reports. It is also hashed.
+// periodsSection returns the snapshot section of the sequence periods, without their reports. The
+// state hash includes this section.
 func (d *delivery) periodsSection(sessions int) state.Section {
-	used := slices.ContainsFunc(d.periods[:sessions+1], func(st period) bool { return st != period{} })
+	used := slices.ContainsFunc(d.periods[:sessions+1], func(p period) bool { return p != period{} })
 	return state.Section{Name: "streams", Empty: !used, Code: func(c *state.Codec) {
 		for number := range state.Each[uint16](c, sessions, sessions, "streams") {
-			st := &d.periods[number]
-			c.Values(&st.waiting, &st.resetAt, &st.oldFirst, &st.oldLast, &st.refusedAt, &st.doubted, &st.began, &st.refusal,
-				&st.oldestDetails, &st.offered, &st.lost, &st.lostUpTo, &st.dayStart)
-			codeFeedSession(c, &st.name)
+			p := &d.periods[number]
+			c.Values(&p.waiting, &p.resetAt, &p.oldFirst, &p.oldLast, &p.refusedAt, &p.doubted, &p.began, &p.refusal,
+				&p.oldestDetails, &p.offered, &p.lost, &p.lostUpTo, &p.dayStart)
+			codeFeedSession(c, &p.name)
 		}
 	}}
 }

@@ -2,13 +2,18 @@ package book
 
 import "exchange/book/internal/state"
 
+// This file has the queues for undelivered reports (session_delivery.go). A queue is a linked list
+// of chunks, and all queues share one pool of empty chunks.
+
 const (
 	reportsInChunk = 64
-	// maxSpareChunks bounds the empty chunks that are kept, so that a report seldom needs memory.
+	// maxSpareChunks limits the empty chunks that the pool keeps. The pool reuses them, so that a
+	// new report seldom causes an allocation.
 	maxSpareChunks = 1024
 )
 
-// keptReport is an undelivered report. A receipt up to its number covers it.
+// keptReport is an undelivered report. A receipt confirms it if the receipt reaches the sequence
+// number in number.
 type keptReport struct {
 	Event
 	number uint64
@@ -20,13 +25,15 @@ type reportChunk struct {
 	reports [reportsInChunk]keptReport
 }
 
-// reportQueue has reports in their order, from head.reports[start] on. An empty one is all zero.
+// reportQueue is a first-in, first-out queue of reports. Its oldest report is head.reports[start].
+// An empty queue always equals the zero value.
 type reportQueue struct {
 	head, tail *reportChunk
 	start, len int
 }
 
-// reportPool has the memory of all queues. len is how many reports they have together.
+// reportPool provides the chunks for all queues. spare is a list of empty chunks, and spares is its
+// length. len counts the reports in all queues together.
 type reportPool struct {
 	spare       *reportChunk
 	spares, len int
@@ -34,7 +41,8 @@ type reportPool struct {
 
 func (q *reportQueue) first() *keptReport { return &q.head.reports[q.start] }
 
-// push adds a report in which anything may be, and returns it to be written.
+// push adds a report at the end of q, and returns it. The report may contain old data, so the
+// caller must set all its fields.
 func (p *reportPool) push(q *reportQueue) *keptReport {
 	at := uint(q.start+q.len) % reportsInChunk
 	if at == 0 {
@@ -56,7 +64,7 @@ func (p *reportPool) push(q *reportQueue) *keptReport {
 	return &q.tail.reports[at]
 }
 
-// pop drops the first report.
+// pop removes the oldest report of q, which must not be empty.
 func (p *reportPool) pop(q *reportQueue) {
 	p.len--
 	q.start, q.len = q.start+1, q.len-1
@@ -73,7 +81,7 @@ func (p *reportPool) pop(q *reportQueue) {
 	}
 }
 
-// all yields the reports with their places, from 0.
+// all yields each report with its position in the queue, oldest first.
 func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 	c := q.head
 	for i := range q.len {
@@ -87,10 +95,12 @@ func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 	}
 }
 
-// storedReportBytes is the most that a report takes in a snapshot.
+// storedReportBytes is the maximum size of a report in a snapshot, not counting the event's added
+// fields.
 const storedReportBytes = MaxEventLen + 8 + 1
 
-// code has a queue's length, and each report's event, number and madeWhen.
+// code writes or reads a queue in a snapshot: its length, and then each report's Event, number and
+// made.
 func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 	if c.Reading {
 		for range state.Each[uint32](c, 0, maxUndelivered, "undelivered reports") {

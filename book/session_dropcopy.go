@@ -2,16 +2,18 @@ package book
 
 import "exchange/book/internal/session"
 
-// DropCopy in the Flags of AddSession, and of the Session: the session gets copies of the reports
-// on its participant's orders, in the order they are made, under numbers of its own. In the Flags
-// of an event: it is such a copy. Event.Source names the report that it copies, and all fields
-// about the order are the same.
+// DropCopy is a flag with two uses. In an AddSession command and in Session.Flags, it marks a
+// drop-copy session. Such a session gets a copy of each report about its participant's orders, in
+// the original order and under its own sequence numbers.
+//
+// In Event.Flags, it marks such a copy. The copy has the same fields about the order as the
+// original report, which Event.Source identifies.
 const DropCopy = session.DropCopy
 
-// copyReports copies the command's reports to the drop-copy sessions. The events begin at first.
+// copyReports sends drop copies of the reports in m.out[first:].
 func (m *Market) copyReports(first int) {
 	for i, events := first, m.out; i < len(events); i++ {
-		report := &events[i] // it stays readable if m.out is moved
+		report := &events[i] // the pointer stays valid even if m.out is reallocated
 		if report.OutSeq == 0 || !copied(report.Kind) || report.precedesCorrection() {
 			continue
 		}
@@ -23,9 +25,10 @@ func (m *Market) copyReports(first int) {
 	}
 }
 
-// copiedKinds are all that change an order.
+// copiedKinds marks the kinds of reports that drop-copy sessions get: those that accept, reject or
+// change an order.
 var copiedKinds = [256]bool{Accepted: true, Rejected: true, Filled: true, Cancelled: true, Reduced: true,
 	Replaced: true, Triggered: true, TradeCancelled: true}
 
-// copied reports whether reports of a kind are copied.
+// copied reports whether drop-copy sessions get reports of the given kind.
 func copied(k EventKind) bool { return copiedKinds[k] }

@@ -8,15 +8,17 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// From secondDayBehaviour on, the Status of a drop-copy session is about the orders of all sessions
+// From secondDayBehaviour on, a Status from a drop-copy session covers the orders of all sessions
 // of its participant.
 
+// asksForParticipant reports whether a Status from the session covers all orders of its
+// participant.
 func (m *Market) asksForParticipant(session uint16) bool {
 	return m.rules.answersDropCopyStatus() && m.sessions.All[session].Flags&DropCopy != 0
 }
 
-// StatusCost returns what a session's Status of all orders has to go through: so many open orders,
-// in so many sessions.
+// StatusCost returns how many open orders, and how many sessions, the market must examine to answer
+// a Status of all orders from the given session.
 func (m *Market) StatusCost(session uint16) (open, sessions int) {
 	if m.asksForParticipant(session) {
 		return m.sessions.OpenOrders(session), len(m.sessions.Siblings(session))
@@ -24,10 +26,11 @@ func (m *Market) StatusCost(session uint16) (open, sessions int) {
 	return m.sessions.All[session].OpenOrders, 1
 }
 
-// participantsOrder returns the order that the Status of a drop-copy session names. Several
-// sessions may have used its client id: then an open order that fits the request comes before one
-// that has ended, and a newer order before an older one.
-func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
+// participantsOrder finds the order that a drop-copy session's Status names. It returns the slot of
+// an open order, or the outcome of an ended order, or neither. Several sessions may have used the
+// same client order id. Among the orders that match the request, it prefers an open order to an
+// ended order, and then a newer order to an older one.
+func (m *Market) participantsOrder() (slot uint32, outcome *clientid.Outcome) {
 	c := m.cmd
 	fits := func(k levels.Kind, id uint64) bool {
 		return !m.cmd.differs(&m.ref, k, id) && (!c.Says(AnyInstrument) || Side(k.Side) == c.Side)
@@ -39,20 +42,22 @@ func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
 			if fits(o.Kind, o.ID) && (slot == 0 || o.ID > m.order(slot).ID) {
 				slot = open
 			}
-		case ended == nil || m.sessions.All[session].IsOUCH(): // most of its orders leave no outcome
-		case fits(levels.KindOf(ended.Kind), ended.ID) && (over == nil || ended.ID > over.ID):
+		case ended == nil || m.sessions.All[session].IsOUCH():
+			// Skip ended OUCH orders, because most of them leave no outcome.
+		case fits(levels.KindOf(ended.Kind), ended.ID) && (outcome == nil || ended.ID > outcome.ID):
 			kept := *ended
-			over = &kept
+			outcome = &kept
 		}
 	}
 	if slot != 0 {
 		return slot, nil
 	}
-	return 0, over
+	return 0, outcome
 }
 
-// orderOfSibling returns what the command names in another session of its participant.
-func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Outcome) {
+// orderOfSibling looks for the order that the command names in one other session of the same
+// participant. It returns the slot of an open order, or the outcome of an ended order, or neither.
+func (m *Market) orderOfSibling(session uint16) (slot uint32, outcome *clientid.Outcome) {
 	c, id := m.cmd, m.cmd.OrigID
 	switch s := &m.sessions.All[session]; {
 	case s.Flags&DropCopy != 0:
@@ -62,15 +67,15 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Out
 	case s.IsOUCH():
 		id = parseChannelID(id.Text())
 	}
-	slot, over = m.knownIn(session, &id)
-	if slot == 0 && over == nil && id[0] > NumberedID {
-		over = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
+	slot, outcome = m.knownIn(session, &id)
+	if slot == 0 && outcome == nil && id[0] > NumberedID {
+		outcome = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	}
-	return slot, over
+	return slot, outcome
 }
 
-// parseChannelID reads the id of an OUCH order as drop copies write it: NUMBER or CHANNEL/NUMBER.
-// Any other text gives the empty id.
+// parseChannelID parses the ClOrdID that drop copies show for an OUCH order: "USERREFNUM" or
+// "CHANNEL/USERREFNUM". It returns the empty id for any other text.
 func parseChannelID(text string) ClientID {
 	channel, number, found := strings.Cut(text, "/")
 	if !found {

@@ -2,8 +2,8 @@ package book
 
 import "testing"
 
-// An order that is good till a date ends at midnight, and so does the day. The command that begins
-// the next day may be the first one after that time.
+// A good-till-date order may expire at midnight, when the day ends too. The NewDay command may then
+// be the first command after the expiry, and the drop-copy session must still get the report.
 func TestAnExpiryIsCopiedInTheCommandThatResets(t *testing.T) {
 	s, play := afterResets(t, 3)
 	play("session D of=FIRM drop; D logon")

@@ -9,7 +9,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// forged is an id of session 2 that has the key of an id of session 1.
+// forged returns a client order id that has the same key in session 2 as id has in session 1.
 func forged(id ClientID) ClientID {
 	one, two := uint64(1), uint64(2)
 	binary.LittleEndian.PutUint64(id[8:], binary.LittleEndian.Uint64(id[8:])^one*state.K4^two*state.K4)
@@ -34,7 +34,8 @@ func TestAForgedIDLeadsToNoOrderOfAnotherFirm(t *testing.T) {
 	}
 }
 
-// With known constants, a first word that cancels the session's part gave all such ids one chain.
+// A client that knows the hash constants could choose a first word that cancels the session's part
+// of the hash. Such ids must still be spread over many hash chains.
 func TestChosenIDsDoNotShareAChain(t *testing.T) {
 	chains := map[uint32]bool{}
 	for i := range 1000 {

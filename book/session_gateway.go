@@ -6,59 +6,65 @@ import (
 	"exchange/internal/planted"
 )
 
-// A gateway is a replica that takes clients' connections and passes their commands to the leader,
-// in a command stream. The market keeps how far the log has each stream, so that the next leader
-// reads on from there, and at which gateway each session is connected.
+// A gateway is a replica that accepts clients' connections, and passes their commands to the leader
+// in a command stream. The market stores how much of each stream is in the log, so that a new
+// leader continues to read from there. It also stores at which gateway each session is connected.
 //
-// A gateway decides between two connections of its own. Between two gateways the market decides.
-// In OUCH the later login wins. In FIX a living connection keeps its session:
+// If two connections at the same gateway want one session, the gateway chooses between them. If
+// they are at different gateways, the market chooses. In OUCH, the later login wins. In FIX, the
+// old connection keeps the session if it still responds:
 //
-//  1. The Logon changes nothing, and the session is sent a TestRequest. A CommandDropped with the
-//     Code SessionInUse asks the new gateway to repeat the Logon.
-//  2. If the old connection has sent a message since, the repeated Logon is refused with a Logout.
-//  3. If it has sent none for challengeTimeout, the Logon is taken. So it is at once if the old
-//     gateway has closed, or the leader has found it silent, or the old client has logged out.
+//  1. The market does not accept the new Logon yet, and sends a TestRequest on the old connection.
+//     A CommandDropped with the Code SessionInUse asks the new gateway to repeat the Logon.
+//  2. If the old connection has sent a message since then, the repeated Logon gets a Logout.
+//  3. If the old connection has sent nothing for challengeTimeout, the repeated Logon is accepted.
 //
-// The answer to a Logon names its gateway. The old connection ends when it sees that answer.
+// The new Logon is accepted at once if the old gateway has closed its stream, if the leader reports
+// that gateway as silent, or if the old client has logged out. The answer to a Logon names its
+// gateway, and the old gateway closes its connection when it sees the accepted Logon.
 
 const (
-	// GatewayBehaviour is the first version of the rules that has gateways.
+	// GatewayBehaviour is the first cluster version that has gateways.
 	GatewayBehaviour = ReferenceBehaviour
-	// MaxGateway is the highest id of a gateway; the lowest is 1.
+	// MaxGateway is the highest gateway id. The lowest id is 1.
 	MaxGateway = 16
 
+	// challengeTimeout is how long the old connection has to answer the TestRequest, in ns.
 	challengeTimeout = second
 )
 
 // The Codes of a Gateway command.
 const (
-	// GatewayOpens begins a stream. Sessions that were connected at the gateway have none any more.
+	// GatewayOpens begins a new command stream for a gateway. The sessions that were connected at
+	// that gateway no longer belong to any gateway.
 	GatewayOpens = 'O'
-	// GatewayAdopts is GatewayOpens for a leader that has served its clients without a stream: all
-	// connected sessions without a gateway become its own.
+	// GatewayAdopts is like GatewayOpens, for a leader that has served its clients without a
+	// command stream. It also assigns all connected sessions without a gateway to this gateway.
 	GatewayAdopts = 'A'
-	// GatewayCloses ends a stream. Its sessions stay Connected, without a gateway.
+	// GatewayCloses ends a gateway's command stream. Its sessions stay Connected, but no longer
+	// belong to any gateway.
 	GatewayCloses = 'C'
-	// GatewayAdvances says how far the commands before it take the stream.
+	// GatewayAdvances records the offset up to which the gateway's command stream is in the log.
 	GatewayAdvances = 'P'
-	// GatewayChecks and GatewayChecked enclose the time in which the gateway checks a logon of
-	// Session. They are for the other gateways, and change nothing.
+	// GatewayChecks says that a gateway begins to check a logon of the command's Session, and
+	// GatewayChecked says that it has finished. They only inform the other gateways, and change
+	// nothing in the market.
 	GatewayChecks, GatewayChecked = 'L', 'E'
 )
 
 const (
-	// SessionInUse is the Code of a CommandDropped for a Logon that has to be repeated, and the
-	// Code of the repeated Logon.
+	// SessionInUse is the Code of a CommandDropped that asks a gateway to repeat a Logon. The
+	// repeated Logon has the same Code.
 	SessionInUse = 'U'
-	// ForRival is the Reason of a Logout that refuses a second connection of a session. The
-	// session's own connection fills its sequence number over.
+	// ForRival is the Reason of a Logout that refuses a second connection of a session. That Logout
+	// uses up a sequence number, so the first connection gets a GapFill for it.
 	ForRival Reason = 1
-	// RivalAnswered is the text of that Logout.
+	// RivalAnswered is the text of a Logout with the Reason ForRival.
 	RivalAnswered = "the session is in use: its other connection has answered"
 )
 
-// GatewayStream is how far the log has a gateway's stream of commands. The market gives Number and
-// Offset no meaning.
+// GatewayStream says which command stream a gateway has, and how much of it is in the log. The
+// market stores Number and Offset without interpreting them.
 type GatewayStream struct {
 	Number, Offset uint64
 	Open           bool
@@ -66,23 +72,26 @@ type GatewayStream struct {
 
 type gateways struct {
 	streams [MaxGateway + 1]GatewayStream
-	links   []link // by session
+	links   []link // indexed by session number
 }
 
-// link is where a session is connected.
+// link records at which gateway a session is connected, and whether a second connection wants the
+// session.
 type link struct {
-	gateway uint16 // 0: nowhere, or at a leader without a stream, or at a gateway that has closed
-	// firstEpoch is that of the Logon by which the session last came to a gateway.
+	gateway uint16 // 0 if the session is disconnected, or its replica has no open stream
+	// firstEpoch is the epoch of the Logon by which the session last arrived at a gateway. A later
+	// Logon that replaces a connection at the same gateway does not change it.
 	firstEpoch uint32
-	// challengedAt is when a rival had a TestRequest sent; 0: none has. nextIn was expected then.
+	// challengedAt is the time at which a second connection caused a TestRequest, or 0 if none has.
+	// nextIn is the inbound sequence number that the session expected at that time.
 	challengedAt int64
 	nextIn       uint64
 }
 
-// GatewayStream returns the newest stream of a gateway.
+// GatewayStream returns the state of a gateway's newest command stream.
 func (m *Market) GatewayStream(gateway int) GatewayStream { return m.gateways.streams[gateway] }
 
-// HasGateways reports whether any gateway is open.
+// HasGateways reports whether any gateway has an open command stream.
 func (m *Market) HasGateways() bool {
 	for _, s := range m.gateways.streams {
 		if s.Open {
@@ -92,7 +101,7 @@ func (m *Market) HasGateways() bool {
 	return false
 }
 
-// GatewayOf returns the gateway at which a session is connected; 0: none.
+// GatewayOf returns the gateway at which a session is connected, or 0 if there is none.
 func (m *Market) GatewayOf(session uint16) int { return int(m.gateways.links[session].gateway) }
 
 // gateway applies a Gateway command.
@@ -110,14 +119,15 @@ func (m *Market) gateway() {
 	}
 }
 
-// moveSessions takes the sessions away from a gateway, and perhaps gives it all that have none.
+// moveSessions detaches all sessions from a gateway. If adopts is true, it also assigns to that
+// gateway the other connected sessions that have no gateway.
 func (m *Market) moveSessions(gateway uint16, adopts bool) {
 	for number := 1; number < len(m.sessions.All); number++ {
 		s, l := &m.sessions.All[number], &m.gateways.links[number]
 		if l.gateway == gateway {
 			l.gateway = 0
 			if l.unanswered(s) {
-				m.sessionClosed(uint16(number), s.Epoch) // the rival repeats its Logon at once
+				m.sessionClosed(uint16(number), s.Epoch) // so that the second connection repeats its Logon at once
 			}
 		} else if adopts && s.Connected && l.gateway == 0 {
 			l.gateway = gateway
@@ -125,9 +135,10 @@ func (m *Market) moveSessions(gateway uint16, adopts bool) {
 	}
 }
 
+// unanswered reports whether a TestRequest was sent, and the session has sent no message since.
 func (l *link) unanswered(s *session.State) bool { return l.challengedAt != 0 && l.nextIn == s.NextIn }
 
-// logon applies a Logon, unless the session's connection at another gateway keeps it out.
+// logon applies a Logon command, unless a connection at another gateway keeps the session.
 func (m *Market) logon() {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil {
@@ -149,21 +160,24 @@ func (m *Market) logon() {
 		l.challengedAt, l.nextIn = 0, 0
 	}
 	for i := first; i < len(m.out); i++ {
-		if e := &m.out[i]; e.Kind == CommandDropped || e.Kind == SessionMessageSent && (e.Code == MsgLogon || e.Code == MsgLogout) {
+		e := &m.out[i]
+		logonOrLogout := e.Kind == SessionMessageSent && (e.Code == MsgLogon || e.Code == MsgLogout)
+		if e.Kind == CommandDropped || logonOrLogout {
 			e.setGateway(c.Gateway())
 		}
 	}
 }
 
-// contest answers a FIX Logon for a session that is connected at another gateway. It reports
-// whether that connection keeps the session for now.
+// contest handles a FIX Logon for a session that is connected at another gateway. If the old
+// connection keeps the session for now, contest answers the Logon and returns true. If it returns
+// false, the caller must process the Logon as usual.
 func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	c, code := m.cmd, byte(SessionInUse)
-	// A loaded gateway is silent now and then, so only a client that continues the numbers is
-	// believed at once.
+	// A gateway under load is sometimes silent. So silence lets the new connection in at once only
+	// if its Logon continues the session's sequence numbers.
 	silent := c.findsSilent(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
 	switch {
-	case c.Epoch != 0: // a reset inside a connection that has been replaced
+	case c.Epoch != 0: // the Logon is a reset within a connection that has since been replaced
 		code = 0
 	case silent, s.Flags&LoggedOut != 0, planted.Bug("a Logon elsewhere ends a living session"),
 		l.unanswered(s) && m.counters.time-l.challengedAt >= challengeTimeout:
@@ -186,16 +200,19 @@ func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	return true
 }
 
-// unlink notes that a session's connection has ended.
+// unlink detaches a session from its gateway when its connection ends. It keeps firstEpoch for
+// hasMoved.
 func (g *gateways) unlink(session uint16) {
 	g.links[session] = link{firstEpoch: g.links[session].firstEpoch}
 }
 
-// hasMoved reports whether the command is of a connection whose session has gone to another
-// gateway. That connection needs no CommandDropped, and a flood of them would cut the new one.
+// hasMoved reports whether the command comes from an old connection of a session that has since
+// logged on at a gateway again. The old connection needs no CommandDropped, and a flood of such
+// events would disconnect the new connection.
 func (g *gateways) hasMoved(c *Command) bool { return c.Epoch < g.links[c.Session].firstEpoch }
 
-// code is the section of the gateways. It is empty until a gateway has opened.
+// code writes or reads the snapshot section of the gateways. Snapshots have that section only after
+// a gateway has opened a stream.
 func (g *gateways) code(c *state.Codec, sessions int) {
 	for id := 1; id <= MaxGateway; id++ {
 		s := &g.streams[id]

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// marketWithGateways has the gateways 1 and 2, and a FIX session that has logged on at the first.
+// marketWithGateways returns a market with the gateways 1 and 2, and with a FIX session that has
+// logged on at gateway 1.
 func marketWithGateways(behaviour byte) *Market {
 	m := marketWithRecords(behaviour)
 	logon := Command{Kind: Logon, Protocol: FIX, Session: 1, InSeq: 1, Time: second}
@@ -23,7 +24,7 @@ func marketWithGateways(behaviour byte) *Market {
 	return m
 }
 
-// logonAt2 returns the kinds and codes of the events that follow from a Logon at gateway 2.
+// logonAt2 applies a Logon at gateway 2, and returns the kinds and Codes of the resulting events.
 func logonAt2(m *Market, code byte, at int64) string {
 	c, all := Command{Kind: Logon, Protocol: FIX, Session: 1, InSeq: 2, Code: code, Time: at}, []string{}
 	c.LogonAt(2, 0)
@@ -47,7 +48,8 @@ func TestAContestGoesOnAfterARestore(t *testing.T) {
 		t.Fatalf("a second Logon gives %s", got)
 	}
 	snapshot := m.AppendSnapshot(nil)
-	// The section as it is stored: 16 streams, and the link of each session.
+	// These are the expected bytes of the snapshot section: 16 streams, and then the link of each
+	// session.
 	stored, _ := hex.DecodeString("0700000000000000" + "6000000000000000" + "01" + "0900000000000000" + "0000000000000000" +
 		"01" + strings.Repeat("00", 14*17) + "0100" + "0100" + "01000000" + "0094357700000000" + "0200000000000000")
 	if _, section, _ := bytes.Cut(snapshot, []byte("gateways")); !bytes.HasPrefix(section[4:], stored) {

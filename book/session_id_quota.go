@@ -2,28 +2,30 @@ package book
 
 import "exchange/book/internal/session"
 
-// The ids that a day has room for are shared: a session may use one as long as it has used no more
-// than are left. One session alone gets half of them, a second one that does the same a quarter,
-// and whoever comes then still finds some. A session that has used its share is refused orders and
-// replacements; it can still cancel.
+// All sessions share the table of the day's client order ids. A session may use another id only as
+// long as it has not used more ids than are still free. So one session alone can get half of the
+// table, a second session a quarter, and later sessions still find room. A session that has used
+// its share cannot enter or replace orders, but can still cancel them.
 //
-// What counts is its requests: each of FIX consumes a number of its session and brings an id at
-// most. So nothing more is counted on the way of an order.
+// The market counts a session's requests instead of its ids. Each FIX request consumes one sequence
+// number and adds at most one id, so the fast path of an order needs no extra counter.
 //
-// From TurnsBehaviour on, a participant's sessions count together once half of a table is used.
-// Otherwise a firm with twenty sessions could halve what is left twenty times.
+// From TurnsBehaviour on, all sessions of a participant count together once half of the table is
+// used. Otherwise a firm with twenty sessions could halve the free room twenty times.
 
-// ClientIDs returns how many client order ids of FIX count against the limit: those of today that
-// were not sealed.
+// ClientIDs returns how many client order ids count against Limits.ClientIDs. These are today's FIX
+// and REST ids that SealIDs has not moved out of the table.
 func (m *Market) ClientIDs() int { return m.ids.Limit - m.ids.Left() }
 
-// noMoreIDs returns why the command's session may use no further id today, NoReason if it may.
+// noMoreIDs returns the reject reason if the command's session may not use another client order id.
+// Otherwise it returns NoReason.
 func (m *Market) noMoreIDs() Reason {
 	left := m.ids.Left()
 	if left <= 0 {
 		return ClientIDsFull
 	}
-	if s := &m.sessions.All[m.cmd.Session]; s.Requests() > uint64(left) && m.rules.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
+	s := &m.sessions.All[m.cmd.Session]
+	if s.Requests() > uint64(left) && m.rules.sharesClientIDs() && (s.IsFIX() || s.IsWeb()) {
 		return ShareOfIDsFull
 	}
 	if 2*left <= m.ids.Limit && m.rules.sharesIDsByFirm() && !m.sessions.All[m.cmd.Session].IsOUCH() &&
@@ -33,8 +35,9 @@ func (m *Market) noMoreIDs() Reason {
 	return NoReason
 }
 
-// keepsNumber reports whether the number that an OUCH order has before a replacement is remembered.
-// A participant has a share of the room for those numbers.
+// keepsNumber reports whether the market should remember the old UserRefNum of an OUCH order that
+// the session replaces. If so, it counts the UserRefNum against the participant's share of the room
+// for them.
 func (m *Market) keepsNumber(session uint16) bool {
 	if !m.rules.sharesOUCHNumbers() {
 		return true
@@ -47,7 +50,8 @@ func (m *Market) keepsNumber(session uint16) bool {
 	return true
 }
 
-// isFullFor reports whether a session may add no further details today.
+// isFullFor reports whether a session may not add more order details today, because the table is
+// full or the session has used its share.
 func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
 	left := t.left()
 	return left <= 0 || rules.sharesClientIDs() && int(sessions.All[session].Said) > left ||

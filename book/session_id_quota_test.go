@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestOneSessionLeavesIDsForOthers: it gets half of a day's ids, the next one half of the rest.
-// Each may still cancel, and has its share again on the next day. A market that comes out of its
-// snapshot knows the shares.
+// TestOneSessionLeavesIDsForOthers checks that one session gets half of the day's client order ids,
+// and the next session half of the rest. A session that has used its share can still cancel, and
+// gets a new share on the next day. Snapshots must preserve the shares.
 func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 	l := Limits{Orders: 100, ClientIDs: 1000, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)
@@ -41,10 +41,10 @@ func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 		t.Fatal(e)
 	}
 	open := name(fmt.Sprint("id-", id))
-	for range 40 { // what is no request takes nothing
+	for range 40 { // session messages must not count against the share
 		ask(1, Command{Kind: SessionMessage})
 	}
-	for session, want := range []int{1: 499, 0, 250, 125} { // the first two are of one participant
+	for session, want := range []int{1: 499, 0, 250, 125} { // sessions 1 and 2 belong to one participant
 		if session == 0 {
 			continue
 		}

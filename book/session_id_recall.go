@@ -7,16 +7,24 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Ids that the market has forgotten (session_id_seal.go) come back with Recall commands, for one request.
+// Older client order ids are stored only on disk (session_id_seal.go). If a request uses such an
+// id, it is handled in these steps:
+//
+//  1. IDsToRecall and PastIDToRecall say which ids the request needs.
+//  2. FindID searches the tables on disk for each id.
+//  3. For each id that is found, the leader proposes a Recall command just before the request.
+//  4. The market keeps the recalled ids for that one request, and then drops them (endRecall).
 
-// IDRecord is what is known of an id besides that it was used: nothing, what became of its order,
-// or under which id that went on.
+// IDRecord is the data that is stored on disk for a client order id. It is one of these: all zero
+// if the id was used but leads to no order, the outcome of an ended order, or the id under which an
+// open order moved to a later table.
 type IDRecord [8]uint64
 
-// FindID returns the record to recall for an id; false: none of the sealed tables has it. find
-// looks into one of them; 0 is the day's first.
+// FindID searches the stored tables for a client order id, and returns the record to recall. found
+// is false if no table has the id. tables is the count of tables, and find searches one of them.
+// Table 0 is the oldest.
 func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bool)) (r IDRecord, found bool) {
-	for i, oldest := tables-1, 0; i >= oldest; i-- { // the newest is right
+	for i, oldest := tables-1, 0; i >= oldest; i-- { // newest first, because a newer table has newer data
 		record, has := find(i, key)
 		if !has {
 			continue
@@ -26,7 +34,10 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 		if !forwarded {
 			break
 		}
-		key, oldest, i = publicKey(next), i+1, tables // a later table has that id, or the market
+		// The order was still open, and moved on under the id next. Search the later tables for
+		// that id. If none has it, the order is still in memory.
+		key = publicKey(next)
+		oldest, i = i+1, tables
 	}
 	return r, found
 }
@@ -34,6 +45,7 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 func (r *IDRecord) outcome() *clientid.Outcome { return (*clientid.Outcome)(unsafe.Pointer(r)) }
 func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)) }
 
+// recall applies a Recall command.
 func (m *Market) recall() {
 	r := m.cmd.recalled()
 	if day := m.past.Oldest(); m.cmd.Code != recallPast || !m.rules.keepsPastOutcomes() {
@@ -43,6 +55,8 @@ func (m *Market) recall() {
 	}
 }
 
+// endRecall drops the ids that Recall commands have brought back for the command that was just
+// applied.
 func (m *Market) endRecall() {
 	m.ids.EndRecall()
 	if day := m.past.Oldest(); day != nil {
@@ -50,8 +64,9 @@ func (m *Market) endRecall() {
 	}
 }
 
-// PastIDToRecall returns the id that the market also looks up among those of earlier days; nil:
-// none. Such a command has only that one id to recall.
+// PastIDToRecall returns the client order id that the market may also look up among the ids of
+// earlier days, or nil if there is none. A command with such an id needs no other id to be
+// recalled.
 func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
@@ -65,7 +80,9 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 	return id
 }
 
-// IDsToRecall returns the ids that the market looks up when it applies the command; nil: none.
+// IDsToRecall returns the client order ids that the market looks up when it applies the command.
+// The first is the request's own id, and the second names an order. An element is nil if the
+// command has no such id.
 func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	switch c.Kind {
 	case Enter, MassCancel:
@@ -77,7 +94,7 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 			ids[1] = &c.OrigID
 		}
 	}
-	if ids[0] != nil && ids[0][0] <= NumberedID { // a session knows which numbers it has used
+	if ids[0] != nil && ids[0][0] <= NumberedID { // an empty id or a new OUCH UserRefNum needs no lookup
 		ids[0] = nil
 	}
 	if ids[1] != nil && ids[1][0] == 0 {
@@ -86,5 +103,6 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	return ids
 }
 
-// MaxRecalledLen is MaxCommandLen for a command with its Recalls, which have no OrigID.
+// MaxRecalledLen is the maximum encoded size of a command together with its Recall commands, not
+// counting added fields. A Recall has no OrigID.
 const MaxRecalledLen = MaxCommandLen + clientid.RecallsAtOnce*(MaxCommandLen-ClientIDLen)

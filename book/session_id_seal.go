@@ -7,29 +7,33 @@ import (
 	"exchange/book/internal/state"
 )
 
-// A day may have more client ids than memory. So the older ones leave the state:
+// A day may have more client order ids than fit in memory. So the older ids move to disk, in these
+// steps:
 //
-//  1. SealIDs puts the table of ids aside, and an empty one takes its place.
-//  2. Each open order is carried over: its present id is noted in the new table, and its ids in the
-//     sealed one lead to that. Ticks do it in pieces; an order that is asked about or ends comes
-//     first.
-//  3. The sealed table does not change any more (Market.Sealed). Every replica stores it.
-//  4. ForgetIDs drops it. The state keeps only its mark (Market.Forgotten).
+//  1. SealIDs sets the table of ids aside as the sealed table, and starts an empty table.
+//  2. Each open order is carried over: its current id is added to the new table, and its ids in the
+//     sealed table point to that id. Ticks do this in batches. An order is carried over at once if
+//     it ends, or if a request names it.
+//  3. The sealed table no longer changes (Market.Sealed), and every replica writes it to disk.
+//  4. ForgetIDs removes the sealed table from memory. The state keeps only its mark, which is a
+//     value that identifies the table (Market.Forgotten).
 //
-// From then on the leader looks for each id of a request among the stored ones before it proposes
-// the request, and proposes what it finds just before it (session_id_recall.go). So no replica waits for a
-// disk while it applies commands, and all give the same answer.
+// From then on, the ids of each request are looked up on disk before the request is proposed. The
+// leader proposes the results just before the request (session_id_recall.go). So no replica waits
+// for a disk while it applies commands, and all replicas give the same answer.
 
-// MaxForgotten is how many tables of ids a day can forget.
+// MaxForgotten is the maximum count of id tables that can move to disk in one day.
 const MaxForgotten = clientid.MaxForgotten
 
-// NewIDs returns how many ids have come since the last SealIDs, or today.
+// NewIDs returns how many client order ids have been added since the last SealIDs, or since the day
+// began if it has had no SealIDs.
 func (m *Market) NewIDs() int { return m.ids.New() }
 
-// MaySeal reports whether SealIDs would do anything.
+// MaySeal reports whether a SealIDs command would have an effect now.
 func (m *Market) MaySeal() bool { return m.rules.sealsIDs() && m.ids.MaySeal() }
 
-// Sealed returns the table that ForgetIDs would drop; nil: there is none, or it still changes.
+// Sealed returns the sealed table, which is ready to be written to disk. It returns nil if there is
+// no sealed table, or if open orders are still being carried over from it.
 func (m *Market) Sealed() *IDTable {
 	if m.ids.Uncarried() > 0 {
 		return nil
@@ -37,11 +41,12 @@ func (m *Market) Sealed() *IDTable {
 	return (*IDTable)(m.ids.Sealed())
 }
 
-// Forgotten returns the marks of the tables that were dropped today, the oldest first.
+// Forgotten returns the marks of the tables that ForgetIDs has removed from memory today, oldest
+// first.
 func (m *Market) Forgotten() []uint64 { return m.ids.Forgotten() }
 
-// ForgottenInPast returns the same for the one earlier day of which the market may know such
-// tables.
+// ForgottenInPast is like Forgotten, but for the oldest earlier day whose ids the market keeps. No
+// other earlier day can have tables on disk.
 func (m *Market) ForgottenInPast() []uint64 {
 	if day := m.past.Oldest(); day != nil {
 		return day.Forgotten()
@@ -49,18 +54,21 @@ func (m *Market) ForgottenInPast() []uint64 {
 	return nil
 }
 
-// AllForgotten returns the marks of all tables that a replica must have stored.
+// AllForgotten returns the marks of all id tables that a replica must have on disk.
 func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPast(), m.Forgotten()) }
 
-// NewDayNeedsSpare reports whether a NewDay may soon have to make a table.
+// NewDayNeedsSpare reports whether a NewDay may soon have to allocate an id table. The caller can
+// avoid that delay with Spare.
 func (m *Market) NewDayNeedsSpare() bool {
 	return m.rules.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
 }
 
-// NeedsSpare reports whether SealIDs would have to make a table, which takes some milliseconds.
+// NeedsSpare reports whether SealIDs would have to allocate an id table, which takes several
+// milliseconds. The caller can avoid that delay with Spare.
 func (m *Market) NeedsSpare() bool { return m.ids.NeedsSpare() }
 
-// Spare gives the market a table for that, made by NewIDTable for its limits.
+// Spare gives the market an empty table for the next SealIDs or NewDay. The table must come from
+// NewIDTable, with the market's limits.
 func (m *Market) Spare(t *IDTable) { m.ids.Spare(t.table()) }
 
 func (m *Market) sealIDs() {
@@ -69,15 +77,16 @@ func (m *Market) sealIDs() {
 	}
 	n := &m.counters
 	m.ids.Seal(state.HashWords(state.Seed, n.index, uint64(n.time))|1, n.order, int(n.resting))
-	for i := range m.sweeps.asked { // their reports are still to be kept
+	for i := range m.sweeps.asked { // mass cancels in progress will store their answers under their ids
 		m.ids.CarryRequest(m.sweeps.asked[i].session, m.sweeps.asked[i].id.raw())
 	}
-	m.sessions.RenewShares(false) // shares are of the ids in memory
+	m.sessions.RenewShares(false) // the shares count only the ids in the new table
 	m.carryOn()
 }
 
-// carryOn does a piece of step 2. An order may move to where the pass has been, so that begins
-// again until none is left.
+// carryOn carries over the next batch of open orders (step 2). It walks through all books. An order
+// may move to a place that the walk has already passed, so the walk restarts until no order is
+// left.
 func (m *Market) carryOn() {
 	p, t := &m.carrying, &m.sweeps
 	for steps := t.piece; m.ids.Uncarried() > 0 && steps > 0; steps -= t.look {
@@ -93,10 +102,12 @@ func (m *Market) carryOn() {
 	}
 }
 
-// carrySteps is what an order takes of a piece (order_sweep.go) when its id is noted again.
+// carrySteps is the cost of carrying over one order's id, in the steps that limit the size of a
+// batch (order_sweep.go).
 const carrySteps = 4
 
-// carry carries an order over, if that is still to be done. It reports whether an id was noted.
+// carry carries an order over to the new table, unless that has already happened. It reports
+// whether it added an id to the table.
 func (m *Market) carry(slot uint32) bool {
 	o := m.order(slot)
 	if !m.ids.InSealed(o.ID, &o.Entry) {

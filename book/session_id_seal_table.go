@@ -2,60 +2,63 @@ package book
 
 import "exchange/book/internal/clientid"
 
-// IDTable is a table of client ids with what became of their orders. One that Market.Sealed has
-// given may be read by any goroutine between Hold and Release.
+// IDTable is a table of client order ids, with the outcomes of their orders. Any goroutine may read
+// a table from Market.Sealed, between Hold and Release.
 type IDTable clientid.Table
 
 func (t *IDTable) table() *clientid.Table { return (*clientid.Table)(t) }
 
-// NewIDTable makes an empty one.
+// NewIDTable returns an empty table for a market with the given limits.
 func NewIDTable(l Limits) *IDTable { return (*IDTable)(clientid.NewTable(l.clamp().ids(), nil)) }
 
-// Hold keeps the market from using the table again. The first call must come before the market
-// applies another command.
+// Hold keeps the market from reusing the table's memory until Release is called. The first Hold
+// must come before the market applies another command.
 func (t *IDTable) Hold() { t.table().Hold(1) }
 
 // Release ends a Hold.
 func (t *IDTable) Release() { t.table().Hold(-1) }
 
-// Mark tells the table from all others. It is the same on every replica.
+// Mark returns the value that identifies a sealed table. It is the same on every replica.
 func (t *IDTable) Mark() uint64 { return t.table().Mark() }
 
-// Len returns how many ids it has.
+// Len returns the count of ids in the table.
 func (t *IDTable) Len() int { return t.table().Len() }
 
-// IDFamily stands for up to 64 ids of a session that differ only at their end.
+// IDFamily identifies a group of up to 64 client order ids of one session, which differ only in
+// their last characters.
 type IDFamily struct {
 	Lo uint64
 	Hi uint32
 }
 
-// IDKey stands for one id of a session.
+// IDKey identifies one client order id of a session, by its family and its position in that family.
 type IDKey struct {
 	Family IDFamily
 	Member uint8
 }
 
-// KeyOf returns the key of an id that is not empty.
+// KeyOf returns the key of a session's client order id. The id must not be empty.
 func KeyOf(session uint16, id *ClientID) IDKey { return publicKey(clientid.MakeKey(session, id.raw())) }
 
 func publicKey(k clientid.Key) IDKey { return IDKey{IDFamily{k.Lo, k.Hi}, k.Member} }
 
-// Families returns how many families the table has; they are numbered from 0.
+// Families returns the count of families in the table. Their indexes begin at 0.
 func (t *IDTable) Families() int { return t.table().Families() }
 
-// Family returns one.
+// Family returns the family with the index i.
 func (t *IDTable) Family(i int) (f IDFamily) {
 	f.Lo, f.Hi = t.table().Family(i)
 	return f
 }
 
-// EachOf calls f for the members of a family that the market has no more.
+// EachOf calls f for each id in the family with the given index, with the record to store on disk.
+// It skips the ids that were carried over to the next table.
 func (t *IDTable) EachOf(family int, f func(member uint8, r IDRecord)) {
 	t.table().EachOf(family, func(member uint8, o clientid.Outcome) { f(member, recordOf(o)) })
 }
 
-// Find returns what the table knows of an id, if the market has it no more.
+// Find returns the record for an id. found is false if the table does not have the id, or if the id
+// was carried over to the next table.
 func (t *IDTable) Find(k IDKey) (r IDRecord, found bool) {
 	o, found := t.table().Record(clientid.Key{Lo: k.Family.Lo, Hi: k.Family.Hi, Member: k.Member})
 	return recordOf(o), found

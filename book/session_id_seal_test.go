@@ -10,16 +10,17 @@ import (
 	"exchange/book/internal/state"
 )
 
-// forgetful is a market that seals and forgets its ids again and again, with the leader's part, and
-// a twin that keeps all of them. Both must have the same events.
+// forgetful tests a market that repeatedly seals and forgets its client order ids, and also plays
+// the leader, which recalls them. A twin market keeps all its ids in memory. Both markets must
+// produce the same events.
 type forgetful struct {
 	t            *testing.T
 	r            *rand.Rand
 	limits       Limits
 	market, twin *Market
-	// both gives a command to the twin, and to whatever else has to know of it.
+	// both applies a command to the twin, and to any other model that the test runs.
 	both   func(*Command) []Event
-	stored map[uint64]map[IDKey]IDRecord // by mark
+	stored map[uint64]map[IDKey]IDRecord // the tables on disk, by their marks
 	saw    map[string]int
 }
 
@@ -31,7 +32,8 @@ func newForgetful(t *testing.T, seed uint64, twin *Market, saw map[string]int) *
 	return f
 }
 
-// play plays a command, after what the leader would propose before it.
+// play applies a command. Before that, it applies the commands that a leader might propose first,
+// such as SealIDs and Recall.
 func (f *forgetful) play(c Command) {
 	switch k := f.r.IntN(60); {
 	case k == 0:
@@ -67,7 +69,7 @@ func (f *forgetful) play(c Command) {
 func (f *forgetful) apply(c Command) {
 	other := c
 	if c.Kind == SealIDs || c.Kind == ForgetIDs || c.Kind == Recall {
-		other = f.limits.Bounds().Command() // it changes nothing
+		other = f.limits.Bounds().Command() // the twin gets a command without effect, to keep the same Index
 		other.Time = c.Time
 	}
 	got, want := f.market.Apply(&c, nil), f.both(&other)
@@ -112,8 +114,9 @@ func mustHaveSeen(t *testing.T, saw map[string]int, all ...string) {
 	}
 }
 
-// TestForgottenIDsGetTheSameAnswers plays the oracle's flow, in which a fifth of the requests use
-// any id of the day.
+// TestForgottenIDsGetTheSameAnswers runs the random commands of the oracle test against a market
+// that forgets its ids. A fifth of the requests use a random client order id from earlier in the
+// day.
 func TestForgottenIDsGetTheSameAnswers(t *testing.T) {
 	commands, first := oracleSettings(t)
 	saw := map[string]int{}
@@ -167,8 +170,8 @@ func TestForgottenNumbersLeadToTheirOrders(t *testing.T) {
 	mustHaveSeen(t, saw, "cancel recalled", "replace recalled", "restored while orders are carried over")
 }
 
-// A market maker replaces its orders far more often than there is room for ids. The state stays as
-// small as it was, and the first id still cancels the order.
+// A market maker replaces its orders far more often than the table has room for ids. The state must
+// not grow, and the order's first id must still be able to cancel it.
 func TestADayHasMoreIDsThanTheLimit(t *testing.T) {
 	l := Limits{Orders: 10, ClientIDs: 100, PriceNodes: 1000, Instruments: 1, Participants: 4, Sessions: 1}
 	m, _ := openMarket(t, l, 1, 1)
@@ -205,7 +208,8 @@ func TestADayHasMoreIDsThanTheLimit(t *testing.T) {
 	}
 }
 
-// While orders are carried over, new ids must leave room for theirs.
+// While open orders are carried over to a new id table, new ids must not take the room that those
+// orders need.
 func TestCarriedOrdersHaveRoom(t *testing.T) {
 	l := Limits{Orders: 40, ClientIDs: 64, PriceNodes: 1000, Instruments: 1, Participants: 4, Sessions: 8, EndAtOnce: 1}
 	m, _ := openMarket(t, l, 1, 8)

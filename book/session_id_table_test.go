@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// oneSession is a market in which one session enters orders that rest.
+// oneSession is a market with a single session, which enters resting orders.
 type oneSession struct {
 	t   *testing.T
 	m   *Market
@@ -21,7 +21,7 @@ func openOneSession(t *testing.T) *oneSession {
 	return b
 }
 
-// enter enters an order, and gives why it was refused.
+// enter enters an order with the given client order id. It returns the reject reason, or NoReason.
 func (b *oneSession) enter(id string) Reason {
 	b.seq++
 	c := Command{Kind: Enter, Session: 1, Epoch: 1, InSeq: b.seq, Instrument: 1, Price: 1, Qty: 1, ClientID: name(id)}
@@ -35,7 +35,7 @@ func (b *oneSession) rest(orders int) {
 	}
 }
 
-// No two ids are taken for one, whatever their last two bytes are.
+// Two different client order ids must never count as duplicates, whatever their last two bytes are.
 func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 	b, orders := openOneSession(t), 0
 	for tens := byte(' '); tens <= 'z'; tens++ {
@@ -47,14 +47,14 @@ func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 			orders += 3
 		}
 	}
-	const repeated = 2 // 00 and 60
+	const repeated = 2 // the ids that end in 00 and 60 are entered twice
 	b.rest(orders - repeated)
 }
 
-// Wherever in an id the number stands, each id is found again.
+// The market must detect a duplicate of each id, wherever in the id its digits are.
 func TestNeighbouringFamilies(t *testing.T) {
 	b := openOneSession(t)
-	for _, first := range []byte{0, NumberedID} { // such ids are of no family
+	for _, first := range []byte{0, NumberedID} { // a FIX id must not begin with these bytes
 		b.enter(string([]byte{'a' + first, '0', '5'}))
 		if b.enter(string([]byte{first, '0', '5'})) != UnsupportedOrder {
 			t.Errorf("an id that begins with byte %d is taken", first)
@@ -74,7 +74,8 @@ func TestNeighbouringFamilies(t *testing.T) {
 	b.rest(lengths*each + 2)
 }
 
-// Orders join their chains in batches when a snapshot is read.
+// A restore adds the orders to their hash chains in batches. It must detect a duplicate id within
+// one batch, and also across batches.
 func TestSnapshotRefusesTwoOrdersOfOneID(t *testing.T) {
 	const batch = 64
 	for _, twin := range []int{2, batch, batch + 1, 2*batch + 1} {

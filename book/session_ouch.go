@@ -8,65 +8,83 @@ import (
 	"exchange/internal/planted"
 )
 
-// A session of OUCH numbers its requests itself: Session.NextIn is the lowest number (UserRefNum)
-// it may use. Numbers may be left out but not used again; what comes under a used one is a
-// repetition, which changes nothing and is not answered; nor is what has the id of another number
-// than its own. Its orders' client ids are those numbers, so the table of ids is not needed for
-// them. Numbers are good for a day, and so are the orders. A session may number its requests in
-// several channels (session_ouch_channels.go): the ids below say which, and what is said of numbers holds in
-// each.
+// This file applies the requests of OUCH sessions. OUCH differs from FIX in these ways:
 //
-// A client does not say an order's instrument again. So in Replace, Cancel and Reduce prices are in
-// 1/10,000 and quantities in shares.
+//   - The client gives each request a UserRefNum, and Session.NextIn is the lowest one that it may
+//     still use. Gaps are allowed. A request with a lower UserRefNum is a duplicate, which has no
+//     effect and gets no answer. The market also ignores a request whose InSeq differs from the
+//     UserRefNum in its ClientID.
+//   - The client order id of an order is its UserRefNum (NumberID), so finding duplicates needs no
+//     table of ids. UserRefNums and orders are valid for one day.
+//   - A session may have several channels, each with its own UserRefNums
+//     (session_ouch_channels.go). The ids in a command say which channel it belongs to.
+//   - Replace, Cancel and Reduce name no instrument, so the gateway cannot convert them to ticks
+//     and lots. Their prices are in the instrument's units, by default 1/10,000, and their
+//     quantities are by default in shares.
 //
-//	Enter           InSeq: the order's number; ClientID: NumberID of it, and behind that what the client wants to have back; OrigID: what it wants to
-//	                have back with the Accepted only
-//	Replace         InSeq: the new number; OrigID: the order's. The order loses its place. What ClientID leaves empty behind the number stays the
-//	                order's. TIF and Expire are the new ones. An order that is not open: nothing happens; terms that cannot be: the order is
-//	                cancelled; in both cases the new number is still free. No trading now: Rejected, the order lives. More in session_ouch_replace.go
-//	Cancel          OrigID: the order's; Qty: the total to be left, 0: none. No number; an order that is not open: nothing happens
-//	Reduce          OrigID; Code: the side's new letter; Qty: the new total. Answered by a Reduced that has the Code
-//	SessionMessage  Code Q: answered with NextInbound, that of the channel whose number 0 ClientID is. InSeq and ClientID, as in Enter, with the others: C
-//	                cancels the session's orders in Instrument (0: all) whose ids are equal to OrigID wherever that is not 0 (with SaidGroup also at GroupAt); D refuses orders from now
-//	                on, E takes them again: those of the channel, without one all
+// The commands use their fields as follows:
 //
-// A Reason on Enter or SessionMessage is answered with Rejected, with its RejectCode, and
-// consumes the number; on Replace it cancels the order, unless it is NotAuthorized, which is
-// answered like that too.
+//   - Enter: InSeq is the UserRefNum. ClientID is NumberID of it, followed by data that the order's
+//     reports return. OrigID has data that only the Accepted returns.
+//   - Replace: InSeq and ClientID have the new UserRefNum, and OrigID names the order. Zero bytes
+//     in the data of ClientID keep the order's values. TIF and Expire are the new values. The order
+//     loses its time priority. If the order is not open, nothing happens, and if the new terms are
+//     invalid, the order is cancelled. In both cases the new UserRefNum stays unused. If the
+//     instrument cannot trade now, the answer is Rejected, and the order stays. See also
+//     session_ouch_replace.go.
+//   - Cancel: OrigID names the order, and Qty is its new total quantity, so 0 cancels the whole
+//     order. A Cancel has no UserRefNum of its own. If the order is not open, nothing happens.
+//   - Reduce is OUCH's Modify: OrigID names the order, Code is the new side letter, and Qty is the
+//     new total quantity. The answer is a Reduced with that Code.
+//   - SessionMessage with OUCHQuery: ClientID only gives the channel. The answer has the channel's
+//     next UserRefNum in NextInbound.
+//   - Any other SessionMessage has InSeq and ClientID as in Enter. OUCHMassCancel cancels the
+//     session's orders in Instrument (0 means all) whose ids match each byte of OrigID that is not
+//     0. OUCHDisableEntry and OUCHEnableEntry turn order entry off and on for the channel, or for
+//     the whole session in channel 0.
+//
+// If the gateway has set a Reason on an Enter or a SessionMessage, the market consumes the
+// UserRefNum, and answers with a Rejected that has the gateway's RejectCode. A Replace with the
+// Reason NotAuthorized gets the same answer. A Replace with a Reason for invalid terms cancels the
+// order.
 
 const (
-	// NumberedID is the first byte of a client id that is a number. No FIX value has it: it is SOH.
+	// NumberedID is the first byte of the client order id of an OUCH order. Its value is SOH, which
+	// no FIX ClOrdID can contain.
 	NumberedID = clientid.Numbered
-	// NumberedLen is how much of such an id is compared: the first byte, the number big-endian, the
-	// channel, zeros. What follows is carried along.
+	// NumberedLen is how many bytes of an OUCH id identify the order: NumberedID, the big-endian
+	// UserRefNum, the channel, and two zeros. The remaining bytes are data that the order carries.
 	NumberedLen = 8
-	// SideLetter is where such an id has the side as the client calls it: B, S, T (short) or E
-	// (short exempt).
+	// SideLetter is the offset in an OUCH id of the client's letter for the side: B (buy), S
+	// (sell), T (short sale) or E (exempt short sale).
 	SideLetter = NumberedLen
-	// DisplayLetter is where it has the client's letter for how the order is shown, GroupAt the two
-	// bytes of its group.
+	// DisplayLetter is the offset in an OUCH id of the client's Display letter. GroupAt is the
+	// offset of the two bytes of the order's GroupID.
 	DisplayLetter = 24
 	GroupAt       = 30
 )
 
-// SaidGroup (Command.SayOverOUCH): a mass cancel means only the orders whose group is that of
-// OrigID, also where that has zeros. Its sweep has oneGroup in its flags.
+// SaidGroup is a bit for Command.SayOverOUCH. It restricts a mass cancel to the orders with exactly
+// the GroupID in OrigID. Without the bit, zero bytes in that GroupID would match any value.
+// oneGroup is the same bit in sweep.flags.
 const (
 	SaidGroup uint16 = 1 << 15
 	oneGroup  uint8  = 1 << 7
 )
 
-// EntryDisabled in a session's Flags: it may enter no orders, in no channel.
+// EntryDisabled is a bit in Session.Flags. It means that the OUCH session may not enter or replace
+// orders in any channel.
 const EntryDisabled uint8 = 1 << 7
 
-// NumberID returns the client id of a number of channel 0, with nothing behind it.
+// NumberID returns the client order id for a UserRefNum of channel 0. All bytes after the
+// UserRefNum are zero.
 func NumberID(number uint32) (id ClientID) {
 	id[0] = NumberedID
 	binary.BigEndian.PutUint32(id[1:], number)
 	return id
 }
 
-// Number returns the number that NumberID made the id of, 0 if the id is none.
+// Number returns the UserRefNum in an OUCH id, or 0 if the id is not an OUCH id.
 func (id *ClientID) Number() uint32 {
 	if id[0] != NumberedID {
 		return 0
@@ -74,8 +92,8 @@ func (id *ClientID) Number() uint32 {
 	return binary.BigEndian.Uint32(id[1:])
 }
 
-// numbered applies the rules above to a command of a session of OUCH. It returns the kind of
-// command is left to be done, Tick if nothing is.
+// numbered applies the rules at the top of this file to an OUCH command. It returns the kind of
+// command that the caller must still execute, or Tick if the command needs nothing more.
 func (m *Market) numbered() CommandKind {
 	c, s := m.cmd, m.connection()
 	if s == nil && m.comesAfterClose() {
@@ -94,10 +112,10 @@ func (m *Market) numbered() CommandKind {
 		m.tellNext()
 	case c.Kind != Enter && c.Kind != Replace && c.Kind != SessionMessage:
 		return c.Kind
-	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // only a Receipt
+	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // the command only carries a Receipt
 	case c.InSeq < m.NextNumber(c.Session, c.ClientID.Channel()) && !planted.Bug("a UserRefNum counts twice"):
-		// a repetition, or the number 0
-	case c.InSeq != uint64(c.ClientID.Number()): // or its id might be another's
+		// Ignore a duplicate, and the invalid UserRefNum 0.
+	case c.InSeq != uint64(c.ClientID.Number()): // ignore it: its id could belong to another order
 	case c.Kind == Replace:
 		m.replaceNumbered(s)
 	case c.ClientID.Channel() != 0 && !m.sessions.OpenChannels(s):
@@ -110,14 +128,15 @@ func (m *Market) numbered() CommandKind {
 	return Tick
 }
 
-// asSpecified reports whether a session is of OUCH, under rules that follow its specification.
+// asSpecified reports whether a session uses OUCH, and the cluster version in effect follows
+// revision 1.04 of the OUCH specification.
 func (m *Market) asSpecified(session uint16) bool {
 	return m.rules.followsOUCHSpec() && m.sessions.All[session].IsOUCH()
 }
 
-// comesAfterClose reports whether the command is a request of a connection that has had its
-// SessionClosed. It needs no CommandDropped, and a flood of those would cut a client that is still
-// reading the end of its sequence period.
+// comesAfterClose reports whether the command is a request from an OUCH connection that the market
+// has already closed. Such a request gets no CommandDropped, because a flood of those events would
+// disconnect a client that is still reading its last reports.
 func (m *Market) comesAfterClose() bool {
 	c, s := m.cmd, m.sessionOf()
 	switch c.Kind {
@@ -127,14 +146,15 @@ func (m *Market) comesAfterClose() bool {
 	return false
 }
 
-// numbers reports whether the command's session numbers its requests, and the rules above have been
-// applied to it: only then an id that is a number has not been used before. No client of FIX can
-// send such an id; whoever has another say it would have two orders of one name.
+// numbers reports whether the command is an OUCH request of an OUCH session. Only such a command
+// may have an id that begins with NumberedID, because only then has the market checked that the
+// UserRefNum is new. Without that check, two orders could get the same id.
 func (m *Market) numbers() bool {
 	return m.cmd.Protocol == OUCH && m.sessions.All[m.cmd.Session].IsOUCH()
 }
 
-// instead puts a copy in the command's place, to be changed.
+// instead replaces m.cmd with a copy of the given kind, and returns the copy. The caller may change
+// the copy, but must never change the original command.
 func (m *Market) instead(kind CommandKind) *Command {
 	m.request = *m.cmd
 	m.request.Kind = kind
@@ -142,13 +162,16 @@ func (m *Market) instead(kind CommandKind) *Command {
 	return m.cmd
 }
 
-// open returns the slot of the open order that an id of the command's session leads to, 0 if there
-// is none.
+// open returns the slot of the open order that a client order id names in the command's session. It
+// returns 0 if there is no such order.
 func (m *Market) open(id *ClientID) uint32 {
 	slot, _ := m.known(id)
 	return slot
 }
 
+// enterNumbered checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it
+// has rejected the order. In the first case it also skips any gap in the UserRefNums, so that
+// accept finds the expected value.
 func (m *Market) enterNumbered(s *session.State) CommandKind {
 	c := m.cmd
 	switch {
@@ -163,7 +186,7 @@ func (m *Market) enterNumbered(s *session.State) CommandKind {
 	return Enter
 }
 
-// tellNext answers with the lowest number that may be used in a channel.
+// tellNext answers an Account Query with the lowest UserRefNum that the command's channel may use.
 func (m *Market) tellNext() {
 	c := m.cmd
 	e := m.event(SessionMessageSent)
@@ -172,9 +195,13 @@ func (m *Market) tellNext() {
 	e.setNextInbound(m.NextNumber(c.Session, c.ClientID.Channel()))
 }
 
-// toTrim returns the open order that a Cancel or Modify means, 0 if there is none. A former number
-// of the order serves too, unless the request may be a repetition from before a Replace: that would
-// cut the replacement down to the old order's total.
+// toTrim returns the slot of the open order that an OUCH Cancel or Modify names, or 0 if there is
+// none. The request may use a UserRefNum that the order had before a Replace.
+//
+// There is one exception, which makes resending safe. Once such a request has named the order by
+// its current UserRefNum, a request with a former UserRefNum is ignored, unless its Qty is 0. It
+// may be a resend from before the Replace, and would reduce the replacement to the old order's
+// quantity.
 func (m *Market) toTrim() uint32 {
 	c := m.cmd
 	slot := m.open(&c.OrigID)
@@ -189,7 +216,9 @@ func (m *Market) toTrim() uint32 {
 	return slot
 }
 
-// cancelTo turns the total that is to be left into what is to be taken off.
+// cancelTo converts an OUCH Cancel, whose Qty is the order's new total quantity, into a general
+// command. It returns Cancel if nothing would stay open, Reduce if the quantity falls, and Tick if
+// nothing changes.
 func (m *Market) cancelTo() CommandKind {
 	c := m.cmd
 	slot := m.toTrim()
@@ -208,8 +237,9 @@ func (m *Market) cancelTo() CommandKind {
 	return Reduce
 }
 
-// modify changes the letter of an order's side, and lowers its quantity. What it may not do it does
-// not do, without an answer. A total may count what self-trade prevention has taken off.
+// modify applies an OUCH Modify, which changes an order's side letter and lowers its total
+// quantity. It ignores a request that is not allowed, without an answer. The new total may include
+// the quantity that self-trade prevention has taken off.
 func (m *Market) modify() {
 	c := m.cmd
 	letter := c.Code
@@ -222,7 +252,7 @@ func (m *Market) modify() {
 	}
 	if m.venue.allocated(&m.orders, slot) {
 		m.instead(Cancel)
-		m.cancel() // which is refused
+		m.cancel() // answers with a reject, because an auction may be about to fill the order
 		return
 	}
 	o := m.order(slot)
@@ -246,6 +276,9 @@ func (m *Market) modify() {
 	}
 }
 
+// replaceNumbered applies an OUCH Replace. If the replacement fails for a reason that may pass,
+// such as a halt or a limit, the request is rejected and the order stays. For any other reason, the
+// order is cancelled.
 func (m *Market) replaceNumbered(s *session.State) {
 	slot := m.open(&m.cmd.OrigID)
 	if slot == 0 || m.cmd.OrigID.Channel() != m.cmd.ClientID.Channel() {
@@ -257,7 +290,7 @@ func (m *Market) replaceNumbered(s *session.State) {
 			c.ClientID[i] = o.Name[i]
 		}
 	}
-	c.Instrument, c.Side = o.Instrument, o.side() // replace must not refuse it below
+	c.Instrument, c.Side = o.Instrument, o.side() // OUCH sends neither, and Market.replace checks both
 	c.SetOrderID(0)
 	c.Flags |= Requeue
 	if m.cmd.entryDisabled(s) {
@@ -286,13 +319,13 @@ func (m *Market) replaceNumbered(s *session.State) {
 	}
 }
 
-// refuseNumber consumes the number of a request that is not done.
+// refuseNumber rejects an OUCH request, and consumes its UserRefNum.
 func (m *Market) refuseNumber(s *session.State, why Reason) {
 	*m.cmd.nextNumber(s) = m.cmd.InSeq + 1
 	m.refuse(why)
 }
 
-// refuse answers a request that is not done.
+// refuse answers an OUCH request with a Rejected event.
 func (m *Market) refuse(why Reason) {
 	e := m.incoming(Rejected)
 	m.venue.because(e, why)
@@ -300,14 +333,15 @@ func (m *Market) refuse(why Reason) {
 	m.send(e, m.cmd.Session)
 }
 
-// entryControl is mass cancel and the switch that disables order entry.
+// entryControl applies an OUCH Mass Cancel, Disable or Enable request.
 func (m *Market) entryControl(s *session.State) {
 	c := m.cmd
 	if c.Reason != NoReason {
 		m.refuseNumber(s, c.Reason)
 		return
 	}
-	if c.Code != OUCHMassCancel && c.Code != OUCHDisableEntry && c.Code != OUCHEnableEntry || int(c.Instrument) >= len(m.ref.Instruments) {
+	knownCode := c.Code == OUCHMassCancel || c.Code == OUCHDisableEntry || c.Code == OUCHEnableEntry
+	if !knownCode || int(c.Instrument) >= len(m.ref.Instruments) {
 		m.refuseNumber(s, UnsupportedOrder)
 		return
 	}
@@ -334,7 +368,7 @@ func (m *Market) entryControl(s *session.State) {
 	}
 }
 
-// alike reports whether an id has what the pattern has, wherever that is not 0.
+// alike reports whether an id matches a pattern. A zero byte in the pattern matches any byte.
 func alike(id *clientid.ID, pattern *ClientID) bool {
 	for i, b := range pattern {
 		if b != 0 && id[i] != b {
@@ -346,12 +380,15 @@ func alike(id *clientid.ID, pattern *ClientID) bool {
 
 func groupOf(id *clientid.ID) uint16 { return binary.BigEndian.Uint16(id[GroupAt:]) }
 
-// endsWithDay reports whether an order does not live longer than the day.
+// endsWithDay reports whether an order ends with the trading day. All OUCH orders do, and so do all
+// other orders except good-till-cancelled and good-till-date orders.
 func (o *order) endsWithDay() bool {
 	return o.tif() != GoodTillCancel && o.tif() != GoodTillDate || o.Name[0] == NumberedID
 }
 
-// tellOfDay tells the sessions of OUCH that the day's system hours begin (S) or end (E).
+// tellOfDay sends all OUCH sessions a System Event for the start and for the end of system hours,
+// if the day has just passed that point. before and after are the old and the new result of
+// pointOfDay.
 func (m *Market) tellOfDay(before, after int) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if point := pointOfDay(code); point <= before || point > after {
@@ -365,7 +402,8 @@ func (m *Market) tellOfDay(before, after int) {
 	}
 }
 
-// tellDaySoFar repeats that in a sequence period which begins again during the day.
+// tellDaySoFar sends an OUCH session the System Events that the day has had so far. The session
+// needs them again when its sequence numbers restart during the day.
 func (m *Market) tellDaySoFar(session uint16) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if pointOfDay(code) <= pointOfDay(m.phase) {
@@ -374,6 +412,7 @@ func (m *Market) tellDaySoFar(session uint16) {
 	}
 }
 
+// tellPoint sends an OUCH session the System Event with the given code.
 func (m *Market) tellPoint(session uint16, code byte) {
 	e := m.event(SystemEventOccurred)
 	e.Code = code

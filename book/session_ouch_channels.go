@@ -5,25 +5,26 @@ import (
 	"exchange/book/internal/session"
 )
 
-// A session of OUCH may divide its requests into channels: UserRefIdx, 0 if a client names none.
-// Each channel has a line of numbers of its own, and an order's id says which it is of. Channel 0's
-// line is Session.NextIn, so a session that uses no other is what it always was. Those of the
-// others are made 255 at a time, when the session first uses one, and stay: at most Limits.Channels
-// sessions have them. What a request says of a channel that there is no room for is Rejected, and
-// consumes nothing.
+// An OUCH session may divide its requests into channels, with the tag UserRefIdx. A request without
+// that tag is in channel 0. Each channel has its own UserRefNums, and an order's client order id
+// contains its channel.
+//
+// The next UserRefNum of channel 0 is Session.NextIn. When a session first uses another channel, it
+// gets the state for all 255 other channels, and keeps it. At most Limits.Channels sessions can
+// have that state. If there is no room, the request is rejected, and its UserRefNum stays unused.
 
-// ChannelAt is where an id that is a number has the channel's index: right behind the number, where
-// those of channel 0 have a zero as they always had.
+// ChannelAt is the offset of the channel in an OUCH id, right after the UserRefNum.
 const ChannelAt = clientid.ChannelAt
 
-// ChannelID returns the client id of a number of a channel, with nothing behind it.
+// ChannelID returns the client order id for a UserRefNum in a channel. All bytes after the channel
+// are zero.
 func ChannelID(channel uint8, number uint32) ClientID {
 	id := NumberID(number)
 	id[ChannelAt] = channel
 	return id
 }
 
-// Channel returns the channel of an id that is a number, 0 of any other.
+// Channel returns the channel of an OUCH id. It returns 0 for any other id.
 func (id *ClientID) Channel() uint8 {
 	if id[0] != NumberedID {
 		return 0
@@ -31,7 +32,7 @@ func (id *ClientID) Channel() uint8 {
 	return id[ChannelAt]
 }
 
-// NextNumber returns the lowest number that a session of OUCH may use in a channel.
+// NextNumber returns the lowest UserRefNum that an OUCH session may use in a channel.
 func (m *Market) NextNumber(session uint16, channel uint8) uint64 {
 	s := &m.sessions.All[session]
 	if channel == 0 {
@@ -42,8 +43,8 @@ func (m *Market) NextNumber(session uint16, channel uint8) uint64 {
 	return 1
 }
 
-// nextNumber returns where the number that the command's session is to use next is kept: of an OUCH
-// request, in its channel.
+// nextNumber returns a pointer to the next inbound sequence number of the session s. For an OUCH
+// command, this is the next UserRefNum of the command's channel.
 func (c *Command) nextNumber(s *session.State) *uint64 {
 	if c.Protocol == OUCH {
 		if ch := s.Channel(c.ClientID.Channel()); ch != nil {
@@ -53,15 +54,15 @@ func (c *Command) nextNumber(s *session.State) *uint64 {
 	return &s.NextIn
 }
 
-// entryDisabled reports whether the command's session may enter no orders, or none in the command's
-// channel.
+// entryDisabled reports whether order entry is disabled for the whole session s, or for the
+// command's channel.
 func (c *Command) entryDisabled(s *session.State) bool {
 	ch := s.Channel(c.ClientID.Channel())
 	return s.Flags&EntryDisabled != 0 || ch != nil && ch.Disabled
 }
 
-// disableEntry refuses the orders of the command's channel from now on, or takes them again;
-// channel 0 stands for the whole session.
+// disableEntry disables or enables order entry in the command's channel. A command in channel 0
+// applies to the whole session.
 func (c *Command) disableEntry(s *session.State, disabled bool) {
 	if ch := s.Channel(c.ClientID.Channel()); ch != nil {
 		ch.Disabled = disabled

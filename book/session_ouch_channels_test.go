@@ -10,8 +10,8 @@ import (
 	"exchange/book/internal/state"
 )
 
-// channelled is a market in which both sessions of OUCH have used channels, and one may enter
-// nothing in one of them.
+// channelled returns a market in which both OUCH sessions have used channels. Session 1 has
+// disabled order entry in its channel 3.
 func channelled() *Market {
 	m := openNumbered()
 	for _, c := range []Command{
@@ -24,8 +24,8 @@ func channelled() *Market {
 	return m
 }
 
-// TestHashSeesChannels: each number and switch of a channel is in the hash of the whole state, and
-// so is who has any.
+// TestHashSeesChannels checks that the state hash covers each channel's next UserRefNum and its
+// Disabled flag, and also which sessions have channels.
 func TestHashSeesChannels(t *testing.T) {
 	want := channelled().Hash()
 	for what, change := range map[string]func(*session.Table){
@@ -50,8 +50,8 @@ func TestHashSeesChannels(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfChannels: one whose channels cannot be, or do not fit, is refused; nothing else is
-// lost or made up.
+// TestSnapshotOfChannels checks that a snapshot preserves the channels, and that it is refused if
+// its channels are invalid or exceed the limits.
 func TestSnapshotOfChannels(t *testing.T) {
 	m := channelled()
 	restored(t, numberedLimits, m)
@@ -61,7 +61,8 @@ func TestSnapshotOfChannels(t *testing.T) {
 	if _, err := RestoreMarket(small, snapshot); !errors.Is(err, ErrSnapshot) {
 		t.Errorf("two sessions with channels where one may have them: %v", err)
 	}
-	// Session 1 has two lines: index, disabled, next.
+	// Find the two channels of session 1. Each is stored as its index, its Disabled flag and its
+	// next UserRefNum.
 	at := -1
 	for i := range snapshot[:len(snapshot)-22] {
 		if string(snapshot[i:i+22]) == "\x01\x02\x03\x01\x06\x00\x00\x00\x00\x00\x00\x00\xff\x00\x02\x00\x00\x00\x00\x00\x00\x00" {
@@ -86,8 +87,8 @@ func TestSnapshotOfChannels(t *testing.T) {
 	}
 }
 
-// TestAnyCommandOfChannels: whatever a gateway could make up, in and out of channels, the market is
-// whole behind it, and comes back from a snapshot.
+// TestAnyCommandOfChannels applies random commands with and without channels, including invalid
+// ones. The market must stay consistent, and must be restorable from a snapshot.
 func TestAnyCommandOfChannels(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
 	ids := []ClientID{{}, NumberID(0), NumberID(1), ChannelID(1, 0), ChannelID(1, 1), ChannelID(255, 3), name("F1"), {NumberedID, 0, 0, 0, 2, 1, 9, 9}}

@@ -6,36 +6,40 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// A Replace of OUCH, from secondDayBehaviour on. An order and its replacements are a chain.
+// This file applies an OUCH Replace, from secondDayBehaviour on. An order and all its replacements
+// are called a chain.
 //
-//  1. What the Replace leaves out is as in the chain's Enter. SayOverOUCH adds SaidDisplay,
-//     SaidMinQty and SaidConditions (for PostOnly) where a 0 is not left out. Code is the side's
-//     new letter.
-//  2. Qty is the chain's total. It includes what was executed, and what self-trade prevention has
-//     taken off. If that leaves nothing open, a Cancelled with both ids answers the Replace; its
-//     LastPrice is the new price.
-//  3. The order comes in again with its new terms. It may become hidden or seen, an iceberg or
-//     none, post-only or not. A MinQty above what the chain has executed must trade at once.
+//  1. An option that the Replace omits gets its value from the chain's Enter. The bits SaidDisplay,
+//     SaidMinQty and SaidConditions (for PostOnly) distinguish an explicit 0 from an omitted
+//     option. Code is the new side letter.
+//  2. Qty is the chain's total quantity. It includes the executed quantity, and the quantity that
+//     self-trade prevention has taken off. If nothing stays open, the answer is a Cancelled with
+//     the old and the new id, and with the new price in LastPrice.
+//  3. The order enters the book again with its new terms. It may change between hidden, visible and
+//     iceberg, and may gain or lose post-only. If MinQty is above the chain's executed quantity,
+//     the order must trade MinQty at once.
 
 // Options are the terms of an OUCH Enter that its replacements inherit.
 type Options struct {
-	MaxFloor uint32 // shares, below 2^24
-	Lifetime uint32 // seconds, below 2^24
+	MaxFloor uint32 // in shares, below 2^24
+	Lifetime uint32 // in seconds, below 2^24
 	PostOnly bool
 }
 
-// The end of a numbered id has MaxFloor and Lifetime, 3 bytes each, and a byte of marks.
+// The last 7 bytes of an OUCH id store the Options: MaxFloor and Lifetime in 3 bytes each, and then
+// a byte with the flags below.
 const (
 	optionsAt = ClientIDLen - 7
 	marksAt   = ClientIDLen - 1
 
 	hasOptions      = 1 << 0
 	enteredPostOnly = 1 << 1
-	// trimmed: a partial Cancel or a Modify has named an order of the chain by its present number.
+	// trimmed is set once a partial Cancel or a Modify has named the order by its current
+	// UserRefNum. See toTrim.
 	trimmed = 1 << 2
 )
 
-// SetOptions notes the options in the id of an Enter, in its last 7 bytes.
+// SetOptions stores the options in the last 7 bytes of an OUCH Enter's client order id.
 func (id *ClientID) SetOptions(o Options) {
 	for i, v := range [...]uint32{o.MaxFloor, o.Lifetime} {
 		id[optionsAt+3*i], id[optionsAt+3*i+1], id[optionsAt+3*i+2] = byte(v>>16), byte(v>>8), byte(v)
@@ -46,8 +50,8 @@ func (id *ClientID) SetOptions(o Options) {
 	}
 }
 
-// enteredOptions returns those of the order's Enter, or its present ones if the id does not have
-// them.
+// enteredOptions returns the options with which an order was entered. If the order's id does not
+// store them, it returns the order's current values.
 func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
 	o := orders.order(slot)
 	if o.Name[marksAt]&hasOptions == 0 {
@@ -58,8 +62,9 @@ func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
 	return Options{at(optionsAt), at(optionsAt + 3), o.Name[marksAt]&enteredPostOnly != 0}
 }
 
-// replaceChain does a Replace about an open order, and returns why not otherwise. The command is a
-// copy, with the whole new id.
+// replaceChain applies an OUCH Replace to the open order in slot, or returns the reason why it
+// cannot. m.cmd must be a copy of the command, because replaceChain changes it, and its ClientID
+// must be the order's complete new id.
 func (m *Market) replaceChain(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	m.cmd.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
@@ -88,9 +93,11 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	if c.MinQty > int64(o.cum()) {
 		again.minimum = uint32(c.MinQty)
 	}
-	// The feed's replace message keeps how an order is shown.
-	again.asNew = again.asNew || again.minimum != 0 || c.TIF == ImmediateOrCancel || (c.Conditions^o.conditions())&Hidden != 0 ||
-		c.ClientID[DisplayLetter] != o.Name[DisplayLetter]
+	// The feed's Replace message cannot change how an order is displayed, and implies that the
+	// order rests. In the following cases, the order must therefore leave the feed and enter like a
+	// new order.
+	again.asNew = again.asNew || again.minimum != 0 || c.TIF == ImmediateOrCancel ||
+		(c.Conditions^o.conditions())&Hidden != 0 || c.ClientID[DisplayLetter] != o.Name[DisplayLetter]
 	before := m.rename(slot, m.ids.Look(c.Session, c.ClientID.raw()))
 	m.setChainTerms(slot)
 	m.comeAgain(slot, c.Price, before, again)
@@ -98,7 +105,8 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	return NoReason
 }
 
-// inheritOptions fills in what the Replace leaves out. A lifetime counts from the Replace.
+// inheritOptions fills in the options that the Replace omits, from the order's Enter. An inherited
+// lifetime counts from the time of the Replace.
 func (c *Command) inheritOptions(ref *catalog, orders *openOrders, now int64, slot uint32) {
 	entered := orders.enteredOptions(ref, slot)
 	if c.Display == 0 && !c.saysOverOUCH(SaidDisplay) && c.Conditions&Hidden == 0 {
@@ -118,11 +126,13 @@ func (c *Command) inheritOptions(ref *catalog, orders *openOrders, now int64, sl
 	}
 }
 
-// maxOUCHShares is OUCH's bound for instruments with the decimals of shares. Once there are others,
-// a gateway cannot apply it to a Replace, which names no instrument.
+// maxOUCHShares is OUCH's maximum quantity for an instrument with the default decimals. Other
+// instruments allow more. A Replace names no instrument, so the gateway cannot check this maximum,
+// and the market checks it.
 const maxOUCHShares = 999_999
 
-// toLotsAndTicks converts the Replace's terms, and returns why they are invalid in any market.
+// toLotsAndTicks converts the quantities and the price of an OUCH Replace to lots and ticks. It
+// returns a reject reason if the terms are invalid, whatever the state of the book.
 func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openOrders, slot uint32) Reason {
 	o := orders.order(slot)
 	in := &ref.Instruments[o.Instrument].Instrument
@@ -142,14 +152,15 @@ func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openO
 		c.Conditions&Hidden != 0 && c.Display != 0,
 		c.TIF != Day && c.TIF != ImmediateOrCancel && c.TIF != GoodTillDate && !forAuction(o.tif()),
 		forAuction(o.tif()) && (c.Conditions&PostOnly != 0 || c.MinQty != 0),
-		o.typ() != Limit || o.conditions()&^(Hidden|PostOnly) != 0: // OUCH enters no other order that rests
+		o.typ() != Limit || o.conditions()&^(Hidden|PostOnly) != 0: // OUCH cannot enter any other resting order
 		return UnsupportedOrder
 	}
 	c.Qty, c.Display, c.MinQty, c.Price = c.Qty/in.Lot, c.Display/in.Lot, c.MinQty/in.Lot, c.Price/in.Tick
 	return NoReason
 }
 
-// chainReason returns the reject reason if the order cannot come in again with the Replace's terms.
+// chainReason returns the reject reason if the order cannot enter the book again with the Replace's
+// terms. Otherwise it returns NoReason.
 func (m *Market) chainReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	why := m.terms(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
@@ -175,7 +186,8 @@ func (m *Market) chainReason(slot uint32) Reason {
 	return m.changeReason(slot, c.Price, m.orders.present(slot).stop, c.Qty-m.orders.preventedOf(slot))
 }
 
-// setChainTerms gives the Replace's terms to an order that is in no ladder.
+// setChainTerms gives an order the conditions, time in force, display size and minimum quantity of
+// the Replace. The order must have been taken out of the book.
 func (m *Market) setChainTerms(slot uint32) {
 	c, o := m.cmd, m.order(slot)
 	o.Marks = o.Marks&^levels.Marks(Hidden|PostOnly) | levels.Marks(c.Conditions)
@@ -191,7 +203,8 @@ func (m *Market) setChainTerms(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// isLetterOf reports whether OUCH has the letter for the side.
+// isLetterOf reports whether letter is a valid OUCH Side for a buy or a sell order, as given by
+// side.
 func isLetterOf(letter byte, side Side) bool {
 	if side == Buy {
 		return letter == 'B'

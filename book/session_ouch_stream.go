@@ -2,39 +2,45 @@ package book
 
 import "exchange/internal/planted"
 
-// SoupBinTCP calls the sequence period of an OUCH session a session, and gives it a name. A period
-// ends when a new day resets the session's sequence numbers. The next one is named after the feed's
-// session of that day.
+// The sequence period of an OUCH session lasts from one reset of its sequence numbers to the next.
+// SoupBinTCP calls such a period a session, and gives it a name. A period ends when a new day
+// resets the sequence numbers, and the next period is named after that day's feed session.
 
-// Stream returns the id of the feed's session on the day on which a session of OUCH began its
-// present sequence period; empty: no NewDay has reset its sequence numbers.
+// Stream returns the name of an OUCH account's current SoupBinTCP session. This is the id of the
+// feed session on the day of the account's last reset. It is empty if no NewDay has reset the
+// account's sequence numbers.
 func (m *Market) Stream(session uint16) string {
-	if st := &m.delivery.periods[session]; st.name != (ClientID{}) {
-		return st.name.Text()
+	if p := &m.delivery.periods[session]; p.name != (ClientID{}) {
+		return p.name.Text()
 	}
 	return m.Streams()
 }
 
-// endPeriod resets the sequence numbers of a session of OUCH, and ends its connection. The
-// SessionClosed also comes if there is no connection: it names the next sequence period.
+// endPeriod resets the sequence numbers of an OUCH session, and ends its connection. It appends a
+// SessionClosed even if the session is not connected, because that event announces the name of the
+// next period.
 func (m *Market) endPeriod(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
 	last := s.NextOut - 1
 	s.Expect(1)
-	s.NextOut, m.delivery.periods[number].name = 1, next
+	s.NextOut = 1
+	m.delivery.periods[number].name = next
 	m.sessionClosed(number, s.Epoch)
 	e := &m.out[len(m.out)-1]
 	e.Flags, e.ClientID = ResetNumbers, next
 	e.setLastOutbound(last)
 }
 
-// refusesLogin answers a Logon of OUCH with a MsgLogout if it continues a sequence period that has
-// ended. NextExpected is the sequence number that a client asks for without naming the period. A
-// number above 1 cannot be of a period that the account has never read, and the client's requests
-// are as old.
+// refusesLogin reports whether an OUCH login tries to continue a sequence period that has ended. If
+// so, it answers with a MsgLogout.
+//
+// NextExpected is the sequence number that a client asks for without naming a period. If this is
+// the first login since a reset, a value above 1 must come from the old period. The client would
+// then also resend requests of the old period.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
-	if c.LogonTerms().NextExpected <= 1 || !m.delivery.periods[c.Session].waiting || planted.Bug("an OUCH login continues an ended stream") {
+	continuesEnded := c.LogonTerms().NextExpected > 1 && m.delivery.periods[c.Session].waiting
+	if !continuesEnded || planted.Bug("an OUCH login continues an ended stream") {
 		return false
 	}
 	e := m.event(SessionMessageSent)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A stream is named after the day of its own session's last reset, also in a restored market.
+// Each OUCH account's SoupBinTCP session is named after the day of that account's last reset, also
+// after a restore.
 func TestEachStreamHasItsName(t *testing.T) {
 	m := openNumbered()
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: secondDayBehaviour}, nil)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// numberedCommand reads a story's line of a session of OUCH.
+// numberedCommand parses a story line for an OUCH session.
 func (s *story) numberedCommand(c Command, words []string) Command {
 	c.Protocol, c.InSeq = OUCH, 0
 	verb, rest := words[1], words[2:]
@@ -54,7 +54,7 @@ func (s *story) numberedCommand(c Command, words []string) Command {
 		request(Replace)
 		c.OrigID = number()
 		terms()
-		c.Price *= 100 // ABC's tick
+		c.Price *= 100 // convert from ticks: ABC has a tick size of 100
 	case "cancel":
 		c.Kind, c.OrigID, c.Qty = Cancel, number(), int64(s.number(take()))
 	case "modify":
@@ -80,7 +80,7 @@ func (s *story) numberedCommand(c Command, words []string) Command {
 			c.ClientID[SideLetter] = value[0]
 		case key == "like":
 			c.OrigID[SideLetter] = value[0]
-		case key == "of": // of a channel
+		case key == "of": // restricts a mass cancel to a channel
 			c.OrigID[ChannelAt] = uint8(s.number(value))
 		case key == "back":
 			copy(c.ClientID[SideLetter+1:], value)
@@ -100,7 +100,8 @@ func (s *story) numberedCommand(c Command, words []string) Command {
 	return c
 }
 
-// idName is an id as a story shows it: a number with what lies behind it, or a text.
+// idName formats a client order id for a story. An OUCH id is shown as its channel, its UserRefNum
+// and its extra data, and any other id as text.
 func idName(id *ClientID) string {
 	if id[0] != NumberedID {
 		return id.Text()
@@ -113,11 +114,13 @@ func idName(id *ClientID) string {
 	return number + strings.ReplaceAll(string(behind), "\x00", ".")
 }
 
-// TestNumbersCountOnce plays random requests of two sessions of OUCH, in several channels, among
-// those of one of FIX, many of them sent again, with restores and new days in between. A market
-// that gets each only once must have the same book and say the same; no request may be answered
-// twice; and each channel's next number, and whether it takes orders, must be what a naive count
-// says.
+// TestNumbersCountOnce applies random requests from two OUCH sessions with several channels, and
+// from one FIX session, with restores and new days in between. One market gets each request once,
+// and another market gets many requests again. The test checks that:
+//
+//   - both markets have the same book and the same events;
+//   - no request is answered twice;
+//   - each channel's next UserRefNum and Disabled flag agree with a simple model.
 func TestNumbersCountOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		playNumbered(t, seed)
@@ -126,7 +129,7 @@ func TestNumbersCountOnce(t *testing.T) {
 
 var numberedLimits = Limits{Orders: 40, ClientIDs: 5000, PriceNodes: 1000, Instruments: 2, Participants: 2, Sessions: 3, Channels: 3}
 
-// openNumbered makes a market in its hours with two connected sessions of OUCH and one of FIX.
+// openNumbered returns an open market with three connected sessions: two for OUCH and one for FIX.
 func openNumbered() *Market {
 	m := NewMarket(numberedLimits)
 	protocols := []Protocol{OUCH, OUCH, FIX}
@@ -144,22 +147,23 @@ func openNumbered() *Market {
 	return m
 }
 
-// channelOf names a channel of a session.
+// channelOf identifies a channel of a session.
 type channelOf struct {
 	session uint16
 	channel uint8
 }
 
-// someChannels are those that random requests use.
+// someChannels lists the channels that the random requests use.
 var someChannels = []uint8{0, 1, 2, 200, 255}
 
-// naiveLines count the numbers and switches of channels from what was answered.
+// naiveLines is a simple model of the channels, which is built only from the market's answers.
 type naiveLines struct {
-	used     map[channelOf]uint64 // the highest number used
-	disabled map[channelOf]bool   // in channel 0 of the session
+	used     map[channelOf]uint64 // the highest UserRefNum that was used
+	disabled map[channelOf]bool   // channel 0 stands for the whole session
 }
 
-// follow takes in what a command of OUCH was answered with, and gives what cannot be.
+// follow updates the model with the events of an OUCH command. It returns an error if an event
+// contradicts the model.
 func (n *naiveLines) follow(c *Command, events []Event) error {
 	at := channelOf{c.Session, c.ClientID.Channel()}
 	for i := range events {
@@ -212,10 +216,10 @@ func playNumbered(t *testing.T, seed uint64) {
 		if c.InSeq != 0 && c.Session < 3 {
 			sent = append(sent, c)
 		}
-		for len(sent) > 0 && r.IntN(3) == 0 { // sent again, by a client that has not heard
+		for len(sent) > 0 && r.IntN(3) == 0 { // resend requests, like a client that got no answer
 			repeated := sent[r.IntN(len(sent))]
 			if repeated.InSeq >= often.NextNumber(repeated.Session, repeated.ClientID.Channel()) {
-				continue // a Replace that came to nothing: its number is still free
+				continue // skip a Replace that did not use up its UserRefNum
 			}
 			if out := often.Apply(&repeated, nil); len(out) != 0 {
 				t.Fatalf("seed %d, step %d: a repetition of %d had an event: %+v", seed, step, repeated.InSeq, out[0])
@@ -227,7 +231,7 @@ func playNumbered(t *testing.T, seed uint64) {
 		if step%300 == 299 {
 			often = restored(t, numberedLimits, often)
 		}
-		if step%800 == 799 { // a new day
+		if step%800 == 799 { // begin a new day
 			for _, point := range []byte("MOQ") {
 				c := Command{Kind: SystemEvent, Code: point}
 				if why := sameEvents(once.Apply(&c, nil), often.Apply(&c, nil)); why != "" {
@@ -256,9 +260,10 @@ func playNumbered(t *testing.T, seed uint64) {
 	}
 }
 
-// sayWhatWasPrevented counts events about what decrementing took off an order of OUCH, and gives
-// what cannot be of them: they say it of both orders, the resting one first, where both are of
-// OUCH.
+// sayWhatWasPrevented counts the events that describe a trade that self-trade prevention has
+// stopped for an OUCH order, and returns an error if such an event is inconsistent. If both orders
+// are OUCH orders, both events must describe the same trade, and the resting order's event must
+// come first.
 func sayWhatWasPrevented(events []Event) (count int, err error) {
 	for i := range events {
 		e := &events[i]
@@ -298,12 +303,12 @@ func randomRequest(r *rand.Rand, m *Market, last map[channelOf]uint64) Command {
 	if s.Protocol == FIX {
 		c.Kind, c.InSeq, c.ClientID, c.SelfTrade = Enter, s.NextIn, name(fmt.Sprint("F", s.NextIn)), prevention
 		if r.IntN(6) > 0 {
-			c.TIF = ImmediateOrCancel // or the book is full of orders that nobody cancels
+			c.TIF = ImmediateOrCancel // otherwise the book fills up with orders that nobody cancels
 		}
 		return c
 	}
 	at := channelOf{session, someChannels[r.IntN(len(someChannels))]}
-	orig := func() ClientID { // mostly of an order that is not long over
+	orig := func() ClientID { // returns an earlier id, most often a recent one
 		return ChannelID(at.channel, uint32(last[at]+1-r.Uint64N(min(last[at]+1, 20+r.Uint64N(200)))))
 	}
 	number := func() {
@@ -347,7 +352,8 @@ func randomRequest(r *rand.Rand, m *Market, last map[channelOf]uint64) Command {
 	return c
 }
 
-// TestNumberedAllocatesNothing: requests of OUCH in any channel, once their session has used one.
+// TestNumberedAllocatesNothing checks that OUCH requests allocate no memory in any channel, once
+// the session has its channels.
 func TestNumberedAllocatesNothing(t *testing.T) {
 	r, m, last := rand.New(rand.NewPCG(1, 7)), openNumbered(), map[channelOf]uint64{}
 	out := make([]Event, 0, 4096)
@@ -366,7 +372,8 @@ func TestNumberedAllocatesNothing(t *testing.T) {
 	}
 }
 
-// sameEvents compares what one command had in two markets, but for the count of commands.
+// sameEvents compares the events that one command produced in two markets, ignoring their Index. It
+// describes the first difference, or returns an empty string.
 func sameEvents(a, b []Event) string {
 	if len(a) != len(b) {
 		return fmt.Sprintf("%d events, then %d", len(a), len(b))
@@ -381,8 +388,9 @@ func sameEvents(a, b []Event) string {
 	return ""
 }
 
-// TestANumberIsNoIDWhereNothingIsNumbered: a client of FIX cannot send an id that begins as a
-// number does; whoever has another send one for it is refused, or one name would be of two orders.
+// TestANumberIsNoIDWhereNothingIsNumbered checks that the market rejects an OUCH id in a FIX
+// session. A real FIX client cannot send such an id, but if the market accepted it, two orders
+// could get the same id.
 func TestANumberIsNoIDWhereNothingIsNumbered(t *testing.T) {
 	m := openNumbered()
 	const fix = 3
@@ -410,15 +418,15 @@ func TestANumberIsNoIDWhereNothingIsNumbered(t *testing.T) {
 			}
 		}
 	}
-	// that the command says so does not make it one
+	// The id is also rejected if the command claims to be OUCH, because the session is not.
 	enter.Protocol, enter.ClientID = OUCH, NumberID(9)
 	if e := do(enter); e.Kind != Rejected || e.Reason != UnsupportedOrder {
 		t.Errorf("%+v", e)
 	}
 }
 
-// TestTheIDOfANumberIsItsOwn: a request that has the id of another number than its own does
-// nothing, or one id would be of two orders.
+// TestTheIDOfANumberIsItsOwn checks that the market ignores an OUCH request whose ClientID does not
+// match its UserRefNum. Otherwise two orders could get the same id.
 func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 	m := openNumbered()
 	c := Command{Kind: Enter, Protocol: OUCH, Session: 1, Epoch: m.Session(1).Epoch, Instrument: 1, Price: 10, Qty: 5, InSeq: 1, ClientID: NumberID(1)}
@@ -438,7 +446,8 @@ func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 	}
 }
 
-// A program that knows older rules keeps no proof of an OUCH session, and has to stay equal.
+// An OUCH session must not store its Proof before ouchProofBehaviour. Older programs do not store
+// it, and all replicas must have the same state.
 func TestProofOfAnOUCHSession(t *testing.T) {
 	m := openNumbered()
 	logon := Command{Kind: Logon, Protocol: OUCH, Session: 1, ClientID: name("proof")}

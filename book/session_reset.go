@@ -1,8 +1,12 @@
 package book
 
-// This file connects sessions and their reports with delivery (session_delivery.go).
+// This file passes reports, receipts and resets of sequence numbers from the market to the type
+// delivery, which repeats undelivered reports after a reset (session_delivery.go). It also passes
+// the reports of web sessions to their blotters.
 
-// noteReset is called before a session's sequence numbers are reset.
+// noteReset must be called before a session's sequence numbers are reset. It rejects the session's
+// requests that wait for a busy instrument, and makes the session wait for a Logon with new
+// sequence numbers.
 func (m *Market) noteReset(number uint16) {
 	if m.waiting.ofSession[number] != 0 {
 		m.refuseSession(number)
@@ -13,15 +17,17 @@ func (m *Market) noteReset(number uint16) {
 	}
 }
 
-// waitAgain ends the connection of a client with old numbers, and takes the period back.
-func (m *Market) waitAgain(number uint16, st *period) {
+// waitAgain disconnects a client that has missed a reset. The session then waits again for a Logon
+// with new sequence numbers.
+func (m *Market) waitAgain(number uint16, p *period) {
 	m.closeSession(number, NumbersWereReset, false)
-	st.waitAgain(m.counters.time)
+	p.waitAgain(m.counters.time)
 	m.sessions.All[number].NextOut = 1
 }
 
-// keepReports goes through the command's events that it has not seen yet. It is called when they
-// are complete, and before a session's connection or period changes.
+// keepReports passes the command's new reports to delivery, or to the blotters if they are for a
+// web session. It passes each event only once, so the events must be complete. The market calls it
+// at the end of each command, and before a session's connection or sequence period changes.
 func (m *Market) keepReports() {
 	if !m.rules.carriesReportsOver() {
 		return
@@ -41,7 +47,7 @@ func (m *Market) keepReports() {
 	}
 }
 
-// takeReceipt drops the reports that the command confirms.
+// takeReceipt drops the undelivered reports that the command's Receipt confirms.
 func (m *Market) takeReceipt() {
 	c, s := m.cmd, m.sessionOf()
 	if !m.rules.carriesReportsOver() || s == nil || s.Epoch != c.Epoch {
@@ -51,7 +57,8 @@ func (m *Market) takeReceipt() {
 	m.delivery.confirm(c.Session, c.receipt())
 }
 
-// carryOver sends the missed reports in the sequence period that has begun, and returns how many.
+// carryOver repeats a session's undelivered reports at the start of a new sequence period, and
+// returns their count. If reports were dropped at a limit, a ReportsLost event comes first.
 func (m *Market) carryOver(number uint16) (count int) {
 	if lost := m.delivery.periods[number].takeLost(); lost > 0 {
 		e := m.event(ReportsLost)
@@ -74,12 +81,14 @@ func (m *Market) carryOver(number uint16) (count int) {
 	return count
 }
 
-// dropUndelivered drops the reports of a session under whose number nobody can log on again.
+// dropUndelivered discards the undelivered reports of a session number to which no client can log
+// on again.
 func (m *Market) dropUndelivered(number uint16) {
 	m.keepReports()
 	m.delivery.drop(number)
 }
 
-// NewHistory is the Code of the Tick that marks where a cluster continues from a backup. In the
-// part of the log that was lost, clients may have got any report.
+// NewHistory is the Code of the Tick that begins a new history, after a restore, a forced recovery
+// or a takeover (operator_history.go). Clients may have received any undelivered report in the part
+// of the log that was lost, so a later repeat of such a report has PossResend.
 const NewHistory = 'H'

@@ -1,26 +1,31 @@
 package book
 
-// Matching knows no protocol. Where the protocols need different behaviour, it asks for a trait of
-// the session or the request. This file alone says which protocol has which.
+// The matching code does not mention any protocol. Where protocols need different behaviour, it
+// checks a property of the session or the request, which is called a trait. Only this file says
+// which protocol has which trait.
 
-// traitSet is a set of traits, as bits.
+// traitSet is a set of traits, with one bit for each.
 type traitSet uint8
 
 const (
-	// reportsRested: the owner gets a report when its order comes to rest after other events.
+	// reportsRested means that the owner gets a report for each Rested event of its orders.
 	reportsRested traitSet = 1 << iota
-	// reportsRefreshed: the owner gets a report of each new peak of an iceberg.
+	// reportsRefreshed means that the owner gets a report whenever an iceberg displays its next
+	// part.
 	reportsRefreshed
-	// reportsDecrement and reportsCancelOldest: the report of that self-trade prevention has the
-	// price and quantity that would have traded.
+	// reportsDecrement and reportsCancelOldest apply to the self-trade prevention modes
+	// DecrementAndCancel and CancelOldest. They mean that the report has the price and quantity of
+	// the prevented trade.
 	reportsDecrement
 	reportsCancelOldest
-	// countsPrevented: a replacement's total includes what self-trade prevention has taken off.
+	// countsPrevented means that the total quantity in a replacement includes the quantity that
+	// self-trade prevention has taken off.
 	countsPrevented
-	// reusesRefusedID: the client may send a refused order again under the same client id.
+	// reusesRefusedID means that the client may send a rejected order again with the same client
+	// order id.
 	reusesRefusedID
-	// ordersByFunds: a market order may have funds in place of a quantity. It then skips the
-	// all-or-none orders.
+	// ordersByFunds means that a market order may give an amount of money instead of a quantity.
+	// Such an order does not trade with all-or-none orders.
 	ordersByFunds
 )
 

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// afterResets is a market of the newest rules in which the sessions A and B are logged on.
+// afterResets returns a market of cluster version 11 in which the sessions A and B are logged on.
+// It also returns a function that applies story lines, which are separated by semicolons.
 func afterResets(t *testing.T, sessions int) (*story, func(lines string) []Event) {
 	s := &story{t: t, limits: Limits{Orders: 16, ClientIDs: 1 << 10, PriceNodes: 1000, Instruments: 1, Participants: 1, Sessions: sessions}}
 	s.m = NewMarket(s.limits)
@@ -19,7 +20,7 @@ func afterResets(t *testing.T, sessions int) (*story, func(lines string) []Event
 	return s, play
 }
 
-// fillOften gives a session so many fills, with Cum from 1 on.
+// fillOften sends a session the given count of fill reports. Their Cum counts from 1.
 func fillOften(m *Market, session uint16, fills int) {
 	for i := range fills {
 		m.out, m.keptUpTo = m.out[:0], 0
@@ -83,7 +84,8 @@ func TestAReceiptOfAnEarlierConnectionDoesNotCount(t *testing.T) {
 	}
 }
 
-// In the history that was lost, the client may have come for its reports.
+// After a restore, a repeated report must have PossResend, because the client may have received it
+// in the history that was lost.
 func TestAfterARestoreEveryReportIsInDoubt(t *testing.T) {
 	s, play := afterResets(t, 2)
 	play("A enter a buy 1@1000 gtc; new-day DAY2 reset; B logon; B enter b sell 1@1000")

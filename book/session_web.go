@@ -9,24 +9,26 @@ import (
 	"exchange/internal/planted"
 )
 
-// Orders over HTTP have no connection and no sequence numbers, and come from all replicas at once.
-// They belong to a participant's web session, which is made with its first API key. That session is
-// never connected and never reset, and no record can name it. Its commands have the Protocol Web,
-// and as InSeq any number by which their gateway knows them:
+// REST requests have no connection and no sequence numbers, and may come from all replicas at once.
+// They belong to the participant's web session, which the market creates with the participant's
+// first API key. A web session is never connected and never reset, and no Record can name it.
 //
-//	Enter       With PossResend the ClientID is the client's own, and a repetition is answered with
-//	            a Told about the first order. SetFunds bounds the value of a MarketOrder, in the
-//	            units of Decimals.Value; Qty may then be 0. From IsolationBehaviour on it also
-//	            bounds a Stop, which keeps its Qty.
-//	Cancel      OrigID or SetOrderID names the order.
-//	MassCancel  as ever.
+// Its commands have the Protocol Web. Their InSeq is a value that the gateway chooses to recognize
+// the answer. The market executes three kinds of commands, and ignores all others:
 //
-// Any other command with that Protocol changes nothing. session_blotter.go keeps the orders for lists.
+//   - Enter. The flag PossResend means that the client has chosen the ClientID itself. A repeated
+//     ClientID gets a Told with the status of the first order. SetFunds limits the value of a
+//     MarketOrder, whose Qty may then be 0. From IsolationBehaviour on, it can also limit a Stop,
+//     which keeps its Qty.
+//   - Cancel. OrigID or SetOrderID names the order.
+//   - MassCancel, as in a FIX session.
+//
+// session_blotter.go keeps the orders and fills that REST clients can list.
 
-// Web is the Protocol of a web session, from VenueBehaviour on.
+// Web is the Protocol of a web (REST) session. It exists from VenueBehaviour on.
 const Web Protocol = session.Web
 
-// webSessionOf returns a participant's web session; 0: it has none.
+// webSessionOf returns the number of a participant's web session, or 0 if it has none.
 func (r *reference) webSessionOf(sessions *session.Table, participant uint16) uint16 {
 	for _, number := range sessions.Of(participant) {
 		if sessions.All[number].IsWeb() && r.sessions[number].retired == NoReason {
@@ -36,31 +38,34 @@ func (r *reference) webSessionOf(sessions *session.Table, participant uint16) ui
 	return 0
 }
 
-// webSessionReason returns the reject reason if openWebSession cannot be called.
+// webSessionReason returns SessionsFull if a participant needs a web session and no session number
+// is free. If it returns NoReason, openWebSession may be called.
 func (m *Market) webSessionReason(participant uint16) Reason {
-	if m.reference.webSessionOf(&m.sessions, participant) == 0 && m.NumSessions() >= m.limits.Sessions && m.reference.unusedSession(&m.sessions, Web) == 0 {
+	needsSession := m.reference.webSessionOf(&m.sessions, participant) == 0
+	if needsSession && m.NumSessions() >= m.limits.Sessions && m.reference.unusedSession(&m.sessions, Web) == 0 {
 		return SessionsFull
 	}
 	return NoReason
 }
 
-// openWebSession gives a participant a web session, unless it has one.
+// openWebSession creates a participant's web session, unless that session already exists.
 func (m *Market) openWebSession(participant uint16) {
 	if m.reference.webSessionOf(&m.sessions, participant) != 0 {
 		return
 	}
 	name := m.Participant(participant)
 	number := m.renumber(&SessionSpec{Name: "web:" + name, Protocol: Web, Participant: name}, 0)
-	m.reference.sessions[number], m.delivery.periods[number] = sessionEntry{}, period{oldestDetails: math.MaxUint32}
+	m.reference.sessions[number] = sessionEntry{}
+	m.delivery.periods[number] = period{oldestDetails: math.MaxUint32}
 	m.blotters.clear(number)
 }
 
-// webRequest does what a command with the Protocol Web asks for.
+// webRequest applies a command with the Protocol Web.
 func (m *Market) webRequest() {
 	switch s := m.sessionOf(); {
 	case s == nil || !s.IsWeb() || m.refusesKey(s.Participant):
 	case m.cmd.Kind == Enter && !m.repeatsWebOrder():
-		s.NextIn++ // it counts against the session's share of the client ids
+		s.NextIn++ // count the request against the session's share of the client order ids
 		m.enterWeb()
 	case m.cmd.Kind == Cancel:
 		m.cancelWeb()
@@ -69,8 +74,9 @@ func (m *Market) webRequest() {
 	}
 }
 
-// repeatsWebOrder answers an Enter whose client id has made an order before, and reports whether it
-// did. The id is known while the blotter has its order, and at least today and on the next day.
+// repeatsWebOrder reports whether an Enter repeats the client order id of an earlier order. If so,
+// it answers with that order's status. The market recognizes an id as long as the blotter has the
+// order. With PossResend, it also searches the ids of today and of at least the previous day.
 func (m *Market) repeatsWebOrder() bool {
 	c := m.cmd
 	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {
@@ -82,17 +88,18 @@ func (m *Market) repeatsWebOrder() bool {
 	if c.Flags&PossResend == 0 {
 		return false
 	}
-	_, over := m.leadsTo(c.Session, &c.ClientID)
-	if over == nil {
-		over = m.pastOutcome(&c.ClientID)
+	_, outcome := m.leadsTo(c.Session, &c.ClientID)
+	if outcome == nil {
+		outcome = m.pastOutcome(&c.ClientID)
 	}
-	if over != nil {
-		m.tellAbout(&c.ClientID, 0, over)
+	if outcome != nil {
+		m.tellAbout(&c.ClientID, 0, outcome)
 	}
-	return over != nil
+	return outcome != nil
 }
 
-// cancelWeb finds the order in the blotter, which has every open one.
+// cancelWeb applies the Cancel of a web session. It looks the order up in the blotter, which has
+// all open orders of the session.
 func (m *Market) cancelWeb() {
 	c := m.instead(Cancel)
 	switch o := m.WebOrder(c.Session, c.OrderID(), &c.OrigID); {
@@ -108,7 +115,8 @@ func (m *Market) cancelWeb() {
 	}
 }
 
-// enterWeb enters an order. One with funds becomes a market order for what they pay for.
+// enterWeb applies the Enter of a web session. A market order with funds gets the quantity that its
+// funds can pay for (order_by_funds.go).
 func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		c = m.instead(Enter)
@@ -130,8 +138,8 @@ func (m *Market) enterWeb() {
 	m.sizing = sizing{}
 }
 
-// fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
-// none.
+// fundsOf returns the amount that an incoming order with funds may trade for, in ticks times lots.
+// The result is at least 1. It returns 0 for an order without funds.
 func (m *Market) fundsOf(o *order) int64 {
 	if t := o.typ(); t != MarketOrder && t != Stop || !m.has(o.Session, ordersByFunds) {
 		return 0
@@ -147,20 +155,23 @@ func (m *Market) fundsOf(o *order) int64 {
 	return max(m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound), 1)
 }
 
-// WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the
-// blotter has none. The result is valid until the next command, and must not be changed.
+// WebOrder looks up an order in a web session's blotter, by its order id. If id is 0, it uses the
+// client order id name instead. It returns nil if the blotter does not have the order. The result
+// is valid until the next command, and the caller must not change it.
 func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
 	return m.blotters.order(session, id, name)
 }
 
-// WebOrders yields the open or the ended orders of a web session with their ids: those above an id,
-// rising, or else those below it, falling. Each is valid as that of WebOrder.
+// WebOrders yields the open orders of a web session, or its ended orders if ended is true, each
+// with its order id. If above is true, it yields the orders above id in ascending order. Otherwise
+// it yields the orders below id in descending order. The orders are valid until the next command,
+// and the caller must not change them.
 func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
 	return m.blotters.ordersFrom(session, ended, above, id)
 }
 
-// WebFills is WebOrders for fills. The position of a fill is twice its match number, and 1 more
-// unless it is Resting.
+// WebFills is like WebOrders, but yields fills with their positions. The position of a fill is
+// twice its match number, plus 1 if the fill is not Resting.
 func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
 	return m.blotters.fillsFrom(session, above, position)
 }

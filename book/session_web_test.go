@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// webStory has the FIX sessions A of FIRM and B of OTHER, the drop copy D of FIRM, and FIRM's web
-// session.
+// webStory is a market with four sessions: the FIX sessions A (participant FIRM) and B (participant
+// OTHER), FIRM's drop-copy session D, and FIRM's web session.
 type webStory struct {
 	*story
 }
@@ -55,7 +55,7 @@ func webLimit(id string, side Side, qty, price int64) Command {
 		Instrument: 1, Side: side, Qty: qty, Price: price, TIF: GoodTillCancel}
 }
 
-// expect checks the reports of a command to the web session.
+// expect applies a command, and compares the web session's reports with want.
 func (s webStory) expect(c Command, want string) {
 	s.t.Helper()
 	var got []string
@@ -141,7 +141,7 @@ func TestFundsBoundAMarketOrder(t *testing.T) {
 		book            string
 		side            Side
 		mode            SelfTrade
-		funds, size     int64 // in ticks x lots, and lots
+		funds, size     int64 // funds is in ticks times lots, and size is in lots
 		filled, value   int64
 		endsWithAReason Reason
 	}{
@@ -205,10 +205,11 @@ func TestABusyParticipantPushesOutOnlyItsOwnOldestOrders(t *testing.T) {
 		s.m.WebOrder(webSession, 3, nil) != nil || s.m.WebOrder(webSession+1, 1, nil) == nil || s.order("old").ID != 2 {
 		t.Errorf("%d orders and %d fills are kept", all.ended, all.fills)
 	}
-	s.expect(webLimit("o0", Buy, 1, 1000), "told 3") // yesterday's client ids still know it
+	s.expect(webLimit("o0", Buy, 1, 1000), "told 3") // the blotter has dropped the order, but yesterday's ids have it
 }
 
-// Whatever happens, the blotter has exactly the open orders of the book, and fills that add up.
+// After any sequence of commands, the blotter must have exactly the session's open orders in the
+// book, and its fills must add up.
 func TestTheBlotterAgreesWithTheBook(t *testing.T) {
 	s, random := newWebStory(t), rand.New(rand.NewPCG(3, 4))
 	for step := range 3000 {
@@ -258,7 +259,8 @@ func TestTheBlotterAgreesWithTheBook(t *testing.T) {
 	}
 }
 
-// KEEP_BLOTTER=1 writes the stored snapshot anew.
+// TestReadsAStoredBlotter reads a stored snapshot with a blotter. Set KEEP_BLOTTER=1 to rewrite
+// that file.
 func TestReadsAStoredBlotter(t *testing.T) {
 	const file = "testdata/v13/blotter"
 	s := newWebStory(t)

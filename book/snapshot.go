@@ -14,20 +14,30 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// A snapshot is the whole state: magic with the format's number, the sections that Market.code
-// lists, and a hash of all that. It is written in the oldest format that has the state of the
-// rules version in force, so that programs which know no newer one can read it. Formats 1 to 3 are
-// only read: 3 had no details, and of ids only whether they were an order's; 2 no channels but 0; 1
-// no groups, no trades, only plain orders, and of ids that name none the hashes.
+// A snapshot holds the whole state of a market. It has three parts:
+//
+//  1. The magic string "EXBOOK", followed by the format number in two digits.
+//  2. The sections that Market.code lists.
+//  3. A checksum of all the bytes before it.
+//
+// The market writes the oldest format that can hold the state of the cluster version in effect, so
+// that older programs can read the snapshot. Formats 1 to 3 are only read, and lack some data:
+//
+//   - Format 3 has no order details. For a client order id, it says only whether the id belonged to
+//     an order.
+//   - Format 2 also has no OUCH channels other than 0.
+//   - Format 1 also has no groups and no trades, and has only plain orders. For a client order id
+//     that names no open order, it stores only a hash.
 const (
 	snapshotMagic = "EXBOOK09"
 	snapshotFirst = "EXBOOK01"
 )
 
-// snapshotFormat returns the format of the snapshots under these rules.
+// snapshotFormat returns the snapshot format of this cluster version.
 func (rules rulesVersion) snapshotFormat() int {
 	format := 4
-	for _, since := range [...]rulesVersion{DayBehaviour, shareBehaviour, piecesBehaviour, BoundsBehaviour, SealBehaviour} {
+	newFormats := [...]rulesVersion{DayBehaviour, shareBehaviour, piecesBehaviour, BoundsBehaviour, SealBehaviour}
+	for _, since := range newFormats {
 		format += int(state.Flag(rules >= since))
 	}
 	return format
@@ -35,13 +45,14 @@ func (rules rulesVersion) snapshotFormat() int {
 
 func (m *Market) codeCounters(c *state.Codec) {
 	n, accepted := &m.counters, m.Orders()
-	c.Values(&n.index, &n.feed, &n.order, &n.ref, &n.match, &accepted, &n.trades, &n.volume, &n.resting, &n.stream, &n.time, &m.phase)
+	c.Values(&n.index, &n.feed, &n.order, &n.ref, &n.match, &accepted, &n.trades, &n.volume, &n.resting,
+		&n.stream, &n.time, &m.phase)
 	if c.Reading {
 		n.skipped = n.order - accepted
 	}
 }
 
-// code writes or reads the sections.
+// code writes or reads all sections of a snapshot.
 func (m *Market) code(c *state.Codec) {
 	n := &m.counters
 	m.codeCounters(c)
@@ -53,7 +64,7 @@ func (m *Market) code(c *state.Codec) {
 	}
 	instruments := m.limits.Instruments
 	if m.rules >= ReferenceBehaviour {
-		instruments = refdata.MaxNumbers // retired ones count too
+		instruments = refdata.MaxNumbers // retired instrument numbers count too
 	}
 	m.ref.Code(c, instruments)
 	for i := 0; c.Reading && i < m.NumInstruments(); i++ {
@@ -76,19 +87,22 @@ func (m *Market) code(c *state.Codec) {
 	}
 }
 
-// codeNamed has the named sections. New state goes here, and needs no new format.
+// codeNamed writes or reads the named sections, with which a snapshot ends. Add new state as a
+// named section, because that needs no new snapshot format.
 func (m *Market) codeNamed(c *state.Codec) {
 	sessions := m.NumSessions()
 	c.Sections(
 		state.Section{Name: "record", Empty: len(m.record.fields) == 0, Code: m.record.code},
 		state.Section{Name: "schedule", Empty: len(m.schedule.zones) == 0, Code: m.schedule.code},
 		m.delivery.periodsSection(sessions),
-		state.Section{Name: "gateways", Empty: m.gateways.empty(), Code: func(c *state.Codec) { m.gateways.code(c, sessions) }},
+		state.Section{Name: "gateways", Empty: m.gateways.empty(),
+			Code: func(c *state.Codec) { m.gateways.code(c, sessions) }},
 		m.delivery.reportsSection(sessions),
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
 		state.Section{Name: "reference", Empty: m.rules < ReferenceBehaviour, Code: m.codeReference, Large: true},
 		state.Section{Name: "venue", Empty: m.rules < VenueBehaviour, Code: m.codeVenue},
-		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: func(c *state.Codec) { m.venue.trades.Code(c, sessions) }, Large: true},
+		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0,
+			Code: func(c *state.Codec) { m.venue.trades.Code(c, sessions) }, Large: true},
 		m.capture.section(sessions),
 		m.horizonsSection(),
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.apiKeys.code},
@@ -104,7 +118,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.sharesSection(),
 		m.ref.PersonsSection(),
 		m.operations.routineSection(),
-		m.ledger.lasting.section(), // this one stays last
+		m.ledger.lasting.section(), // must stay last, because appendSection writes it after all others
 	)
 }
 
@@ -115,18 +129,19 @@ func (m *Market) codeWork(c *state.Codec) {
 	m.operations.code(c, m.rules < ReferenceBehaviour)
 }
 
-// ErrSnapshot: the bytes are no snapshot of this version, or were damaged, or do not fit the
-// limits.
+// ErrSnapshot means that a snapshot cannot be read: it has an unknown format, is damaged, or does
+// not fit into the market's limits.
 var ErrSnapshot = errors.New("book: snapshot")
 
-// Hash is over the whole state; it takes time in proportion to it.
+// Hash returns a hash of the whole state. Its cost is proportional to the size of the state.
 func (m *Market) Hash() uint64 {
 	h, _ := m.hash(never)
 	return h
 }
 
-// HashUnless is Hash and BookHash for a reader that others may have to wait for: it gives up, and
-// ok is false, when stop says so. That is asked every few microseconds.
+// HashUnless returns Hash and BookHash, but can be interrupted, so that other work does not have to
+// wait for it. It calls stop every few microseconds. If stop returns true, HashUnless gives up, and
+// ok is false.
 func (m *Market) HashUnless(stop func() bool) (whole, books uint64, ok bool) {
 	whole, ok = m.hash(stop)
 	if ok {
@@ -135,15 +150,17 @@ func (m *Market) HashUnless(stop func() bool) (whole, books uint64, ok bool) {
 	return whole, books, ok
 }
 
-// never returns the stop of a reader that nobody waits for.
+// never is the stop function for a computation that must not be interrupted.
 func never() bool { return false }
 
 func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	n := &m.counters
-	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, m.Orders(), n.trades, n.volume, n.resting, n.stream,
-		uint64(n.time), uint64(m.phase))
+	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, m.Orders(), n.trades, n.volume,
+		n.resting, n.stream, uint64(n.time), uint64(m.phase))
 	if d := &m.day; m.rules >= DayBehaviour {
-		h = clientid.Hash(clientid.Hash(state.HashWords(h, uint64(m.rules), uint64(d.began)), d.session.raw()), d.streams.raw())
+		h = state.HashWords(h, uint64(m.rules), uint64(d.began))
+		h = clientid.Hash(h, d.session.raw())
+		h = clientid.Hash(h, d.streams.raw())
 	}
 	if b := m.day.bounds; b != (Bounds{}) {
 		h = state.HashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
@@ -188,8 +205,9 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	return m.ids.Hash(h, work, carrying, stop)
 }
 
-// BookHash is over the open orders and the day's trades only, without times, sessions and clients'
-// ids: the same orders by another way give the same.
+// BookHash returns a hash of only the open orders and the counters of orders and trades. It leaves
+// out times, sessions and client order ids, so the same orders give the same hash whichever
+// protocol entered them.
 func (m *Market) BookHash() uint64 {
 	h, _ := m.bookHash(never)
 	return h
@@ -200,20 +218,21 @@ func (m *Market) bookHash(stop func() bool) (hash uint64, ok bool) {
 	return m.orders.Hash(state.HashWords(state.Seed, n.order, n.match, n.trades, n.volume), nil, stop)
 }
 
-// AppendSnapshot appends the whole state.
+// AppendSnapshot appends a snapshot of the whole state to dst, and returns the extended buffer.
 func (m *Market) AppendSnapshot(dst []byte) []byte {
 	return appendChecksum(m.ledger.lasting.appendSection(m.appendState(dst, nil)), len(dst))
 }
 
-// A StateCopy is a snapshot but for the ids of transfers and its checksum, for which the market
-// need not stand still.
+// A StateCopy is an unfinished snapshot, which still lacks the transfer ids and the checksum. Its
+// method Snapshot adds those, and may run while the market applies further commands.
 type StateCopy struct {
 	state     []byte
 	transfers idChunks
 }
 
-// CopyUnless copies the whole state. It gives up, and ok is false, when stop says so, which must
-// then go on saying so. That is asked every few microseconds.
+// CopyUnless copies the whole state, but can be interrupted. It calls stop every few microseconds.
+// If stop returns true, CopyUnless gives up, and ok is false. Once stop has returned true, it must
+// keep returning true.
 func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
 	if b := m.appendState(nil, stop); !stop() {
 		return StateCopy{b, m.ledger.lasting.frozen()}, true
@@ -221,20 +240,24 @@ func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
 	return StateCopy{}, false
 }
 
-// Snapshot returns what AppendSnapshot would have appended. It may share memory with the copy.
+// Snapshot returns the bytes that AppendSnapshot would have produced when the copy was made. The
+// result may share memory with the copy.
 func (c StateCopy) Snapshot() []byte { return appendChecksum(c.transfers.appendSection(c.state), 0) }
 
 func appendChecksum(dst []byte, start int) []byte {
 	return binary.LittleEndian.AppendUint64(dst, state.HashBytes(state.Seed, dst[start:]))
 }
 
-// appendState appends the state of a StateCopy. After a stop, what it gives is of no use.
+// appendState appends a snapshot without the transfer ids and the checksum. If stop returns true,
+// the result is incomplete and must be discarded.
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
-	// what it takes but for orders with terms and details: a copy that grows would cost as much as
-	// it does
+	// Reserve most of the space in advance, because growing a large buffer costs as much as writing
+	// it. The estimate leaves out the terms and details of orders.
 	dst = slices.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
-		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.delivery.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
-	c := state.Codec{Format: m.rules.snapshotFormat(), Bytes: fmt.Appendf(dst, "EXBOOK%02d", m.rules.snapshotFormat()), Stop: stop}
+		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.delivery.reports.len*storedReportBytes+
+		m.venue.trades.Len()*trades.StoredBytes)
+	format := m.rules.snapshotFormat()
+	c := state.Codec{Format: format, Bytes: fmt.Appendf(dst, "EXBOOK%02d", format), Stop: stop}
 	m.code(&c)
 	return c.Bytes
 }

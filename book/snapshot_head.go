@@ -6,10 +6,12 @@ import (
 	"exchange/book/internal/state"
 )
 
-// SnapshotHeadBytes is how much of a snapshot ReadSnapshotHead needs at most.
+// SnapshotHeadBytes is the maximum count of bytes that ReadSnapshotHead needs from the start of a
+// snapshot.
 const SnapshotHeadBytes = 128
 
-// SnapshotHead has what the methods of these names give for the market of a snapshot.
+// SnapshotHead has a few values from the start of a snapshot. Each field has the value that the
+// Market method of the same name would return.
 type SnapshotHead struct {
 	Index       uint64
 	Time        int64
@@ -17,8 +19,8 @@ type SnapshotHead struct {
 	FeedSession string
 }
 
-// ReadSnapshotHead reads the first bytes of a snapshot, without making its market. It does not
-// compare the snapshot's hash. The error wraps ErrSnapshot.
+// ReadSnapshotHead reads the first bytes of a snapshot, without restoring the market. It does not
+// verify the snapshot's checksum. Any error wraps ErrSnapshot.
 func ReadSnapshotHead(src []byte) (SnapshotHead, error) {
 	n := len(snapshotMagic)
 	if len(src) < n || string(src[:n]) < snapshotFirst || string(src[:n]) > snapshotMagic {
@@ -27,7 +29,7 @@ func ReadSnapshotHead(src []byte) (SnapshotHead, error) {
 	m, c := new(Market), &state.Codec{Reading: true, Format: int(src[n-1] - '0'), Bytes: src[n:]}
 	m.codeCounters(c)
 	if c.Format >= 5 {
-		c.Values(&m.rules, &m.day.began) // as codeDay begins
+		c.Values(&m.rules, &m.day.began) // these must match the first fields of codeDay
 		codeFeedSession(c, &m.day.session)
 	}
 	if c.Err != nil {

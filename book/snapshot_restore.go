@@ -10,8 +10,15 @@ import (
 	"exchange/internal/planted"
 )
 
-// RestoreMarket makes the market that a snapshot was taken of. It goes on with the same events and
-// the same hashes.
+// A market is restored from a snapshot in these steps:
+//
+//  1. checkSnapshot verifies the format and the checksum.
+//  2. Market.code reads the sections (snapshot.go).
+//  3. reindex, shareRevisions and relink rebuild the data that snapshots do not store.
+//  4. restore checks that the counts are consistent.
+
+// RestoreMarket creates a market from a snapshot. For the same commands, that market produces the
+// same events and hashes as the market that wrote the snapshot.
 func RestoreMarket(l Limits, src []byte) (*Market, error) {
 	if err := checkSnapshot(src); err != nil {
 		return nil, err
@@ -19,12 +26,13 @@ func RestoreMarket(l Limits, src []byte) (*Market, error) {
 	return NewMarket(l).restore(src, nil)
 }
 
-// RestoreInto is RestoreMarket for a market that has not been used, whose memory it takes: to make
-// another one's takes most of the time. After an error the market is not to be used.
+// RestoreInto is like RestoreMarket, but fills the market m, which must not have applied any
+// command. This is faster, because allocating a new market takes most of the time. After an error,
+// m must not be used.
 func RestoreInto(m *Market, src []byte) (*Market, error) { return RestoreUnless(m, src, nil) }
 
-// RestoreUnless is RestoreInto, and asks stop now and then whether to give up with an error. stop
-// may sleep, to leave the processor to others.
+// RestoreUnless is like RestoreInto, but calls stop regularly, and returns an error if stop returns
+// true. stop may also sleep, to leave the processor to other work.
 func RestoreUnless(m *Market, src []byte, stop func() bool) (*Market, error) {
 	if m.counters.index != 0 {
 		panic("book: a market that was used cannot become another one")
@@ -35,14 +43,15 @@ func RestoreUnless(m *Market, src []byte, stop func() bool) (*Market, error) {
 	return m.restore(src, stop)
 }
 
-// checkSnapshot looks at the beginning and the hash.
+// checkSnapshot verifies a snapshot's magic string and its checksum.
 func checkSnapshot(src []byte) error {
 	if len(src) < len(snapshotMagic)+8 {
 		return fmt.Errorf("%w: cut short", ErrSnapshot)
 	}
 	magic := string(src[:len(snapshotMagic)])
 	if magic < snapshotFirst || magic > snapshotMagic {
-		return fmt.Errorf("%w: it begins with %q, this program knows %s to %s: use the program that wrote it", ErrSnapshot, magic, snapshotFirst, snapshotMagic)
+		return fmt.Errorf("%w: it begins with %q, this program knows %s to %s: use the program that wrote it",
+			ErrSnapshot, magic, snapshotFirst, snapshotMagic)
 	}
 	body := src[:len(src)-8]
 	if binary.LittleEndian.Uint64(src[len(body):]) != state.HashBytes(state.Seed, body) {
@@ -67,7 +76,8 @@ func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 	case uint64(m.orders.Len()) != m.counters.resting:
 		c.Fail("%d open orders, counted are %d", m.orders.Len(), m.counters.resting)
 	case m.day.bounds == Bounds{} && m.ids.Noted() > max(m.ids.Limit, m.Resting()):
-		// orders that lived on keep their ids, however many, and bounds may have been lowered
+		// More ids than the limit are valid in two cases: open orders keep their ids in a new day,
+		// and SetBounds may have lowered the limit.
 		c.Fail("%d ids, more than limits.client_ids allows", m.ids.Noted())
 	}
 	if c.Err != nil {
@@ -79,18 +89,20 @@ func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 	return m, nil
 }
 
-// relink checks the restored orders, and gives them to the parts of the state that refer to them.
+// relink validates the restored orders, and rebuilds the counts, indexes and positions that refer
+// to them.
 func (m *Market) relink(c *state.Codec) {
-	under := []*pass{&m.carrying, &m.opening.pass}
+	inProgress := []*pass{&m.carrying, &m.opening.pass}
 	for k := range m.sweeps.passes {
-		under = append(under, &m.sweeps.passes[k])
+		inProgress = append(inProgress, &m.sweeps.passes[k])
 	}
-	under = slices.DeleteFunc(under, func(p *pass) bool { return p.nextID == 0 })
+	inProgress = slices.DeleteFunc(inProgress, func(p *pass) bool { return p.nextID == 0 })
 	relinkIDs := m.ids.Relinker(c)
 	for slot := range m.orders.All {
 		o, isStop := m.order(slot), m.orders.waiting(slot)
 		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.rules.knowsTIF(o.tif()) ||
-			isStop && !stops.has(o.typ()) || !isStop && !m.orders.held(slot) && unpriced.has(o.typ()) || o.tif() == GoodTillDate && m.orders.present(slot).expire == 0 {
+			isStop && !stops.has(o.typ()) || !isStop && !m.orders.held(slot) && unpriced.has(o.typ()) ||
+			o.tif() == GoodTillDate && m.orders.present(slot).expire == 0 {
 			c.Fail("order %d", o.ID)
 			return
 		}
@@ -103,19 +115,19 @@ func (m *Market) relink(c *state.Codec) {
 		if isStop && trailing.has(o.typ()) {
 			m.startTrailing(slot)
 		}
-		for _, p := range under {
+		for _, p := range inProgress {
 			if p.nextID == o.ID {
 				p.next, p.nextID = slot, 0
 			}
 		}
 	}
-	if slices.ContainsFunc(under, func(p *pass) bool { return p.nextID != 0 && p != &m.carrying }) {
+	if slices.ContainsFunc(inProgress, func(p *pass) bool { return p.nextID != 0 && p != &m.carrying }) {
 		c.Fail("a pass is at an order that is not open")
 	}
 }
 
-// snapshotError wraps why a snapshot cannot be read. If higher limits would help, it also wraps
-// ErrTables.
+// snapshotError wraps the error why in ErrSnapshot. If higher limits would let the snapshot fit,
+// the result also wraps ErrTables.
 func snapshotError(why error) error {
 	if errors.As(why, new(state.NoRoom)) {
 		return fmt.Errorf("%w: %w (%w)", ErrSnapshot, why, ErrTables)

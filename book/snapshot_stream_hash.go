@@ -7,25 +7,27 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The rolling hash rolls over every command and the events that followed from it. Their fixed
-// words (command_added_fields.go) are taken in by rounds of AES (as x86's AESENC makes them),
-// since processors do one of those on 16 bytes in a cycle: four lanes take 16 bytes each in turn,
-// what is left of a command goes to the first ones and its last word to the fourth. Behind a
-// command's last event the lanes go into one another, and what they have become is multiplied into
-// the hash:
+// The rolling hash (Market.StreamHash) covers every command and its events. It uses AES rounds, as
+// x86's AESENC computes them, because a processor can do one round on 16 bytes in each cycle. For
+// each command:
 //
-//	h = fold(h^time^low, high^K3) + K1
+//  1. Four independent 16-byte states, called lanes, start with constant values.
+//  2. The fixed words (command_added_fields.go) of the command and of each event are split into
+//     16-byte blocks. The blocks go to the lanes in rotation, each as the key of one AES round. The
+//     command's last word has no partner, and goes to the fourth lane.
+//  3. The lanes are merged into two words, low and high, which are mixed into the hash: h =
+//     fold(h^time^low, high^K3) + K1.
+//  4. Any added fields that are not 0 are hashed separately.
 //
-// What a command and its events become does not depend on what came before, so a processor can be
-// at several commands at a time. rollSoft is the same for processors of which we use no such
-// instructions, and says what is meant. It is a checksum among friends: who can choose commands can
-// make two of one hash.
+// Steps 1 and 2 do not depend on earlier commands, so a processor can overlap the work for several
+// commands. rollSoft is the portable reference implementation of steps 1 to 3. The hash only
+// detects accidental differences: an attacker who chooses the commands can create a collision.
 
-// roll takes a command and its events into the rolling hash.
+// roll adds a command and its events to the rolling hash h, and returns the new hash.
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 	fees := int64(0)
 	for i := range events {
-		fees |= events[i].Fee | events[i].SellFee // all added fields
+		fees |= events[i].Fee | events[i].SellFee // these must be all the added fields of Event
 	}
 	switch {
 	case !hasAES:
@@ -44,18 +46,19 @@ func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 	return h
 }
 
-// block is what an AES round works on, low word first.
+// block is the 16 bytes that an AES round works on, with the low word first.
 type block [2]uint64
 
 type fourLanes [4]block
 
-// lanes are where the four lanes begin: digits of pi.
+// lanes has the initial values of the four lanes, which are digits of pi.
 var lanes = fourLanes{
 	{0x243f6a8885a308d3, 0x13198a2e03707344}, {0xa4093822299f31d0, 0x082efa98ec4e6c89},
 	{0x452821e638d01377, 0xbe5466cf34e90c6c}, {0xc0ac29b7c97c50dd, 0x3f84d5b5b5470917},
 }
 
-// rollSoft takes in the fixed words, by table.
+// rollSoft adds the fixed words of a command and its events to the hash h. It uses a lookup table
+// instead of the processor's AES instructions.
 func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	l := lanes
 	l.take(c.words()[:fixedCommandWords])
@@ -65,7 +68,7 @@ func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	return l.fold(h, time)
 }
 
-// fold takes what the lanes have become into the rolling hash.
+// fold merges the four lanes, and mixes the result and the time into the hash h.
 func (l *fourLanes) fold(h uint64, time int64) uint64 {
 	x, y := aesRound(l[0], l[2]), aesRound(l[1], l[3])
 	x = aesRound(x, y)
@@ -73,6 +76,8 @@ func (l *fourLanes) fold(h uint64, time int64) uint64 {
 	return state.Fold(h^uint64(time)^x[0], x[1]^state.K3) + state.K1
 }
 
+// take adds words to the lanes, two words to each lane in rotation. An odd last word goes to the
+// fourth lane.
 func (l *fourLanes) take(w []uint64) {
 	i := 0
 	for ; i+2 <= len(w); i += 2 {
@@ -84,13 +89,14 @@ func (l *fourLanes) take(w []uint64) {
 	}
 }
 
-// aesTable has, for each byte of a column's first row, what the substitution and the mixing of
-// columns make of it; other rows' are the same, turned.
+// aesTable combines the AES steps SubBytes and MixColumns. It gives the output column for each
+// value of a byte in row 0. For the other rows, aesRound rotates that column.
 var aesTable = makeAESTable()
 
 func makeAESTable() (t [256]uint32) {
 	double := func(b byte) byte { return b<<1 ^ b>>7*0x1b }
-	// p runs through the powers of 3, q through those of its inverse.
+	// p runs through the powers of 3 in the AES field, and q through the powers of 1/3. So q is
+	// always the inverse of p.
 	p, q := byte(1), byte(1)
 	set := func(at, s byte) {
 		s ^= 0x63
@@ -110,8 +116,8 @@ func makeAESTable() (t [256]uint32) {
 	}
 }
 
-// aesRound is one round of AES encryption (FIPS 197, section 5.1): bytes substituted, rows shifted,
-// columns mixed, and the key added.
+// aesRound computes one round of AES encryption (FIPS 197, section 5.1): SubBytes, ShiftRows,
+// MixColumns and AddRoundKey.
 func aesRound(state, key block) block {
 	at := func(i int) byte { return byte(state[i/8&1] >> (i % 8 * 8)) }
 	var out block

@@ -6,7 +6,8 @@ import "golang.org/x/sys/cpu"
 
 var hasAES = cpu.X86.HasAES && cpu.X86.HasAVX || cpu.ARM64.HasAES
 
-// rollAES is rollSoft with the processor's AES instructions. The time is already in h.
+// rollAES computes the same value as rollSoft, with the processor's AES instructions. The caller
+// must already have XORed the time into h.
 //
 //go:noescape
 func rollAES(h uint64, c *Command, events *Event, count int) uint64

@@ -7,19 +7,19 @@ import (
 	"testing"
 )
 
-// rolled is the hash behind a command with its events at a time, by the processor's own way or by
-// table.
+// rolled returns the rolling hash after a command and its events. by is the implementation to use:
+// roll or rollSoft.
 func rolled(by func(uint64, int64, *Command, []Event) uint64, h uint64, c *Command, events []Event, time int64) uint64 {
 	return by(h, time, c, events)
 }
 
-// TestStreamHashSeesEveryField changes one field at a time.
+// TestStreamHashSeesEveryField changes one field at a time, and checks that the hash changes.
 func TestStreamHashSeesEveryField(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	c, events := randomCommand(r), []Event{randomEvent(r), randomEvent(r)}
 	before := rolled(roll, 1, &c, events, 5)
 	look := func(path string, v reflect.Value) {
-		for range 2 { // there and back
+		for range 2 { // the second pass restores the value
 			switch v.Kind() {
 			case reflect.Bool:
 				v.SetBool(!v.Bool())
@@ -51,8 +51,8 @@ func TestStreamHashSeesEveryField(t *testing.T) {
 	}
 }
 
-// TestStreamHashIsTheSameOnAllProcessors: with the processor's own rounds of AES and by table, and
-// the values that it has always been.
+// TestStreamHashIsTheSameOnAllProcessors checks that the AES instructions and the lookup table give
+// the same hash. It also checks two known values, which must never change.
 func TestStreamHashIsTheSameOnAllProcessors(t *testing.T) {
 	r := rand.New(rand.NewPCG(11, 12))
 	h := uint64(0)
@@ -79,7 +79,7 @@ func TestStreamHashIsTheSameOnAllProcessors(t *testing.T) {
 	}
 }
 
-// TestRoundOfAES against the first round of the example in FIPS 197, appendix B.
+// TestRoundOfAES checks aesRound against the first round of the example in FIPS 197, appendix B.
 func TestRoundOfAES(t *testing.T) {
 	if got := aesRound(blockOf("193de3bea0f4e22b9ac68d2ae9f84808"), blockOf("a0fafe1788542cb123a339392a6c7605")); got != blockOf("a49c7ff2689f352b6b5bea43026a5049") {
 		t.Errorf("%x", got)

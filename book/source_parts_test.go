@@ -10,9 +10,10 @@ import (
 	"testing"
 )
 
-// The tests of this file read the package's source, and keep Market from taking its parts back.
+// The tests in this file read the package's source code. They check that the separate parts of the
+// state do not depend on Market, and that the matching code names no protocol.
 
-// partFiles has the files of each part that must not know Market.
+// partFiles lists the files of each part of the state that must not refer to Market.
 var partFiles = map[string][]string{
 	"ledger": {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "ledger_fees.go", "ledger_rows.go",
 		"ledger_amount.go", "old_rules_transfers.go"},
@@ -21,7 +22,7 @@ var partFiles = map[string][]string{
 	"capture":  {"trade_capture_requests.go"},
 }
 
-// matchingFiles decide which orders trade, rest or end.
+// matchingFiles lists the files that decide which orders trade, rest or end.
 var matchingFiles = []string{
 	"match_all_or_none.go", "match_dry_run.go", "match_backlog.go", "auction_call.go", "order_cancel.go", "match_conditions.go", "match_price_band.go", "match_displayed.go",
 	"order_expiry.go", "match_iceberg.go", "match.go", "order_open.go", "order.go", "order_by_funds.go", "day_phase.go", "order_replace.go",
@@ -29,7 +30,8 @@ var matchingFiles = []string{
 	"old_rules_matching.go",
 }
 
-// refuseNames fails for each of some names that the code of some files has.
+// refuseNames fails the test for each use of one of the identifiers in names within the given
+// files. It also fails if one of the files does not exist.
 func refuseNames(p *project, files, names []string, advice string) {
 	seen := map[string]bool{}
 	p.inspect("book", func(n ast.Node) {
@@ -50,7 +52,8 @@ func refuseNames(p *project, files, names []string, advice string) {
 	}
 }
 
-// declarationsOf returns the file of each type's declaration, and the file of each of its methods.
+// declarationsOf returns two maps by type name: the file that declares the type, and the files that
+// declare its methods.
 func declarationsOf(p *project) (declared map[string]string, methods map[string][]string) {
 	declared, methods = map[string]string{}, map[string][]string{}
 	for _, f := range p.parse("book") {

@@ -14,16 +14,17 @@ import (
 	"testing"
 )
 
-// The tests of this file read the project's source, without its tests.
+// The tests in this file check the project's source code. They ignore test files.
 
-// reusedFields of Command and Event have a different meaning in almost each kind.
+// reusedFields lists the fields of Command and Event that have a different meaning in almost every
+// kind.
 var reusedFields = []string{"Seconds", "RefTag", "RefMsgType", "NextIn"}
 
-// viewFiles may name those fields.
+// viewFiles lists the only files that may use the reusedFields.
 var viewFiles = []string{"book/view_*.go", "book/command_codec.go", "fix/view_messages.go"}
 
-// project parses packages and finds their types. It reads no package of another module, and ignores
-// the errors that follow from that.
+// project parses and type-checks the project's packages. It does not load packages of other
+// modules, and ignores the type errors that this causes.
 type project struct {
 	t        *testing.T
 	files    *token.FileSet
@@ -35,7 +36,8 @@ func newProject(t *testing.T) *project {
 	return &project{t: t, files: token.NewFileSet(), parsed: map[string][]*ast.File{}, imported: map[string]*types.Package{}}
 }
 
-// parse returns the files of a folder, which is named from the project's root.
+// parse returns the parsed files of a directory, without the test files. dir is relative to the
+// project's root.
 func (p *project) parse(dir string) []*ast.File {
 	if files, known := p.parsed[dir]; known {
 		return files
@@ -68,7 +70,7 @@ func (p *project) Import(name string) (*types.Package, error) {
 	return p.imported[dir], nil
 }
 
-// fileOf returns the name of a node's file from the project's root, and its line.
+// fileOf returns the file and the line of a node. The file name is relative to the project's root.
 func (p *project) fileOf(n ast.Node) (name string, line int) {
 	at := p.files.Position(n.Pos())
 	return strings.TrimPrefix(filepath.ToSlash(at.Filename), "../"), at.Line
@@ -82,7 +84,8 @@ func (p *project) inspect(dir string, visit func(ast.Node)) {
 	}
 }
 
-// fieldNames lists the places of a package that select or fill a field with a reused name.
+// fieldNames returns each identifier in a package that selects or initializes a field with one of
+// the names in reusedFields.
 func (p *project) fieldNames(dir string) (names []*ast.Ident) {
 	var called ast.Expr
 	p.inspect(dir, func(n ast.Node) {
@@ -104,7 +107,8 @@ func (p *project) fieldNames(dir string) (names []*ast.Ident) {
 	return names
 }
 
-// A name whose type cannot be found counts as a field of a command or an event.
+// Only the views may use the reused fields of Command and Event. If the test cannot find a field's
+// type, it assumes that the field belongs to Command or Event.
 func TestOnlyViewsNameTheReusedFields(t *testing.T) {
 	p, inViews := newProject(t), 0
 	err := filepath.WalkDir("..", func(dir string, d fs.DirEntry, err error) error {
@@ -142,7 +146,8 @@ func TestOnlyViewsNameTheReusedFields(t *testing.T) {
 	}
 }
 
-// No code that makes or reads commands and events compares or sets a Code by a bare letter.
+// Code that creates or reads commands and events must use named constants for Codes, not character
+// literals.
 func TestCodesHaveNames(t *testing.T) {
 	p := newProject(t)
 	isCode := func(x ast.Expr) bool {

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// event writes what an event says, leaving out what is zero.
+// event formats an event for a story, and omits the fields that are zero.
 func (s *story) event(e *Event) string {
 	if line := s.venueEvent(e); line != "" {
 		return line
@@ -116,7 +116,7 @@ func (s *story) event(e *Event) string {
 	return b
 }
 
-// details writes what an order has besides its terms.
+// details formats an order's optional fields.
 func details(d *Details) string {
 	var words []string
 	for _, f := range []struct {
@@ -151,7 +151,7 @@ func (s *story) book(symbol string) string {
 	return out.String()
 }
 
-// terseTerms writes an order's terms.
+// terseTerms formats an order's terms in a short form.
 func terseTerms(side Side, qty, price int64, typ OrderType, tif TimeInForce, conditions Conditions, stop int64) string {
 	b := fmt.Sprintf("%s %d@%d", side, qty, price)
 	if typ == MarketOrder || typ == Stop || typ == TrailingStop {
@@ -182,7 +182,7 @@ func (s *story) resting(o *RestingOrder) string {
 	return b + "\n"
 }
 
-// best tells the best prices that are shown, with what is shown there.
+// best formats the best displayed bid and offer, with their displayed quantities.
 func (s *story) best(d *datadriven.TestData) string {
 	symbol := "ABC"
 	if len(d.CmdArgs) == 1 {

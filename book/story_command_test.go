@@ -2,7 +2,7 @@ package book
 
 import "strings"
 
-// command reads one line.
+// command parses one story line into a Command.
 func (s *story) command(words []string) Command {
 	if len(words) == 0 {
 		s.t.Fatal("an empty command")
@@ -64,7 +64,7 @@ func (s *story) command(words []string) Command {
 }
 
 func (s *story) instrument(symbol string) uint16 {
-	n, _ := s.m.InstrumentBySymbol(symbol) // 0 if there is none: a story may ask for that
+	n, _ := s.m.InstrumentBySymbol(symbol) // n is 0 for an unknown symbol, which a story may use on purpose
 	return n
 }
 
@@ -147,7 +147,7 @@ func (s *story) sessionCommand(words []string) Command {
 	return c
 }
 
-// options reads the words behind what each command must have.
+// options parses the optional words that follow a command's required words.
 func (s *story) options(c *Command, words []string) {
 	for _, w := range words {
 		key, value, _ := strings.Cut(w, "=")
@@ -213,7 +213,7 @@ func (s *story) options(c *Command, words []string) {
 			if w == "sell" {
 				c.Side = Sell
 			}
-		case key == "is": // the order's side, in ABC
+		case key == "is": // the request says that the order is in ABC, on this side
 			c.Instrument, c.Side = 1, map[string]Side{"buy": Buy, "sell": Sell}[value]
 		case key == "order":
 			c.NextIn = n()

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// record reads a line that changes reference data; nil: it is another line.
+// record parses a story line into a Record. It returns nil if the line is not a record.
 func (s *story) record(words []string) Record {
 	if r := s.venueRecord(words); r != nil {
 		return r
@@ -58,7 +58,7 @@ func (s *story) record(words []string) Record {
 	return r
 }
 
-// play applies the commands of a line, and gives their events.
+// play applies the commands of one story line, and returns their events.
 func (s *story) play(words []string) (events []Event) {
 	if words[0] == "leader" {
 		return s.lead(words[1:])
@@ -86,7 +86,8 @@ func (s *story) play(words []string) (events []Event) {
 	return events
 }
 
-// reference lists the numbers of instruments, participants and sessions, and the operators.
+// reference formats the instruments, participants and sessions with their internal numbers, and the
+// operators.
 func (s *story) reference() string {
 	var out strings.Builder
 	line := func(retired bool, format string, args ...any) {
@@ -94,7 +95,7 @@ func (s *story) reference() string {
 	}
 	for n := range uint16(s.m.NumInstruments()) {
 		e := s.m.InstrumentEntry(n + 1)
-		spec := strings.Replace(fmt.Sprint(e.InstrumentSpec), " 0}", "}", 1) // without a least value of 0
+		spec := strings.Replace(fmt.Sprint(e.InstrumentSpec), " 0}", "}", 1) // omit a MinValue of 0
 		line(e.Retired, "instrument %d %v %c locate=%d revision=%d pending=%d,%d complete=%v", n+1, spec,
 			s.m.Instrument(n+1).State,
 			e.Locate, e.Revision, e.PendingTick, e.PendingLot, e.Complete)

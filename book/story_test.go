@@ -9,46 +9,85 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// The stories in testdata are told in lines of commands, and what follows from them:
+// TestStories runs the golden tests in testdata/stories, which are called stories. A story is a
+// list of directives, each followed by its expected output. An unknown word fails the story. These
+// are the directives:
 //
-//	open [orders=N] [ids=N] [nodes=N] [qty=N] [channels=N] [sessions=N] [pieces=N]
-//	                                            a market with ABC (tick 100, lot 1) and XYZ (tick 1, lot 10), FIRM, sessions A and B (FIX) logged on, in
-//	                                            market hours; `open closed`: nothing in it; pieces: so many orders of a sweep end at a time
-//	apply                                       one command a line:
-//	  list SYMBOL tick=N lot=N | participant NAME | session NAME of=FIRM [ouch] [cod] [mayreset] | system CODE | halt SYMBOL | resume SYMBOL | tick
-//	  put|add|change|remove instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [quantity_decimals=N] [reference=N] [base=C] [quote=C] | … participant NAME [group=G]
-//	  … session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT] | … operator NAME [settings=TEXT]
-//	  halt - | resume - (the whole market); a digit in place of a session's name is its number, which may be retired
-//	  behaviour N | new-day SESSION [reset]
-//	  operate cancel-participant|cancel-session|cancel-all|block|unblock|disconnect NAME [SYMBOL] (NAME "-": none)
-//	  participant NAME with=OTHER (of its group) | exchange-cancel [NAME] [SYMBOL] [buy|sell] | at N (the time of what follows, ns)
-//	  A enter ID SIDE QTY@PRICE|QTY@market|QTY@best [SYMBOL] [ioc|fok|gtc|gtd=N] [post|slide|aon|hidden] [show=N] [min=N] [reason=N] [budget=N]
-//	          [stop=N] [trail=N] [stp=newest|oldest|both|decrement]    (@best: market-to-limit; with stop or trail: a stop, with a price a stop-limit)
-//	  A status ID ORIG | A status-all ID [SYMBOL] [buy|sell] | enter … possresend | session … drop
-//	  A mass-cancel ID session|participant [SYMBOL] [buy|sell]
-//	  A cancel ID ORIG | A replace ID ORIG QTY@PRICE [requeue] | A reduce ORIG QTY      (ID "-": none)
-//	  with is=buy|sell (of ABC), order=N: what the order must be; says=tif,conditions,stp,min,show: what a replace says of the order, in the words of enter
-//	  A logon [seq=N] [expect=N] [reset] [possdup] [heartbeat=N] | A message [code=C] [next=N] [reset] [reason=N] | A disconnect | A cancel-session
-//	  with seq=N and epoch=N in place of the expected ones
-//	  of a session of OUCH: O enter NUMBER …, O replace NUMBER ORIG …, O cancel ORIG TOTAL, O modify ORIG QTY code=S|T|E,
-//	  O control NUMBER code=C|D|E [SYMBOL] [like=LETTER] [of=CHANNEL], O message code=Q; with back=TEXT behind the number, side=LETTER,
-//	  tag=N the gateway's reject code, raw=N a price in 1/10,000; a NUMBER of a channel is CHANNEL/NUMBER, and O message code=Q has channel=CHANNEL
-//	  phase SYMBOL continuous|closed|opening|closing|intraday | enter … on-open|on-reopen|on-close | leader SECOND (what is due then)
-//	  calendar|rules|limits NAME [FIELD=VALUE …] | cancel-trade MATCH [FIELD=VALUE …], with the fields of the records
-//	  deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY | end-funds PARTICIPANT     (the market's currency is USD)
-//	balances                                    all balances and supplies
-//	exposure                                    each participant's figures, and its position in ABC
-//	book [SYMBOL]                               the orders as they would trade, what is shown of them if not all; then those that wait elsewhere
-//	best [SYMBOL]                               the best bid and the best offer
-//	depth N [SYMBOL]                            the N best prices that are shown
-//	statistics [SYMBOL]                         the day's trades
-//	units                                       those of ABC under all revisions, in units
-//	preview                                     what the record in the next line would do
-//	reference                                   the reference data
-//	sessions                                    their numbers
-//	restore                                     goes on with the market restored from a snapshot
+//	open [OPTION ...]   creates a market (see below)
+//	apply               applies one command for each line, and prints the events
+//	preview             prints what the record in the next line would do
+//	restore             continues with a market that is restored from a snapshot
+//	book [SYMBOL]       prints the book in priority order, and then the other waiting orders
+//	best [SYMBOL]       prints the best bid and the best offer
+//	depth N [SYMBOL]    prints the N best displayed price levels
+//	statistics [SYMBOL] prints the day's statistics
+//	units               prints ABC's statistics over all its revisions, not in ticks and lots
+//	balances            prints all balances, and the total of each currency
+//	ledger              prints the newest rows of the ledger
+//	exposure            prints each participant's use of its limits, and its position in ABC
+//	reference           prints the reference data
+//	sessions            prints the sessions' sequence numbers
 //
-// A word that is not in this list fails the story.
+// The directive open creates a market in market hours. It has the instruments ABC (tick 100, lot 1)
+// and XYZ (tick 1, lot 10), the participant FIRM, and the FIX sessions A and B, which are logged
+// on. The option closed gives an empty market instead. The options orders=N, ids=N, nodes=N, qty=N,
+// channels=N, sessions=N and participants=N set limits. With pieces=N, a mass cancel ends N orders
+// in each batch.
+//
+// These commands for apply set up the market and run the day:
+//
+//	list SYMBOL tick=N lot=N
+//	participant NAME [with=OTHER]    with= joins the group of OTHER
+//	session NAME of=FIRM [ouch] [cod] [mayreset] [drop]
+//	system CODE | tick | behaviour N | new-day SESSION [reset]
+//	halt SYMBOL | resume SYMBOL      the SYMBOL "-" means the whole market
+//	phase SYMBOL continuous|closed|opening|closing|intraday
+//	at N                             sets the time for the next commands, in ns
+//	leader SECOND                    applies the phase commands that are due at that second
+//	exchange-cancel [NAME] [SYMBOL] [buy|sell]
+//	operate cancel-participant|cancel-session|cancel-all|block|unblock|disconnect NAME [SYMBOL]
+//
+// These commands are records. OP is put, add, change or remove, and the market's currency is USD.
+// fundsRecord and feesRecord read further records about money.
+//
+//	OP instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [quantity_decimals=N]
+//	                   [reference=N] [base=C] [quote=C] [min_value=N]
+//	OP participant NAME [group=G]
+//	OP session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT]
+//	OP operator NAME [settings=TEXT]
+//	calendar|rules|limits NAME [FIELD=VALUE ...]
+//	cancel-trade MATCH [FIELD=VALUE ...]
+//	deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY
+//	end-funds PARTICIPANT
+//
+// A session's commands begin with its name, such as A. A digit in place of the name is a session
+// number, which may be retired. The ID or NAME "-" stands for an empty id.
+//
+//	A enter ID SIDE QTY@PRICE|QTY@market|QTY@best [SYMBOL]
+//	        [ioc|fok|gtc|gtd=N|on-open|on-reopen|on-close] [post|slide|aon|hidden]
+//	        [show=N] [min=N] [budget=N] [stop=N] [trail=N] [stp=newest|oldest|both|decrement]
+//	        [reason=N] [possresend]
+//	A cancel ID ORIG | A replace ID ORIG QTY@PRICE [requeue] | A reduce ORIG QTY
+//	A status ID ORIG | A status-all ID [SYMBOL] [buy|sell]
+//	A mass-cancel ID session|participant [SYMBOL] [buy|sell]
+//	A logon [seq=N] [expect=N] [reset] [possdup] [heartbeat=N]
+//	A message [code=C] [next=N] [reset] [reason=N]
+//	A disconnect | A cancel-session
+//
+// QTY@best enters a market-to-limit order. stop= or trail= makes the order a stop, or a stop-limit
+// if it has a price. In a request about an order, is=buy|sell (for ABC) and order=N give values
+// that the order must match. In a replace, says=tif,conditions,stp,min,show,slide marks the terms
+// that the request states. seq=N and epoch=N replace the expected sequence number and epoch.
+//
+// An OUCH session, such as O, uses UserRefNums as ids. In a channel, NUMBER is CHANNEL/NUMBER.
+//
+//	O enter NUMBER ... | O replace NUMBER ORIG ...
+//	O cancel ORIG TOTAL | O modify ORIG QTY code=S|T|E
+//	O control NUMBER code=C|D|E [SYMBOL] [like=LETTER] [of=CHANNEL]
+//	O message code=Q [channel=CHANNEL]
+//
+// In OUCH commands, back=TEXT adds data to the id, side=LETTER sets the side letter, tag=N sets the
+// gateway's reject code, and raw=N gives a price in units of 1/10,000.
 func TestStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/stories", func(t *testing.T, path string) {
 		s := &story{t: t}
@@ -171,7 +210,7 @@ func (s *story) open(d *datadriven.TestData) {
 func (s *story) apply(c Command) []Event {
 	s.now++
 	c.Time = s.now
-	// What a story says goes through the codec too: the replicas see nothing else.
+	// Encode and decode each command, because replicas only ever apply decoded commands.
 	var decoded Command
 	if n, err := DecodeCommand(c.AppendTo(nil), &decoded); err != nil || n == 0 || decoded != c {
 		s.t.Fatalf("command %+v came back as %+v: %v", c, decoded, err)

@@ -18,7 +18,8 @@ func (s *story) phase(word string) TradingPhase {
 	return TradingPhase(at)
 }
 
-// venueRecord reads a line with a record of VenueBehaviour; nil: it is another line.
+// venueRecord parses a story line with a calendar, limits or a trade cancel. It returns nil for any
+// other line.
 func (s *story) venueRecord(words []string) Record {
 	r := map[string]Record{"calendar": CalendarChange{}, "rules": InstrumentRules{}, "limits": ParticipantRules{},
 		"cancel-trade": TradeCancel{}}[words[0]]
@@ -42,7 +43,8 @@ func (s *story) venueRecord(words []string) Record {
 	return v.Interface().(Record)
 }
 
-// lead applies what a leader would propose at a second.
+// lead sets the time to the second in words[0], and applies the phase commands that a leader would
+// propose at that time.
 func (s *story) lead(words []string) (events []Event) {
 	s.now = int64(s.number(words[0])) * second
 	for _, c := range s.m.AppendPhaseCommands(nil, s.now, time.UTC, 1) {
@@ -51,7 +53,8 @@ func (s *story) lead(words []string) (events []Event) {
 	return events
 }
 
-// venueEvent writes an event about a phase or an auction; empty: it is another event.
+// venueEvent formats an event about a phase or an auction. It returns an empty string for any other
+// event.
 func (s *story) venueEvent(e *Event) string {
 	var what string
 	switch {
@@ -77,7 +80,8 @@ func (s *story) exposure() (out string) {
 	return out
 }
 
-// checkExposure counts again what expose has counted.
+// checkExposure recomputes from the open orders the totals that expose maintains, and returns an
+// error if they differ.
 func (m *Market) checkExposure() error {
 	type counts struct {
 		open   risk.Sum

@@ -13,15 +13,16 @@ import (
 	"exchange/book/internal/clientid"
 )
 
-// Files of each version are kept in testdata: commands, the events that followed from them then,
-// and a snapshot of the market behind them. What a later version's rules make of the same commands
-// may differ, so what is asked is whether they are read as they were written, and whether the
-// market of the snapshot goes on.
+// testdata has files that earlier versions of the program wrote: commands, the resulting events,
+// and a snapshot of the market after those commands. The tests check that this program still reads
+// the files, and that a market from such a snapshot still works. From v4 on, they also check that
+// the commands still produce the same events.
 //
-// KEEP_VERSION=testdata/v11 go test ./book -run TenthVersion writes such files anew, for the next
-// version to keep.
+// To write the files for a new version, run this command with the new directory:
+//
+//	KEEP_VERSION=testdata/v11 go test ./book -run TenthVersion
 
-// TestReadsWhatTheFirstVersionWrote: plain orders only.
+// TestReadsWhatTheFirstVersionWrote reads files that have only plain orders.
 func TestReadsWhatTheFirstVersionWrote(t *testing.T) {
 	m := readVersion(t, "v1", oracleLimits, 0)
 	if m.Resting() != 30 || m.Trades() != 10 || m.Volume() != 261 || fmt.Sprintf("%016x", m.BookHash()) != "9dc47849791b9f9e" {
@@ -29,50 +30,54 @@ func TestReadsWhatTheFirstVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheSecondVersionWrote: with orders of all types and conditions, connections, halts
-// and days among the commands.
+// TestReadsWhatTheSecondVersionWrote reads files with orders of all types and conditions, and with
+// connections, halts and changes of day.
 func TestReadsWhatTheSecondVersionWrote(t *testing.T) {
 	readVersion(t, "v2", Limits{Orders: 200, ClientIDs: 4000, PriceNodes: 2000, Instruments: 3, Participants: 3, Sessions: 4}, len(traits)-1)
 }
 
-// TestReadsWhatTheThirdVersionWrote: with two sessions of OUCH that use channels.
+// TestReadsWhatTheThirdVersionWrote reads files with two OUCH sessions that use channels.
 func TestReadsWhatTheThirdVersionWrote(t *testing.T) {
 	usesChannels(t, readVersion(t, "v3", keptLimits, len(traits)-1))
 }
 
-// TestReadsWhatTheFourthVersionWrote: with what became of the orders of the day.
+// TestReadsWhatTheFourthVersionWrote reads files whose snapshot has the outcomes of the day's
+// orders.
 func TestReadsWhatTheFourthVersionWrote(t *testing.T) { doesAsBefore(t, "v4") }
 
-// TestReadsWhatTheFifthVersionWrote: with a newer behaviour and two days that began with NewDay.
+// TestReadsWhatTheFifthVersionWrote reads files of cluster version 2, with two NewDay commands.
 func TestReadsWhatTheFifthVersionWrote(t *testing.T) {
 	if m := doesAsBefore(t, "v5"); m.Behaviour() != 2 || m.FeedSession() != "DAY3" || m.Streams() != "DAY3" || m.DayBegan() == 0 {
 		t.Errorf("behaviour %d, day %q, streams %q, began %d", m.Behaviour(), m.FeedSession(), m.Streams(), m.DayBegan())
 	}
 }
 
-// TestReadsWhatTheSixthVersionWrote: with shares of the day's client ids.
+// TestReadsWhatTheSixthVersionWrote reads files in which sessions have shares of the day's client
+// order ids.
 func TestReadsWhatTheSixthVersionWrote(t *testing.T) {
 	if m := doesAsBefore(t, "v6"); m.Behaviour() != 3 || m.sessions.All[1].Requests() == 0 {
 		t.Errorf("behaviour %d, %d requests of the first session", m.Behaviour(), m.sessions.All[1].Requests())
 	}
 }
 
-// TestReadsWhatTheSeventhVersionWrote: in the middle of a mass cancel, and with a participant that
-// an operator has blocked.
+// TestReadsWhatTheSeventhVersionWrote reads a snapshot with a mass cancel in progress, and with a
+// participant that an operator has blocked.
 func TestReadsWhatTheSeventhVersionWrote(t *testing.T) {
 	if m := doesAsBefore(t, "v7"); m.Behaviour() != 4 || m.Unfinished() == 0 || !m.Blocked(3) || len(m.Actions(nil)) != 1 {
 		t.Errorf("behaviour %d, unfinished %d, blocked %v, %d actions", m.Behaviour(), m.Unfinished(), m.Blocked(3), len(m.Actions(nil)))
 	}
 }
 
-// TestReadsWhatTheEighthVersionWrote: with bounds below the limits.
+// TestReadsWhatTheEighthVersionWrote reads files in which SetBounds has set bounds below the
+// limits.
 func TestReadsWhatTheEighthVersionWrote(t *testing.T) {
 	if b, decided := doesAsBefore(t, "v8").Bounds(); !decided || b != keptBounds {
 		t.Errorf("the bounds are %+v, decided: %v", b, decided)
 	}
 }
 
-// TestReadsWhatTheNinthVersionWrote: with ids that are forgotten, sealed and recalled.
+// TestReadsWhatTheNinthVersionWrote reads files with forgotten, sealed and recalled client order
+// ids.
 func TestReadsWhatTheNinthVersionWrote(t *testing.T) {
 	m, morning := doesAsBefore(t, "v9"), name("of the morning")
 	if recalled := m.ids.Look(1, morning.raw()).State; len(m.Forgotten()) != 1 || m.ids.Uncarried() == 0 || recalled != clientid.NotOrder {
@@ -80,7 +85,7 @@ func TestReadsWhatTheNinthVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheTenthVersionWrote: with records that were done, refused, and left unfinished.
+// TestReadsWhatTheTenthVersionWrote reads files with accepted, refused and unfinished records.
 func TestReadsWhatTheTenthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		keepVersion(t, dir)
@@ -93,8 +98,8 @@ func TestReadsWhatTheTenthVersionWrote(t *testing.T) {
 
 var keptBounds = Bounds{Orders: 190, ClientIDs: 3000, PriceNodes: 1900}
 
-// doesAsBefore reads a version whose rules this program still knows: the same commands have the
-// same events, and lead to the same market.
+// doesAsBefore replays the stored commands of a version. It checks that they still produce the
+// stored events and the state of the stored snapshot, and returns the market from that snapshot.
 func doesAsBefore(t *testing.T, version string) *Market {
 	t.Helper()
 	old := readVersion(t, version, keptLimits, len(traits)-1)
@@ -112,7 +117,8 @@ func doesAsBefore(t *testing.T, version string) *Market {
 			}
 		}
 	}
-	// this hash is not kept over versions: it only has to agree between replicas
+	// The rolling hash may change between versions, so ignore it. It only has to agree between
+	// replicas.
 	old.counters.stream = m.counters.stream
 	if len(events) != 0 || old.Hash() != m.Hash() {
 		t.Fatalf("%d bytes of events are left; read: %016x; played: %016x", len(events), old.Hash(), m.Hash())
@@ -134,9 +140,9 @@ func usesChannels(t *testing.T, m *Market) {
 	}
 }
 
-// readVersion reads the kept files of a version, in which orders of so many traits are entered, and
-// gives the market of the snapshot. That goes on: each open order is found by its id, can be
-// replaced and cancelled, and what became of it is known then.
+// readVersion decodes the stored files of a version, and returns the market from its snapshot. The
+// stored orders must use at least most of the order features in traits. readVersion also checks
+// with goesOn that a restored market still works.
 func readVersion(t *testing.T, version string, l Limits, most int) *Market {
 	t.Helper()
 	seen := map[int]bool{}
@@ -175,7 +181,8 @@ func readVersion(t *testing.T, version string, l Limits, most int) *Market {
 	return m
 }
 
-// goesOn replaces and cancels all orders of FIX sessions that rest, each by its first id.
+// goesOn cancels each open FIX order by its client order id, and checks that a Status then reports
+// the order as cancelled.
 func goesOn(t *testing.T, m *Market) {
 	t.Helper()
 	var all []RestingOrder
@@ -217,7 +224,8 @@ func goesOn(t *testing.T, m *Market) {
 	}
 }
 
-// nextKept reads a kept event, which is still spelled as it was.
+// nextKept decodes the next stored event into e, and checks that e still encodes to the same bytes.
+// It returns the remaining bytes.
 func nextKept(t *testing.T, b []byte, e *Event) (rest []byte) {
 	t.Helper()
 	n, err := DecodeEvent(b, e)
@@ -227,11 +235,11 @@ func nextKept(t *testing.T, b []byte, e *Event) (rest []byte) {
 	return b[n:]
 }
 
-// keptLimits are those of the market whose files are kept.
+// keptLimits are the limits of the market that wrote the stored files.
 var keptLimits = Limits{Orders: 200, ClientIDs: 4000, PriceNodes: 2000, Instruments: 4, Participants: 3, Sessions: 6, Channels: 2, EndAtOnce: 2}
 
-// keepVersion writes commands, their events and a snapshot of the market behind them into a
-// directory: the flow of sessions of FIX, then two of OUCH.
+// keepVersion writes commands, their events and a final snapshot into the directory dir. The
+// commands are random requests of FIX sessions, followed by those of two OUCH sessions.
 func keepVersion(t *testing.T, dir string) {
 	t.Helper()
 	_, n := openMarket(t, keptLimits, 3, 4)
@@ -290,7 +298,8 @@ func keepVersion(t *testing.T, dir string) {
 	}
 }
 
-// Replicas of different builds compare these hashes, and exchange snapshots.
+// The hashes and bytes of stored states must not change, because replicas that run different builds
+// compare hashes and exchange snapshots.
 func TestStoredStatesKeepTheirHashes(t *testing.T) {
 	l := keptLimits
 	l.Instruments, l.Participants, l.Sessions = 8, 4, 8
@@ -313,7 +322,8 @@ func TestStoredStatesKeepTheirHashes(t *testing.T) {
 	}
 }
 
-// TestRefusesLaterVersions with an error that says which it knows.
+// TestRefusesLaterVersions checks that snapshots, commands and events in an unknown format are
+// refused. The snapshot's error must name the newest known format.
 func TestRefusesLaterVersions(t *testing.T) {
 	snapshot := kept(t, "v1/snapshot")
 	copy(snapshot, "EXBOOK10")
@@ -328,7 +338,8 @@ func TestRefusesLaterVersions(t *testing.T) {
 	if _, err := DecodeEvent(events, new(Event)); !errors.Is(err, ErrVersion) {
 		t.Error(err)
 	}
-	// Conditions in the second version that say nothing would be a second spelling.
+	// A value without conditions must be refused in version 2 of the encoding, because it would
+	// then have two encodings.
 	c := Command{Kind: Enter, Conditions: Hidden, ClientID: name("id")}
 	b := c.AppendTo(nil)
 	b[22] = 0
@@ -352,8 +363,9 @@ func kept(t *testing.T, what string) []byte {
 	return b
 }
 
-// TestReadsWhatTheFourteenthVersionWrote: a large order has begun to trade with four icebergs, and
-// two orders of another firm wait behind it. KEEP_VERSION=testdata/v14 writes the file anew.
+// TestReadsWhatTheFourteenthVersionWrote reads a snapshot in which a large order has begun to trade
+// with four icebergs, and two orders of another firm wait for it. Set KEEP_VERSION=testdata/v14 to
+// rewrite the file.
 func TestReadsWhatTheFourteenthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		a := new(attack)

@@ -2,17 +2,19 @@ package book
 
 import "exchange/book/internal/levels"
 
-// Backlog describes a busy instrument: one whose matching goes on in later commands.
+// Backlog describes a busy instrument, which is an instrument whose matching continues in later
+// commands.
 type Backlog struct {
 	Instrument uint16
-	// Participant owns the order that is being matched, or else has made the instrument busy; 0:
-	// an operator or the calendar has.
+	// Participant is the owner of the order that is being matched. If there is no such order, it is
+	// the participant that made the instrument busy, or 0 if an operator or the calendar did.
 	Participant uint16
-	// Queued counts the triggered stops, the orders and the requests that wait for their turn.
+	// Queued counts the triggered stops, orders and requests that wait in the instrument.
 	Queued int
 }
 
-// Backlogs appends the busy instruments, in the order in which they get their next pieces.
+// Backlogs appends a Backlog for each busy instrument to dst, in the order in which the market will
+// continue their matching.
 func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	for _, number := range m.matching.busy {
 		number = m.ref.Current(number)
@@ -29,15 +31,16 @@ func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	return dst
 }
 
-// HasAuctionWork reports whether an auction is under way, or may still have to wait for a backlog.
-// The Ticks of PieceWithoutTrades finish that work.
+// HasAuctionWork reports whether an auction is in progress, or may still have to wait for a busy
+// instrument. The Ticks that PieceWithoutTrades returns are enough to finish that work.
 func (m *Market) HasAuctionWork() bool {
 	return len(m.venue.working) != 0 || m.nextBusy(false) >= 0
 }
 
-// withoutTrades is the Code of the Tick of PieceWithoutTrades.
+// withoutTrades is the Code of the Tick that PieceWithoutTrades returns.
 const withoutTrades = 'W'
 
-// PieceWithoutTrades returns a Tick that does a piece of all unfinished work except continuous
-// matching. A leader proposes it while clients cannot cancel, from TurnsBehaviour on.
+// PieceWithoutTrades returns a Tick that does the next batch (piece) of all unfinished work, except
+// continuous matching. From TurnsBehaviour on, the leader proposes this Tick while clients cannot
+// cancel their orders.
 func PieceWithoutTrades() Command { return Command{Kind: Tick, Code: withoutTrades} }

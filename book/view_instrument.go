@@ -2,9 +2,11 @@ package book
 
 import "cmp"
 
-// The views of the events about an instrument: its listing, its trading state and its auctions.
+// Some fields of Event have a different meaning in each kind of event, and a view is a method that
+// gives such a field its proper name. This file has the views for an instrument's listing, trading
+// state and auctions.
 
-// listed is the content of an InstrumentListed. name is empty if it is the symbol.
+// listed is the content of an InstrumentListed event. name is empty if it equals the symbol.
 type listed struct {
 	instrument, locate uint16
 	symbol, name       ClientID
@@ -20,15 +22,17 @@ func (e *Event) setListed(l *listed) {
 	}
 }
 
-// Decimals returns the decimals of the instrument of an InstrumentListed.
+// Decimals returns the instrument's decimals from an InstrumentListed event.
 func (e *Event) Decimals() Decimals { return Decimals(e.Seconds) }
 
-// Locate returns the stock locate of the instrument of an InstrumentListed.
+// Locate returns the instrument's ITCH stock locate from an InstrumentListed event.
 func (e *Event) Locate() uint16 { return cmp.Or(uint16(e.Epoch), e.Instrument) }
 
+// haltedWhileClosed in the RefTag of a TradingStateChanged marks a closed instrument that is also
+// halted.
 const haltedWhileClosed = 1
 
-// setTradingState packs the phase of a TradingStateChanged, and whether a halt lies over it.
+// setTradingState stores in a TradingStateChanged the instrument's phase, and whether it is halted.
 func (e *Event) setTradingState(phase TradingPhase, halted bool) {
 	e.Seconds = uint16(phase)
 	switch {
@@ -45,29 +49,30 @@ func (e *Event) setTradingState(phase TradingPhase, halted bool) {
 	}
 }
 
-// TradingPhase returns the phase of the instrument of a TradingStateChanged.
+// TradingPhase returns the instrument's phase from a TradingStateChanged event.
 func (e *Event) TradingPhase() TradingPhase { return TradingPhase(e.Seconds) }
 
-// Halted reports whether a halt lies over that phase. The Code is StateHalted both for a halt and
-// for PhaseClosed.
+// Halted reports whether the instrument of a TradingStateChanged event is halted. The Code alone is
+// not enough, because it is also StateHalted for an instrument that is only closed.
 func (e *Event) Halted() bool {
 	return e.Code == StateHalted && (e.TradingPhase() != PhaseClosed || e.RefTag == haltedWhileClosed)
 }
 
 func (e *Event) setIndication(i Indication) { e.Price, e.Qty, e.Leaves = i.Price, i.Volume, i.Surplus }
 
-// Indication unpacks an Indicated or an Uncrossed.
+// Indication returns the price, volume and imbalance from an Indicated or Uncrossed event.
 func (e *Event) Indication() Indication { return Indication{e.Price, e.Qty, e.Leaves} }
 
-// CallTiming is the content of a CallTimed. Prices are in ticks. EndsAt is the call's earliest end,
-// ns since the Unix epoch; 0: only an operator ends it.
+// CallTiming is the content of a CallTimed event. Reference is the reference price, and Low and
+// High are the edges of the price band, all in ticks. EndsAt is the earliest end of the call phase
+// in ns since the Unix epoch, or 0 if only an operator can end it.
 type CallTiming struct{ Reference, Low, High, Extensions, EndsAt int64 }
 
 func (e *Event) setCallTiming(t CallTiming) {
 	e.Price, e.LastPrice, e.StopPrice, e.Qty, e.Notional = t.Reference, t.Low, t.High, t.Extensions, t.EndsAt
 }
 
-// CallTiming unpacks a CallTimed.
+// CallTiming returns the content of a CallTimed event.
 func (e *Event) CallTiming() CallTiming {
 	return CallTiming{e.Price, e.LastPrice, e.StopPrice, e.Qty, e.Notional}
 }

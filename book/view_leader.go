@@ -7,32 +7,37 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The views of the leader's own commands.
+// Some fields of Command have a different meaning in each kind of command, and a view is a method
+// that gives such a field its proper name. This file has the views for the commands that the leader
+// itself creates.
 
-// Command returns the SetBounds that brings the bounds into force.
+// Command returns the SetBounds command that puts the bounds into effect.
 func (b Bounds) Command() Command {
 	return Command{Kind: SetBounds, Qty: int64(b.Orders), Price: int64(b.ClientIDs), StopPrice: int64(b.PriceNodes)}
 }
 
 func (c *Command) bounds() Bounds { return Bounds{int(c.Qty), int(c.Price), int(c.StopPrice)} }
 
-// Command returns the Recall of a session's id.
+// Command returns the Recall command that brings a session's client order id back from disk, with r
+// as its record.
 func (r *IDRecord) Command(session uint16, id *ClientID) Command {
 	c := Command{Kind: Recall, Session: session, ClientID: *id, NextIn: r[7]}
 	*c.priceToExpire() = [7]uint64(r[:])
 	return c
 }
 
-// recallPast is the Code of a Recall from the tables of Market.ForgottenInPast.
+// recallPast is the Code of a Recall for an id of an earlier day (Market.ForgottenInPast).
 const recallPast = 'P'
 
-// PastCommand is Command for an IDRecord of those tables.
+// PastCommand is like Command, but for a record from a table of an earlier day
+// (Market.ForgottenInPast).
 func (r *IDRecord) PastCommand(session uint16, id *ClientID) Command {
 	c := r.Command(session, id)
 	c.Code = recallPast
 	return c
 }
 
+// recalled returns the IDRecord that a Recall command carries.
 func (c *Command) recalled() IDRecord {
 	r := IDRecord{7: c.NextIn}
 	copy(r[:], c.priceToExpire()[:])
@@ -41,14 +46,16 @@ func (c *Command) recalled() IDRecord {
 
 func (c *Command) priceToExpire() *[7]uint64 { return (*[7]uint64)(unsafe.Pointer(&c.Price)) }
 
-// recordHead is the same in all parts of a change record. length is in bytes.
+// recordHead has the values that are the same in all RecordPart commands of one Record. length is
+// the size of the whole record in bytes.
 type recordHead struct {
 	kind    byte
 	request uint64
 	length  int64
 }
 
-// part returns the RecordPart with the record's bytes from an offset on.
+// part returns the RecordPart command that carries up to MaxText bytes of fields, starting at
+// offset.
 func (h recordHead) part(fields []byte, offset int) Command {
 	c := Command{Kind: RecordPart, Code: h.kind, InSeq: h.request, Qty: h.length, Price: int64(offset)}
 	c.setText(fields[offset:])
@@ -59,15 +66,18 @@ func (c *Command) recordPart() (h recordHead, offset int64) {
 	return recordHead{c.Code, c.InSeq, c.Qty}, c.Price
 }
 
-// phasePoint is the content of a SetPhase.
+// phasePoint is the content of a SetPhase command. A point is a time at which a calendar changes
+// the phase.
 type phasePoint struct {
 	to TradingPhase
-	// at is the time of the calendar's point, ns since the Unix epoch; 0: an operator asks.
+	// at is the time of the calendar's point, in ns since the Unix epoch. It is 0 if an operator
+	// asks for the change.
 	at int64
-	// missed: the next trading day has begun already. The day orders end, but it is too late for a
-	// closing auction.
+	// missed is true for a close that comes after the next trading day has begun. The day orders
+	// still end, but there is no closing auction.
 	missed bool
-	// due is the calendar's last point at the time of an operator's command; 0: not known.
+	// due is used in an operator's command. It is the time of the calendar's latest point when the
+	// command was proposed, or 0 if that is not known.
 	due int64
 }
 
@@ -82,9 +92,10 @@ func (c *Command) phasePoint() phasePoint {
 	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price}
 }
 
-// NoteDuePoint completes an operator's SetPhase, at the time at which a leader proposes it. The
-// phase then also replaces a point of the calendar that is due and has not been applied, as during
-// the random end of a call.
+// NoteDuePoint adds the time of the calendar's latest change of phase to an operator's SetPhase.
+// The leader calls it when it proposes the command. That change of phase may be due but not yet
+// applied, for example during the random end of a call phase. The market then skips it, so that it
+// does not undo the operator's phase.
 func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.rules.operatorPassesPoint() {
 		return
@@ -94,16 +105,18 @@ func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 	}
 }
 
-// holdsCalls is the Code of the Tick of HoldCalls, and finishesClose that of the CallTimer of
-// FinishClose.
+// holdsCalls is the Code of the Tick that HoldCalls returns. finishesClose is the Code of the
+// CallTimer that FinishClose returns.
 const holdsCalls, finishesClose = 'R', 'F'
 
-// HoldCalls returns the command after which no call ends by itself before a time, ns since the Unix
-// epoch. A leader proposes it after an outage, from IsolationBehaviour on.
+// HoldCalls returns a command that keeps all call phases from ending automatically before until,
+// which is in ns since the Unix epoch. From IsolationBehaviour on, the leader proposes it after an
+// outage, so that clients have time to reconnect.
 func HoldCalls(until int64) Command { return Command{Kind: Tick, Code: holdsCalls, Expire: until} }
 
-// FinishClose returns the command that ends an instrument's closing call without a further
-// extension. A leader proposes it before the next day, from IsolationBehaviour on.
+// FinishClose returns a command that ends an instrument's closing call phase without another
+// extension. From IsolationBehaviour on, the leader proposes it before the next day begins or the
+// instrument opens again.
 func FinishClose(instrument uint16) Command {
 	return Command{Kind: CallTimer, Code: finishesClose, Instrument: instrument}
 }

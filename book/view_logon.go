@@ -1,44 +1,52 @@
 package book
 
-// The views of a Logon, of its answer, and of a Gateway command.
+// Some fields of Command and Event have a different meaning in each kind, and a view is a method
+// that gives such a field its proper name. This file has the views for a Logon, for its answer, and
+// for a Gateway command.
 
-// LogonTerms are the terms that a client names in its Logon.
+// LogonTerms are the values that a client gives in its Logon.
 type LogonTerms struct {
 	// Heartbeat is HeartBtInt (108), in seconds.
 	Heartbeat uint16
-	// NextExpected is the outbound sequence number that the client expects next; 0: it names none.
+	// NextExpected is the sequence number that the client expects to receive next, or 0 if the
+	// client gives none.
 	NextExpected uint64
 }
 
-// SetLogonTerms packs the terms of a Logon.
+// SetLogonTerms stores the client's terms in a Logon command.
 func (c *Command) SetLogonTerms(t LogonTerms) { c.Seconds, c.NextIn = t.Heartbeat, t.NextExpected }
 
-// LogonTerms unpacks the terms of a Logon.
+// LogonTerms returns the values that SetLogonTerms has stored.
 func (c *Command) LogonTerms() LogonTerms { return LogonTerms{c.Seconds, c.NextIn} }
 
-// LogonTimes gives a Logon its SendingTime, and the time of its arrival by the gateway's clock.
+// LogonTimes stores two times in a Logon command: the client's SendingTime, and the time at which
+// the Logon arrived by the gateway's clock. Both are in ns since the Unix epoch.
 func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, arrived }
 
-// SentAndArrived returns what LogonTimes has set.
+// SentAndArrived returns the two times that LogonTimes has stored.
 func (c *Command) SentAndArrived() (sent, arrived int64) { return c.Expire, c.Trail }
 
-// LogonAt gives a Logon its gateway. silent is the Epoch of the session's present connection if the
-// gateway of that connection does not respond, else 0.
+// LogonAt stores in a Logon command the gateway at which it arrived. If the session is already
+// connected at a gateway that does not respond, silent is the Epoch of that connection. Otherwise
+// silent is 0.
 func (c *Command) LogonAt(gateway int, silent uint32) {
 	c.SetGateway(gateway)
 	c.MinQty = int64(silent)
 }
 
-// findsSilent reports whether a Logon says that the gateway of a connection does not respond.
+// findsSilent reports whether a Logon says that the connection with the given epoch is at a gateway
+// that does not respond.
 func (c *Command) findsSilent(connection uint32) bool { return c.MinQty == int64(connection) }
 
-// SetGateway names the gateway of a Gateway command, of a Logon, or of a gateway's own Tick.
+// SetGateway stores a gateway's id in a Gateway command, in a Logon, or in a Tick that the gateway
+// sends.
 func (c *Command) SetGateway(gateway int) { c.RefTag = uint16(gateway) }
 
-// Gateway returns the gateway that SetGateway has named; 0: none.
+// Gateway returns the gateway id that SetGateway has stored, or 0 if there is none.
 func (c *Command) Gateway() int { return int(c.RefTag) }
 
-// GatewayCommand makes a Gateway command, after which the gateway's command stream is as given.
+// GatewayCommand returns a Gateway command with the given Code. after is the position of the
+// gateway's command stream after this command.
 func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
 	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
 }
@@ -47,22 +55,24 @@ func (c *Command) gatewayStream() GatewayStream {
 	return GatewayStream{Number: c.InSeq, Offset: c.NextIn, Open: c.Code != GatewayCloses}
 }
 
-// setGateway names the gateway whose Logon the event answers.
+// setGateway stores in the answer to a Logon the gateway at which that Logon arrived.
 func (e *Event) setGateway(gateway int) { e.Match = uint64(gateway) }
 
-// ForOtherGateway reports whether the event answers a Logon of another gateway than the given one.
+// ForOtherGateway reports whether the event answers a Logon that arrived at a different gateway
+// than the given one.
 func (e *Event) ForOtherGateway(gateway int) bool {
 	return (e.Kind == SessionMessageSent || e.Kind == CommandDropped) && e.Match != 0 && e.Match != uint64(gateway)
 }
 
-// FIXLogon is the content of the message that accepts a Logon of FIX.
+// FIXLogon is the content of the message that accepts a FIX Logon.
 type FIXLogon struct {
 	// Heartbeat is HeartBtInt (108), in seconds.
 	Heartbeat uint16
-	// ResetAt is when the sequence numbers were last reset by the client's clock, ns since the Unix
-	// epoch; 0: not known.
+	// ResetAt is the time of the last reset of the sequence numbers, converted to the client's
+	// clock. It is in ns since the Unix epoch, or 0 if it is not known.
 	ResetAt int64
-	// TradeRequests is how many events with the Code CaptureBegins follow.
+	// TradeRequests is the count of the session's trade capture requests that are in progress. One
+	// event with the Code CaptureBegins follows for each request.
 	TradeRequests int
 }
 
@@ -70,21 +80,22 @@ func (e *Event) setFIXLogon(l FIXLogon) {
 	e.Seconds, e.Price, e.LastQty = l.Heartbeat, l.ResetAt, int64(l.TradeRequests)
 }
 
-// FIXLogon unpacks a MsgLogon to a session of FIX.
+// FIXLogon returns the content of a MsgLogon event for a FIX session.
 func (e *Event) FIXLogon() FIXLogon { return FIXLogon{e.Seconds, e.Price, int(e.LastQty)} }
 
-// StreamBegan returns the ResetAt of FIXLogon.
+// StreamBegan returns the same value as FIXLogon().ResetAt.
 func (e *Event) StreamBegan() int64 { return e.FIXLogon().ResetAt }
 
-// OUCHLogin is the content of the message that accepts a login of OUCH.
+// OUCHLogin is the content of the message that accepts an OUCH login.
 type OUCHLogin struct {
-	// Carried is how many reports from before a reset the sequence period begins with.
+	// Carried is the count of reports from before a reset that this login repeats. They come first
+	// in the new SoupBinTCP session.
 	Carried int
-	// DayStart is the sequence number at which the present day begins.
+	// DayStart is the sequence number of the System Event with which the current day began.
 	DayStart uint64
 }
 
 func (e *Event) setOUCHLogin(l OUCHLogin) { e.Qty, e.LastQty = int64(l.Carried), int64(l.DayStart) }
 
-// OUCHLogin unpacks a MsgLogon to a session of OUCH.
+// OUCHLogin returns the content of a MsgLogon event for an OUCH session.
 func (e *Event) OUCHLogin() OUCHLogin { return OUCHLogin{int(e.Qty), uint64(e.LastQty)} }

@@ -5,17 +5,18 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// The views of the reports about orders.
+// Some fields of Event have a different meaning in each kind of event, and a view is a method that
+// gives such a field its proper name. This file has the views for reports about orders.
 
-// Ended returns why the order of a Told or CancelRejected was cancelled or refused; NoReason: it is
-// open or filled.
+// Ended returns the reason why the order in a Told or CancelRejected event was cancelled or
+// rejected. It returns NoReason if the order is open or filled.
 func (e *Event) Ended() Reason { return Reason(e.Seconds) }
 
 func (e *Event) setEnded(why Reason) { e.Seconds = uint16(why) }
 
-// Details returns the number of the order's optional fields in the DetailsTable; 0: it has none.
-// Session messages have other values in its place, and so have the rejects of OUCH and their drop
-// copies.
+// Details returns the number under which the DetailsTable stores the order's optional fields, or 0
+// if there are none. It always returns 0 for session messages, and for OUCH rejects and their drop
+// copies, because those events use the same bytes for other values.
 func (e *Event) Details() uint32 {
 	if e.Kind == SessionMessageSent || e.Kind == Rejected && e.ClientID[0] == NumberedID {
 		return 0
@@ -23,7 +24,7 @@ func (e *Event) Details() uint32 {
 	return unpackDetails(e.RefTag, e.RefMsgType)
 }
 
-// SetDetails packs the number that Details returns.
+// SetDetails stores the number that Details returns.
 func (e *Event) SetDetails(number uint32) { e.RefTag, e.RefMsgType = packDetails(number) }
 
 func packDetails(number uint32) (low uint16, high [2]byte) {
@@ -34,9 +35,9 @@ func unpackDetails(low uint16, high [2]byte) uint32 {
 	return uint32(low) | uint32(uint16(high[0])|uint16(high[1])<<8)<<16
 }
 
-// Limit returns the value of the limit that the Reason of a Rejected, CancelRejected or Cancelled
-// names, in the units of its change record. Of OutsideCollar it is the edge, in the units of
-// Decimals.
+// Limit returns the value of the limit that caused a Rejected, CancelRejected or Cancelled event,
+// or 0 if the event's Reason is not a limit. For OutsideCollar, the value is the price at the edge
+// of the collar. Reason.LimitDecimals gives the value's decimals.
 func (e *Event) Limit() int64 {
 	if !e.Reason.IsLimit() {
 		return 0
@@ -44,7 +45,7 @@ func (e *Event) Limit() int64 {
 	return e.Shown
 }
 
-// setReason packs a reason, with the value of the limit if the reason names one.
+// setReason sets the event's Reason. If the reason is a limit, it also stores the limit's value.
 func (e *Event) setReason(why Reason, limit int64) {
 	e.Reason = why
 	if why.IsLimit() {
@@ -52,16 +53,17 @@ func (e *Event) setReason(why Reason, limit int64) {
 	}
 }
 
-// StatusCount says how many answers a Status of all orders has, and how many follow the event.
+// StatusCount is part of each answer to a Status of all orders. Total is the count of all those
+// answers, and Following is how many of them come after this one.
 type StatusCount struct{ Total, Following int64 }
 
 func (e *Event) setStatusCount(n StatusCount) { e.LastQty, e.Shown = n.Total, n.Following }
 
-// StatusCount unpacks a Told with the Code StatusOfAll.
+// StatusCount returns the counts from a Told event with the Code StatusOfAll.
 func (e *Event) StatusCount() StatusCount { return StatusCount{e.LastQty, e.Shown} }
 
-// Source returns the session and the sequence number of a report. For a drop copy it returns those
-// of the report that was copied.
+// Source returns the session and the outbound sequence number of a report. For a drop copy, it
+// returns the session and the sequence number of the original report.
 func (e *Event) Source() (session uint16, outSeq uint64) {
 	if e.Flags&DropCopy != 0 {
 		return e.Seconds, e.InSeq
@@ -69,24 +71,25 @@ func (e *Event) Source() (session uint16, outSeq uint64) {
 	return e.Session, e.OutSeq
 }
 
-// setCopyOf makes the event a drop copy of a report. It is still to be sent.
+// setCopyOf makes the event a drop copy of a report. The caller must then send the event.
 func (e *Event) setCopyOf(report *Event) {
 	e.set(report)
 	e.Feed, e.FeedSeq = 0, 0
 	e.Seconds, e.InSeq, e.Flags = report.Session, report.OutSeq, DropCopy|report.Flags&Amended
 }
 
-// setOriginal packs the kind, index, time and sequence number of the report that a CarriedOver
-// repeats. The event must have been sent, since that writes the same fields.
+// setOriginal stores in a CarriedOver event the Kind, Index, Time and OutSeq of the original report
+// o. Call it after Market.send, because send overwrites some of the same fields.
 func (e *Event) setOriginal(o *Event) {
 	e.Epoch, e.NextIn, e.OldRef = uint32(o.Kind), o.Index, uint64(o.Time)
-	if o.Flags&DropCopy == 0 { // a copy has its Source there
+	if o.Flags&DropCopy == 0 { // a drop copy needs InSeq for its Source
 		e.InSeq = o.OutSeq
 	}
 }
 
-// Original returns the report that a CarriedOver repeats, with its own Kind, Index, Time and
-// OutSeq, and without the fields that only the feed needs. It returns any other event as it is.
+// Original returns the report that a CarriedOver event repeats. The result has the report's
+// original Kind, Index, Time and OutSeq, but lacks the fields that only the feed needs. For any
+// other kind of event, Original returns an unchanged copy.
 func (e *Event) Original() Event {
 	o := *e
 	if e.Kind == CarriedOver {
@@ -96,8 +99,8 @@ func (e *Event) Original() Event {
 	return o
 }
 
-// massCancelAnswer is the content of a MassCancelled. firstIndex is the Index at which an answer
-// that is repeated was first given; 0: it is not repeated.
+// massCancelAnswer is the content of a MassCancelled event. firstIndex is 0 in the first answer to
+// a request. In a repeated answer, it is the Index of the first answer.
 type massCancelAnswer struct {
 	scope      byte
 	instrument uint16
@@ -109,16 +112,19 @@ type massCancelAnswer struct {
 }
 
 func (e *Event) setMassCancelAnswer(a massCancelAnswer) {
-	e.Code, e.Instrument, e.Side, e.Flags, e.Reason, e.Qty, e.OrderID = a.scope, a.instrument, a.side, a.flags, a.why, a.orders, a.firstIndex
+	e.Code, e.Instrument, e.Side, e.Flags = a.scope, a.instrument, a.side, a.flags
+	e.Reason, e.Qty, e.OrderID = a.why, a.orders, a.firstIndex
 }
 
-// massCancelOutcome packs a MassCancelled as the outcome of an order without a number.
+// massCancelOutcome converts a MassCancelled event into an Outcome, so that the table of client
+// order ids can keep it for a repeated request. Its Number is 0, which distinguishes it from the
+// outcome of an order.
 func (e *Event) massCancelOutcome() clientid.Outcome {
 	k := levels.Kind{Session: e.Session, Instrument: e.Instrument, Side: uint8(e.Side), Type: e.Code, TIF: e.Flags}
 	return clientid.Outcome{ID: e.Index, Notional: e.Qty, Why: uint64(e.Reason), Kind: k.Word()}
 }
 
-// repeatedMassCancel unpacks such an outcome.
+// repeatedMassCancel reverses massCancelOutcome, and returns the answer to send again.
 func repeatedMassCancel(r *clientid.Outcome) massCancelAnswer {
 	k := levels.KindOf(r.Kind)
 	return massCancelAnswer{k.Type, k.Instrument, Side(k.Side), k.TIF, Reason(r.Why), r.Notional, r.ID}

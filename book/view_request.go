@@ -1,26 +1,31 @@
 package book
 
-// The views of a client's requests about orders.
+// Some fields of Command and Event have a different meaning in each kind, and a view is a method
+// that gives such a field its proper name. This file has the views for a client's requests about
+// orders.
 
-// SetOrderID names the order of a Cancel, Replace or Status by its order id.
+// SetOrderID stores in a Cancel, Replace or Status the order id of the order that it is about.
 func (c *Command) SetOrderID(id uint64) { c.NextIn = id }
 
-// OrderID returns the order id that a Cancel, Replace or Status names; 0: none.
+// OrderID returns the order id in a Cancel, Replace or Status, or 0 if the request has none.
 func (c *Command) OrderID() uint64 { return c.NextIn }
 
-// SetFunds bounds the value of a MarketOrder of a web session, in the units of Decimals.Value.
+// SetFunds stores in a REST market order the highest total value that its fills may have, in the
+// units of Decimals.Value.
 func (c *Command) SetFunds(funds uint64) { c.NextIn = funds }
 
-// Funds returns the bound that SetFunds has packed; 0: there is none.
+// Funds returns the value that SetFunds has stored, or 0 if the order has no such bound.
 func (c *Command) Funds() uint64 { return c.NextIn }
 
-// Say adds bits such as SaidTIF and KeepsQty to a Cancel, Replace or Status that is not of OUCH.
+// Say sets bits such as SaidTIF and KeepsQty, which mark the terms that a Cancel, Replace or Status
+// states or omits. For an OUCH request, use SayOverOUCH instead.
 func (c *Command) Say(bits uint16) { c.RefTag |= bits }
 
-// Says reports whether Say has added any of the bits.
+// Says reports whether Say has set any of the given bits.
 func (c *Command) Says(bits uint16) bool { return c.RefTag&bits != 0 }
 
-// Decimals returns the decimals of the values in a Replace with AnyInstrument.
+// Decimals returns the decimals of the prices and quantities in a Replace that names no instrument
+// (AnyInstrument).
 func (c *Command) Decimals() Decimals {
 	price, quantity := sharePriceDecimals, 0
 	if c.Says(FinePrices) {
@@ -32,17 +37,19 @@ func (c *Command) Decimals() Decimals {
 	return MakeDecimals(price, quantity)
 }
 
-// SayOverOUCH is Say for a request of OUCH: SaidDisplay, SaidMinQty and SaidConditions in a
-// Replace, and SaidGroup in a mass cancel.
+// SayOverOUCH is like Say, but for an OUCH request. A Replace may have the bits SaidDisplay,
+// SaidMinQty and SaidConditions, and a mass cancel may have SaidGroup.
 func (c *Command) SayOverOUCH(bits uint16) { c.Seconds |= bits }
 
 func (c *Command) saysOverOUCH(bits uint16) bool { return c.Seconds&bits != 0 }
 
-// RefuseOverOUCH gives a request of OUCH the gateway's reject reason, and OUCH's code for it.
+// RefuseOverOUCH marks an OUCH request as refused by the gateway. code is the OUCH reject code that
+// the client will get.
 func (c *Command) RefuseOverOUCH(why Reason, code uint16) { c.Reason, c.RefTag = why, code }
 
-// repeatRejectCode copies that code into the request's Rejected.
+// repeatRejectCode copies the OUCH reject code from a request into its Rejected event.
 func (e *Event) repeatRejectCode(c *Command) { e.RefTag = c.RefTag }
 
-// RejectCode returns that code from a Rejected to OUCH; 0: the market has refused the request.
+// RejectCode returns the OUCH reject code that the gateway chose for a Rejected event
+// (RefuseOverOUCH). It returns 0 if the market refused the request, and not the gateway.
 func (e *Event) RejectCode() uint16 { return e.RefTag }

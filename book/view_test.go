@@ -10,8 +10,8 @@ import (
 	"exchange/book/internal/clientid"
 )
 
-// largest returns a struct whose numbers are at the top of their ranges. No two fields are equal,
-// so that a view which swaps two of them fails.
+// largest returns a struct whose numeric fields are near their maximum values. No two fields are
+// equal, so a test fails if a view swaps two fields.
 func largest[T any]() (view T) {
 	below := uint64(0)
 	var fill func(v reflect.Value)
@@ -45,7 +45,7 @@ func wantEqual[T comparable](t *testing.T, want, got T) {
 	}
 }
 
-// throughLog encodes and decodes a command, and throughStore an event.
+// throughLog returns the command after it has been encoded and decoded, as in the log.
 func throughLog(t *testing.T, c Command) *Command {
 	t.Helper()
 	var read Command
@@ -64,7 +64,8 @@ func throughStore(t *testing.T, e Event) *Event {
 	return &read
 }
 
-// The views that share a command or an event are packed together, so none may overwrite another.
+// Several views can apply to the same command or event. The tests below set all such views on one
+// value, to check that no view overwrites another.
 
 func TestViewsOfLogons(t *testing.T) {
 	terms, receipt, stream := largest[LogonTerms](), largest[Receipt](), largest[GatewayStream]()
@@ -155,7 +156,8 @@ func TestViewsOfReports(t *testing.T) {
 	wantEqual(t, answer, repeatedMassCancel(&outcome))
 }
 
-// A report keeps its views when it is copied, and when it or its copy is carried over.
+// A report keeps the values of its views in a drop copy, and when the report or its copy is
+// repeated after a reset.
 func TestViewsOfRepeatedReports(t *testing.T) {
 	report := Event{Kind: TradeCancelled, Session: math.MaxUint16, OutSeq: math.MaxUint64, Index: math.MaxUint64 - 1, Time: math.MaxInt64}
 	report.SetDetails(math.MaxUint32)
@@ -254,7 +256,7 @@ func TestTradesInSkipsWhatIsNoNewTrade(t *testing.T) {
 	events := []Event{
 		{Kind: Accepted},
 		{Kind: Filled, Resting: true, Side: Sell}, {Kind: Filled},
-		{Kind: Cancelled, Resting: true}, // by self-trade prevention
+		{Kind: Cancelled, Resting: true}, // self-trade prevention sets Resting, but this is not a trade
 		{Kind: TradeCancelled, Resting: true, Code: Correction}, {Kind: TradeCancelled, Side: Sell, Code: Correction},
 		{Kind: Filled, Resting: true, Code: Correction}, {Kind: Filled, Side: Sell, Code: Correction},
 		{Kind: Filled, Resting: true, Flags: DropCopy}, {Kind: Filled, Flags: DropCopy},

@@ -8,10 +8,12 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The views of trades: their fills, the trade log, and the messages of trade capture.
+// Some fields of Command and Event have a different meaning in each kind, and a view is a method
+// that gives such a field its proper name. This file has the views for fills, for the trade log,
+// and for FIX trade capture.
 
-// TradeEvents are the two reports of a trade, of its cancel, or of the new trade of a correction.
-// First has Resting, and is the event with the index At.
+// TradeEvents holds the two reports of a trade or of a trade cancel, one for each order. First is
+// the event that has Resting, and At is its index in the command's events.
 type TradeEvents struct {
 	First, Second *Event
 	At            int
@@ -25,9 +27,9 @@ func (t TradeEvents) Of(side Side) *Event {
 	return t.Second
 }
 
-// TradesIn yields the trades (Kind Filled) and trade cancels (Kind TradeCancelled) among a
-// command's events, in their order. A correction is a cancel and a trade with the Code Correction.
-// Drop copies and reports that are carried over do not count.
+// TradesIn yields the trades (Filled) and trade cancels (TradeCancelled) among a command's events,
+// in order. A correction appears as a trade cancel followed by a trade, both with the Code
+// Correction. TradesIn skips drop copies and CarriedOver events.
 func TradesIn(events []Event) iter.Seq[TradeEvents] {
 	return func(yield func(TradeEvents) bool) {
 		for i := 0; i+1 < len(events); i++ {
@@ -42,18 +44,20 @@ func TradesIn(events []Event) iter.Seq[TradeEvents] {
 	}
 }
 
-// AmendedFill names the report of a fill. Index is 0 if only the trade is known.
+// AmendedFill identifies the report of a fill that is cancelled or corrected. Index is 0 if only
+// the trade's match number is known.
 type AmendedFill struct{ Match, Index, OutSeq uint64 }
 
-// Amends returns the owner's fill that a TradeCancelled cancels, or that a Filled with the Code
-// Correction replaces.
+// Amends identifies the earlier fill that this event changes. The event must be a TradeCancelled,
+// or a Filled with the Code Correction.
 func (e *Event) Amends() AmendedFill {
 	le := binary.LittleEndian
 	return AmendedFill{le.Uint64(e.OrigID[8:]), le.Uint64(e.OrigID[16:]), le.Uint64(e.OrigID[24:])}
 }
 
-// setAmends packs that fill into OrigID, after zeros: so the event has no such id, and its drop
-// copies keep the fill. A Filled also has the corrected match number in OldRef.
+// setAmends stores the value that Amends returns in OrigID, so that drop copies of the event keep
+// it. The first 8 bytes of OrigID stay zero, so it still reads as an empty id. A Filled also gets
+// the corrected trade's match number in OldRef.
 func (e *Event) setAmends(f AmendedFill) {
 	for i, word := range [...]uint64{f.Match, f.Index, f.OutSeq} {
 		binary.LittleEndian.PutUint64(e.OrigID[8+8*i:], word)
@@ -63,7 +67,8 @@ func (e *Event) setAmends(f AmendedFill) {
 	}
 }
 
-// setLogged makes the event the TradeLogged of a trade or its cancel, but for its OutSeq.
+// setLogged makes the event the TradeLogged entry for a trade or a trade cancel. The caller must
+// set OutSeq.
 func (e *Event) setLogged(t TradeEvents, day uint64) {
 	first, buy, sell := t.First, t.Of(Buy), t.Of(Sell)
 	e.Kind, e.Session, e.NextIn, e.Index, e.Time = TradeLogged, TradeLog, day, first.Index, first.Time
@@ -75,23 +80,25 @@ func (e *Event) setLogged(t TradeEvents, day uint64) {
 	e.Fee, e.SellFee = buy.Fee, sell.Fee
 }
 
-// TradeDay returns the day of a TradeLogged, as in TradeRequest.
+// TradeDay returns the trading day of a TradeLogged event, in the same form as TradeRequest.Day.
 func (e *Event) TradeDay() uint64 { return e.NextIn }
 
-// LoggedSide unpacks one side of a TradeLogged.
+// LoggedSide returns the buyer's or the seller's side of a TradeLogged event.
 func (e *Event) LoggedSide(side Side) TradeReport {
 	t := TradeReport{Match: e.Match, Corrects: e.OldRef, Index: e.Index, Time: e.Time, Instrument: e.Instrument,
 		Price: e.LastPrice, Qty: e.LastQty, Code: e.Code, Cancel: !e.Resting, Resting: side == e.Side, Side: side,
-		Session: uint16(e.Epoch >> 16), OrderID: e.OrderID, ClientID: e.ClientID, OutSeq: uint64(e.Price), Details: uint32(e.Cum)}
+		Session: uint16(e.Epoch >> 16), OrderID: e.OrderID, ClientID: e.ClientID, OutSeq: uint64(e.Price),
+		Details: uint32(e.Cum)}
 	t.Fee = e.Fee
 	if side == Sell {
 		t.Fee = e.SellFee
-		t.Session, t.OrderID, t.ClientID, t.OutSeq, t.Details = uint16(e.Epoch), e.Ref, e.OrigID, uint64(e.Qty), uint32(e.Leaves)
+		t.Session, t.OrderID, t.ClientID = uint16(e.Epoch), e.Ref, e.OrigID
+		t.OutSeq, t.Details = uint64(e.Qty), uint32(e.Leaves)
 	}
 	return t
 }
 
-// repeatCapture copies the content of a CaptureTrades into its event.
+// repeatCapture copies the content of a CaptureTrades command into its event.
 func (e *Event) repeatCapture(c *Command) {
 	e.Code, e.InSeq, e.Side, e.Type, e.TIF, e.Instrument = c.Code, c.InSeq, c.Side, c.Type, c.TIF, c.Instrument
 	e.Seconds, e.RefTag, e.RefMsgType, e.ClientID, e.OrigID = c.Seconds, c.RefTag, c.RefMsgType, c.ClientID, c.OrigID
@@ -99,7 +106,7 @@ func (e *Event) repeatCapture(c *Command) {
 	e.Shown, e.Notional, e.Fee = c.Display, c.Expire, c.Fee
 }
 
-// SetTradeRequest fills a CaptureTrades whose Code is not CaptureReports.
+// SetTradeRequest stores a request in a CaptureTrades command with any Code except CaptureReports.
 func (c *Command) SetTradeRequest(r *TradeRequest) {
 	c.ClientID, c.Price, c.Qty, c.Display = r.ID, r.From, r.To, r.Total
 	c.StopPrice, c.Trail, c.MinQty = int64(r.Day), int64(r.Next), int64(r.End)
@@ -107,14 +114,17 @@ func (c *Command) SetTradeRequest(r *TradeRequest) {
 	c.Type, c.TIF = OrderType(r.Type), TimeInForce(r.Result)
 }
 
-// TradeRequest unpacks an event with the Code CaptureBegins or CaptureAnswers.
+// TradeRequest returns the request from an event with the Code CaptureBegins or CaptureAnswers.
 func (e *Event) TradeRequest() TradeRequest {
 	return TradeRequest{ID: e.ClientID, From: e.Price, To: e.Qty, Total: e.Shown,
 		Day: uint64(e.StopPrice), Next: uint64(e.Cum), End: uint64(e.Leaves),
-		Instrument: e.Instrument, Options: TradeOptions(e.Seconds), ResultTag: e.RefTag, Type: uint8(e.Type), Result: uint8(e.TIF)}
+		Instrument: e.Instrument, Options: TradeOptions(e.Seconds), ResultTag: e.RefTag,
+		Type: uint8(e.Type), Result: uint8(e.TIF)}
 }
 
-// SetTradeReport fills a CaptureTrades with the Code CaptureReports.
+// SetTradeReport stores a report in a CaptureTrades command with the Code CaptureReports. request
+// is the id of the request that the report answers, and position is the report's position in the
+// trade log.
 func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeReport) {
 	c.ClientID, c.OrigID, c.NextIn = *request, t.ClientID, position
 	c.Price, c.Qty, c.StopPrice, c.Trail = t.Price<<32|t.Qty, int64(t.OutSeq), int64(t.Match), int64(t.Corrects)
@@ -125,14 +135,16 @@ func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeRep
 	c.Fee = t.Fee
 }
 
-// reportPosition returns the position in the trade log that SetTradeReport has packed.
+// reportPosition returns the position in the trade log that SetTradeReport has stored.
 func (c *Command) reportPosition() uint64 { return c.NextIn }
 
-// setSnapshotPlace packs the total and last that TradeReport returns.
+// setSnapshotPlace stores the values total and last that TradeReport returns.
 func (e *Event) setSnapshotPlace(total int64, last bool) { e.LastQty, e.Resting = total, last }
 
-// TradeReport unpacks an event with the Code CaptureReports, whose ClientID is the request's ID.
-// total is the size of the snapshot, and last marks its last report; 0: the report is an update.
+// TradeReport returns the report from an event with the Code CaptureReports. The event's ClientID
+// is the id of the request. The answer to a request begins with a snapshot of the day's trades so
+// far. total is the count of reports in that snapshot, and last is true for its last report. total
+// is 0 for a report that comes after the snapshot.
 func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
 	return TradeReport{ClientID: e.OrigID, Price: e.Price >> 32, Qty: int64(uint32(e.Price)), OutSeq: uint64(e.Qty),
 			Match: uint64(e.StopPrice), Corrects: uint64(e.Cum), OrderID: uint64(e.Leaves), Index: uint64(e.Shown),
@@ -143,6 +155,6 @@ func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
 
 func (e *Event) setTradeTime(at int64) { e.LastPrice = at }
 
-// TradeTime returns the time that gives an event with the Code CaptureReports its trade date. For a
-// cancel or a correction that is the time of the first trade.
+// TradeTime returns the time that determines the trade date of an event with the Code
+// CaptureReports. For a trade cancel or a correction, this is the time of the original trade.
 func (e *Event) TradeTime() int64 { return cmp.Or(e.LastPrice, e.Notional) }
