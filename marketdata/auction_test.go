@@ -21,7 +21,8 @@ func (v *venue) record(t *testing.T, r book.Record) {
 	}
 }
 
-// stepOfDay does something random to a market with phases: mostly an order, with any condition.
+// stepOfDay applies one random command to a market with phases. Most commands are orders, with
+// random conditions.
 func (v *venue) stepOfDay(t *testing.T, f *flow) {
 	c := f.next()
 	f.time += 50_000_000
@@ -62,8 +63,9 @@ func copyOf(t *testing.T, b *depth.Builder) *depth.Builder {
 	return twin
 }
 
-// Through calls, auctions, halts and cancelled trades, a subscriber has the market's book, phase
-// and indication. So has one that takes a snapshot before each message of an auction.
+// A subscriber's book, phase and indicative price must match the market's through call phases,
+// auctions, halts and trade cancels. The same must hold for a subscriber that starts from a
+// snapshot in the middle of an auction.
 func TestTheFeedRebuildsADayWithAuctions(t *testing.T) {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	v, f := newVenue(book.NewMarket(limits)), flow{random: rand.New(rand.NewPCG(1, 13))}

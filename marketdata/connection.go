@@ -15,35 +15,44 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// connection is one client of a Server: a goroutine that reads its few packets, and one that
-// writes.
+// A connection has two goroutines, and is served in these steps:
+//
+//  1. The read goroutine receives the client's packets. For a login, it prepares the answer and a
+//     cursor in the store, and wakes the write goroutine.
+//  2. The write goroutine sends the answer, and then all messages from the cursor on. At the end of
+//     the store it waits for a wake-up, and sends heartbeats meanwhile.
+//  3. On the fast path, the store's writer (the replica's loop) writes a few new messages to the
+//     socket itself, without blocking. The write goroutine sends whatever remains.
+//  4. The connection ends when either goroutine ends, or when the server closes it.
+
+// connection is the server's side of one client's connection.
 type connection struct {
 	server *Server
 	conn   net.Conn
 
-	// The session core is used by both goroutines, for as long as it takes to make or read bytes,
-	// never while they travel.
+	// mu guards the SoupBinTCP session state and the other fields of this group. It is held while
+	// packets are encoded or decoded, but never while the socket is read or written.
 	mu     sync.Mutex
 	core   soupbin.Server
-	answer []byte // to a login, or why the connection ends; to be sent before anything else
-	fault  error  // of what the client sent: the connection ends when the answer is sent
+	answer []byte // the login's answer or a debug packet; sent before any further message
+	fault  error  // if not nil, the connection ends with this error after answer is sent
 	reader feed.Reader
-	live   uint64 // the next number at the login: what is before it is a replay
-	ended  bool   // the login was for an earlier session than the server's
+	live   uint64 // the store's next feed number at login; earlier messages are a replay
+	ended  bool   // true if the client logged in to an earlier feed session
 
 	armed atomic.Bool
 	wake  chan struct{}
 
-	// sending is held from the moment at which bytes are taken from the core until the socket has
-	// them, so that they go out in order. It comes before mu.
+	// sending is held from the encoding of packets until the socket has accepted them, so that
+	// packets leave in order. Lock it before mu.
 	sending sync.Mutex
 	short   express
-	buf     []byte // the writer's
-	rest    []byte // what the socket did not take of what was sent expressly
+	buf     []byte // the write goroutine's buffer
+	rest    []byte // bytes from the fast path that the socket did not accept
 
 	once sync.Once
 	done chan struct{}
-	why  error // of the end; read after done
+	why  error // why the connection ended; valid after done is closed
 }
 
 func (s *Server) newConnection(conn net.Conn) *connection {
@@ -53,7 +62,7 @@ func (s *Server) newConnection(conn net.Conn) *connection {
 	return c
 }
 
-// End closes the connection; the first reason counts.
+// End closes the connection. If it is called several times, it keeps the first reason.
 func (c *connection) End(why error) {
 	c.once.Do(func() {
 		c.why = why
@@ -62,7 +71,7 @@ func (c *connection) End(why error) {
 	})
 }
 
-// wakeIfArmed wakes the writer if it waits for messages.
+// wakeIfArmed wakes the write goroutine if it is waiting for messages.
 func (c *connection) wakeIfArmed() {
 	if c.armed.Load() && c.armed.Swap(false) {
 		c.wakeNow()
@@ -76,7 +85,7 @@ func (c *connection) wakeNow() {
 	}
 }
 
-// Run serves the connection to its end and says why it ended.
+// Run serves the connection until it ends, and returns the reason.
 func (c *connection) Run() error {
 	var reading sync.WaitGroup
 	reading.Go(func() { c.End(soupport.Read(c.conn, c.receive)) })
@@ -92,8 +101,9 @@ func (c *connection) Run() error {
 	return c.why
 }
 
-// awaitClose lets the client read to the end and close first. Its next heartbeat to a closed socket
-// would reset the connection, and take away what it has not read.
+// awaitClose closes the sending half of the socket, and waits up to WriteTimeout for the client to
+// close. If the server closed first, the client's next heartbeat would cause a TCP reset, and the
+// client could lose messages that it has not yet read.
 func (c *connection) awaitClose() {
 	if half, ok := c.conn.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
 		select {
@@ -103,29 +113,32 @@ func (c *connection) awaitClose() {
 	}
 }
 
-// refuse ends the connection of a client whose bytes are not taken: the writer tells it why, and
-// closes.
+// refuse handles a protocol error of the client. It makes the write goroutine send the error in a
+// debug packet, waits until the connection has ended, and returns why.
 func (c *connection) refuse(why error) error {
 	c.mu.Lock()
-	c.answer, c.fault = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why.Error())), why
+	c.answer = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why.Error()))
+	c.fault = why
 	c.mu.Unlock()
 	c.wakeNow()
 	<-c.done
 	return why
 }
 
-// suspend lets the writer tell a client that is logged in why it is not served any more, and close.
+// suspend makes the write goroutine send the reason in a debug packet and then close the
+// connection. It has no effect on a client that is not logged in.
 func (c *connection) suspend(why string) {
 	c.mu.Lock()
 	if c.core.LoggedIn() && c.fault == nil {
-		c.answer, c.fault = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why)),
-			fmt.Errorf("%w: %s", ErrSuspended, why)
+		c.answer = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why))
+		c.fault = fmt.Errorf("%w: %s", ErrSuspended, why)
 	}
 	c.mu.Unlock()
 	c.wakeNow()
 }
 
-// receive takes the first packet of in and says how many bytes it had; 0: it is not complete.
+// receive handles the first packet of in, and returns its length. It returns 0 if the packet is
+// incomplete.
 func (c *connection) receive(in []byte) (int, error) {
 	c.mu.Lock()
 	now := c.server.port.Now()
@@ -143,7 +156,8 @@ func (c *connection) receive(in []byte) (int, error) {
 	return n, nil
 }
 
-// login answers a login: the writer sends it, and goes on from the number.
+// login accepts or rejects a login, and wakes the write goroutine to send the answer. If it
+// accepts, it places the cursor at the requested feed number. The caller holds mu.
 func (c *connection) login(l *soupbin.Login, now int64) {
 	defer c.wakeNow()
 	s := c.server
@@ -160,8 +174,9 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 	session, store := s.sessionFor(l, *active)
 	first, next := store.FirstAvailable(), store.Next()
 	number, ok := l.Decide(session, first, next)
-	if nothing := next == 1; nothing && l.Number == 0 {
-		// a replica that comes back: what comes from now on is the day so far, not what is new
+	if empty := next == 1; empty && l.Number == 0 {
+		// The client wants only new messages, but the store is empty, as it is when a replica
+		// rejoins. The next messages in the store would be the day's old messages.
 		ok = false
 	}
 	if !ok {
@@ -169,10 +184,12 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		return
 	}
 	c.answer = c.core.Accept(c.answer, session, number, now)
-	c.reader, c.live, c.ended = store.NewArchiveReader(number), next, session != *active
+	c.reader = store.NewArchiveReader(number)
+	c.live = next
+	c.ended = session != *active
 }
 
-// write sends until the connection ends.
+// write is the loop of the write goroutine. It returns the reason why the connection must end.
 func (c *connection) write() error {
 	ticker := time.NewTicker(c.server.tick)
 	defer ticker.Stop()
@@ -199,7 +216,8 @@ func (c *connection) write() error {
 	}
 }
 
-// replays tells whether about a whole buffer of old messages is to be sent next.
+// replays reports whether the next write will be about a full buffer of old messages, which were
+// published before the login. Such writes are paced by package bulk.
 func (c *connection) replays() bool {
 	const messages = replayBuffer / 32
 	c.mu.Lock()
@@ -207,7 +225,8 @@ func (c *connection) replays() bool {
 	return c.live > 0 && c.reader.Number()+messages < c.live
 }
 
-// send writes what there is to send now; an error ends the connection.
+// send writes the pending packets, up to about most bytes, and returns the number of bytes written.
+// After an error the connection must end.
 func (c *connection) send(most int) (sent int, err error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
@@ -223,12 +242,12 @@ func (c *connection) send(most int) (sent int, err error) {
 	return len(out), last
 }
 
-// expressBuffer is how much is sent expressly at a time, and a message: about what an exchange says
-// at once with a hundred orders under way.
+// expressBuffer is the number of bytes after which the fast path adds no further message to its
+// write. It is about the size of one batch of the feed when a hundred orders are in progress.
 const expressBuffer = 4 << 10
 
-// expressly is send on the thread of the store's writer, of a few messages, and waits for nothing.
-// It tells whether all there is went out; the connection's own writer does the rest.
+// expressly sends a few new messages on the thread of the store's writer, and never blocks. It
+// reports whether it sent all published messages. If not, the write goroutine must send the rest.
 func (c *connection) expressly() bool {
 	if !c.short.possible() || !c.sending.TryLock() {
 		return false
@@ -257,8 +276,8 @@ func (c *connection) expressly() bool {
 	return errors.Is(err, feed.ErrNotYet) && len(c.rest) == 0
 }
 
-// fill takes what there is to send now, at most so many bytes and a message. last is not nil if
-// the connection is to be closed after it. Under mu.
+// fill appends the pending packets to out, and adds no further message once out has most bytes. If
+// last is not nil, the connection must be closed after these packets. The caller holds mu.
 func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 	now := c.server.port.Now()
 	out = append(out, c.answer...)
@@ -272,8 +291,8 @@ func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 		}
 		return c.core.Tick(out, now)
 	}
-	// Armed before the store is looked at: what is published later wakes. Ended before it too: what
-	// came before the end is sent.
+	// Arm before reading the store, so that any later message causes a wake-up. Read the ended flag
+	// before the store too, so that all messages are sent before End of Session.
 	c.armed.Store(true)
 	c.server.follower.Arm()
 	ended := c.ended || c.server.ended.Load()

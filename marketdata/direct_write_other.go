@@ -4,7 +4,7 @@ package marketdata
 
 import "net"
 
-// express writes to a socket without waiting for it; here there is no way to.
+// express is a stub on this system, which has no non-blocking write for the fast path.
 type express struct{}
 
 func (*express) open(net.Conn)   {}

@@ -12,12 +12,13 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// The publisher sends to a client that does not read until its socket takes no more; the
-// connection's writer sends the rest and what comes after: nothing is lost, doubled or torn.
+// The fast path writes to a client that does not read, until the socket is full. The connection's
+// write goroutine must then send the rest, so that no message is lost, repeated or cut.
 func TestPublishingToASlowReader(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	s, address := serve(t, store, ServerConfig{})
-	// before it connects: a window once offered is not taken back
+	// Shrink the receive buffer before connecting, because TCP never takes back a window that it
+	// has offered.
 	small := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) (err error) {
 		_ = raw.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 16<<10) })
 		return err
@@ -45,7 +46,7 @@ func TestPublishingToASlowReader(t *testing.T) {
 		if n == most {
 			t.Fatal("the client held nobody up")
 		}
-		time.Sleep(10 * time.Microsecond) // the writer may have something to finish
+		time.Sleep(10 * time.Microsecond) // let the write goroutine finish its work
 		woken := len(c.wake)
 		appendTo(store, n)
 		if c.sending.TryLock() {
@@ -70,8 +71,8 @@ func TestPublishingToASlowReader(t *testing.T) {
 	d.wantMessages(1, sent+500)
 }
 
-// What one turn of an exchange brings leaves before Publish returns, and nobody is woken for it;
-// what is more, the connection's own writer sends.
+// A small batch must be sent before Publish returns, without waking any goroutine. A larger batch
+// must wake the connection's write goroutine.
 func TestThePublisherSendsABatchItself(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	raised := 0
@@ -88,15 +89,15 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 	for c = range s.port.Conns {
 	}
 	s.port.Unlock()
-	// sent publishes so many messages and gives the number of the first that has not left when
-	// Publish returns.
+	// sent publishes n messages. It returns the feed number of the first message that is still
+	// unsent when Publish returns.
 	sent := func(n uint64) uint64 {
 		appendTo(store, store.Next()+n-1)
 		c.sending.Lock()
 		defer c.sending.Unlock()
 		return c.reader.Number()
 	}
-	// until the connection's writer waits for news, which it then goes on doing
+	// Repeat until the write goroutine is idle and the fast path sends 20 messages in a row.
 	for end, inTurn := time.Now().Add(time.Minute), 0; inTurn < 20; {
 		before := raised
 		inTurn++
@@ -109,7 +110,7 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 		}
 	}
 	before := raised
-	const batch = expressBuffer / 11 // of 8 bytes with their heads
+	const batch = expressBuffer / 11 // a packet has a 3-byte header and an 8-byte message
 	if n := sent(batch); n != store.Next() || raised != before {
 		t.Errorf("%d of %d messages left; woken %d times", batch-(store.Next()-n), batch, raised-before)
 	}

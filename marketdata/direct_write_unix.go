@@ -9,10 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// express writes to a socket without ever waiting for it, so that a thread that must not wait can
-// do it.
+// express writes to a socket without blocking, so that the store's writer can use it.
 type express struct {
-	raw   syscall.RawConn // nil: not possible, over TLS for instance
+	raw   syscall.RawConn // nil if the connection has no plain socket, as with TLS
 	write func(fd uintptr)
 	out   []byte
 	taken int
@@ -36,9 +35,10 @@ func (x *express) toSocket(fd uintptr) {
 	}
 }
 
-// send writes what the socket takes, and tells how much that was; 0 too if it is broken.
+// send writes as much of out as the socket accepts, and returns the number of bytes written. It
+// returns 0 if the socket is full or broken.
 func (x *express) send(out []byte) int {
 	x.out, x.taken = out, 0
-	_ = x.raw.Control(x.write) // fails when the socket was closed: nothing is taken then
+	_ = x.raw.Control(x.write) // fails if the socket is closed; taken then stays 0
 	return x.taken
 }

@@ -25,7 +25,7 @@ func Example() {
 
 	books := depth.NewBuilder()
 	traded := errors.New("traded")
-	soup := client.Soup{Addresses: []string{address}} // every replica's, in practice
+	soup := client.Soup{Addresses: []string{address}} // in production, list all replicas
 	err := soup.Run(context.Background(), func(number uint64, message []byte) error {
 		change, err := books.ApplyBytes(message)
 		if err != nil {
@@ -50,10 +50,9 @@ func Example() {
 	// bid 60@99.50
 }
 
-// A late joiner takes the books as they are from the snapshot port, goes on from the feed at the
-// number that they are at, and takes them anew if it ever has to. Over MoldUDP64 it is the same
-// with a client.Mold in place of the client.Soup: Lines to hear, RequestServers to ask for what all
-// of them lost.
+// A subscriber that joins late gets the books from the snapshot port, and continues with the feed
+// at the snapshot's feed number. client.Market takes a new snapshot whenever that is necessary. For
+// MoldUDP64, use a client.Mold instead of the client.Soup, and set its Lines and RequestServers.
 func Example_lateJoiner() {
 	address, snapshots, stop := aReplicaWithSnapshots()
 	defer stop()
@@ -85,15 +84,15 @@ func Example_lateJoiner() {
 	// bid 60@99.50
 }
 
-// aReplica serves four messages.
+// aReplica starts a server whose feed has four messages.
 func aReplica() (address string, stop func()) {
 	store := feed.NewStore(1 << 20)
 	publish(store, day())
 	return serve(store)
 }
 
-// aReplicaWithSnapshots has published three of them, and publishes the last one once a snapshot was
-// taken.
+// aReplicaWithSnapshots starts a feed server and a snapshot server. It publishes three messages at
+// once, and the fourth after a client has taken a snapshot.
 func aReplicaWithSnapshots() (address, snapshots string, stop func()) {
 	store := feed.NewStore(1 << 20)
 	messages := day()

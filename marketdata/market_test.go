@@ -14,7 +14,7 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// venue is a state machine with its feed: what a replica does with events, in small.
+// venue is a minimal replica: a market whose events are encoded into a feed store.
 type venue struct {
 	market *book.Market
 	store  *feed.Store
@@ -50,7 +50,8 @@ func id(text string) (c book.ClientID) {
 
 var opening = time.Date(2026, 3, 9, 9, 30, 0, 0, time.UTC).UnixNano()
 
-// set up: two instruments with awkward ticks and lots, four sessions logged on, the market open.
+// open opens the market, lists two instruments with different tick and lot sizes, and logs on four
+// sessions.
 func (v *venue) open(t *testing.T) {
 	v.apply(t, book.Command{Kind: book.SystemEvent, Code: 'O', Time: opening})
 	v.apply(t, book.Command{Kind: book.ListInstrument, ClientID: id("ABC"), Price: 100, Qty: 1})
@@ -63,7 +64,7 @@ func (v *venue) open(t *testing.T) {
 	v.apply(t, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 }
 
-// flow makes random commands, most of which mean orders that exist.
+// flow generates random commands. Most of its cancels and changes name recent orders.
 type flow struct {
 	random *rand.Rand
 	time   int64
@@ -127,7 +128,8 @@ func (f *flow) keep(n named) {
 	}
 }
 
-// agree compares every order of every book, in the order in which they would trade.
+// agree checks that the builder's books have the same visible orders as the market, in the same
+// priority.
 func agree(t *testing.T, m *book.Market, infos []itch.InstrumentInfo, b *depth.Builder) {
 	t.Helper()
 	for number := 1; number < len(infos); number++ {
@@ -152,9 +154,9 @@ func agree(t *testing.T, m *book.Market, infos []itch.InstrumentInfo, b *depth.B
 	}
 }
 
-// TestTheFeedRebuildsTheMarket: random order flow through the state machine, its events as messages
-// through the store, the messages through a builder; the books agree order by order. Half way a
-// second replica begins from a snapshot, and its feed is the same, byte for byte.
+// TestTheFeedRebuildsTheMarket runs random orders through the market, and builds books from the
+// resulting feed. The books must match the market's, order by order. Halfway through, a second
+// replica starts from a snapshot, and must produce the same feed byte for byte.
 func TestTheFeedRebuildsTheMarket(t *testing.T) {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	for seed := range uint64(4) {

@@ -13,29 +13,33 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// ServerConfig holds the settings of a Server; zero means the default.
+// ServerConfig holds the settings of a Server. A zero field selects its default.
 type ServerConfig struct {
-	// Username and Password that a login must have; both empty: any login is taken.
+	// Username and Password are the credentials that a login must have. If both are empty, the
+	// server accepts any credentials.
 	Username, Password string
-	// MaxConnections bounds the connections at once (default 256); one more is closed at once.
+	// MaxConnections limits the number of open connections (default 256). The server closes any
+	// further connection at once.
 	MaxConnections int
-	// WriteTimeout is how long a client may take nothing before it is cut (default 10 s). It can
-	// log in again and go on.
+	// WriteTimeout is how long a write to a client may block before the server disconnects the
+	// client (default 10 s). The client can log in again and continue.
 	WriteTimeout time.Duration
-	// Closed, if not nil, is told why each connection ended. It must not block.
+	// Closed, if not nil, is called for each connection that ends, with the reason. It must not
+	// block.
 	Closed func(remote net.Addr, why error)
 }
 
 const (
 	defaultMaxConnections = 256
-	// tickInterval is how often a connection looks at its timers.
+	// tickInterval is how often an idle connection checks its heartbeat and timeouts.
 	tickInterval = 250 * time.Millisecond
-	// sendBuffer is how much of the store goes into one write, replayBuffer of old messages.
+	// sendBuffer is about how many bytes go into one write to a socket. replayBuffer is the smaller
+	// limit that applies while a client is reading old messages.
 	sendBuffer   = 64 << 10
 	replayBuffer = 16 << 10
 )
 
-// Why a connection of a Server ended.
+// These errors are the reasons why a connection ends, as passed to ServerConfig.Closed.
 var (
 	ErrTooManyConnections = errors.New("too many connections: the limit is reached")
 	ErrLoginRefused       = soupport.ErrLoginRefused
@@ -46,23 +50,24 @@ var (
 	ErrTooSlow            = errors.New("the client is too slow: its next message is no longer kept")
 )
 
-// Server serves a store over SoupBinTCP: a login names the next number wanted, and the stream goes
-// on from there.
+// Server serves a feed store over SoupBinTCP. A client logs in with the first feed number that it
+// needs, and the server sends all messages from there on.
 type Server struct {
 	store *feed.Store
 	port  *soupport.Port[*connection]
-	// tick is tickInterval, but for tests of what must not wait for it.
+	// tick is normally tickInterval. A test sets it higher to check that a message is sent without
+	// the help of the ticker.
 	tick time.Duration
 
 	session  atomic.Pointer[soupbin.Session]
 	ended    atomic.Bool
-	earlier  atomic.Pointer[map[soupbin.Session]*feed.Store] // see SetEndedSessions
+	earlier  atomic.Pointer[map[soupbin.Session]*feed.Store] // ended sessions; see SetEndedSessions
 	follower *feed.Follower
 	closing  sync.Once
 }
 
-// NewServer makes a server of the store. Logins are refused until SetSession. It takes one of the
-// store's followers.
+// NewServer returns a server for the store. The server rejects logins until SetSession is called.
+// It registers one follower with the store, which counts towards feed.MaxFollowers.
 func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 	s := &Server{store: store, tick: tickInterval}
 	s.port = soupport.New(soupport.Config{
@@ -77,16 +82,17 @@ func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 	return s, nil
 }
 
-// SetSession names the session, from replicated state: the same on every replica. From now on
-// logins are taken.
+// SetSession sets the id of the feed session, after which the server accepts logins. The id must
+// come from replicated state, so that it is the same on every replica.
 func (s *Server) SetSession(session soupbin.Session) { s.session.Store(&session) }
 
-// SetEndedSessions replaces the ended sessions that a login may name: it gets the rest of that
-// session, and End of Session. The server's own session is passed over. The map must not change
-// afterwards.
+// SetEndedSessions replaces the set of ended sessions that clients may still log in to. Such a
+// client gets the rest of that session, and then End of Session. An entry for the server's current
+// session is ignored. The caller must not change the map afterwards.
 func (s *Server) SetEndedSessions(stores map[soupbin.Session]*feed.Store) { s.earlier.Store(&stores) }
 
-// sessionFor gives the session that a login is for, and its store.
+// sessionFor returns the ended session that the login names, with its store. For any other login it
+// returns the active session and the server's own store.
 func (s *Server) sessionFor(l *soupbin.Login, active soupbin.Session) (soupbin.Session, *feed.Store) {
 	if ended := s.earlier.Load(); ended != nil && l.Session != active && (*ended)[l.Session] != nil {
 		return l.Session, (*ended)[l.Session]
@@ -94,52 +100,53 @@ func (s *Server) sessionFor(l *soupbin.Login, active soupbin.Session) (soupbin.S
 	return active, s.store
 }
 
-// EndSession sends every client what is left, then End of Session, and closes its connection; and
-// so it does with those that log in later, since they may have missed something. Nothing may be
-// appended to the store any more.
+// EndSession makes each connection send its remaining messages and End of Session, and then close.
+// Clients that log in later are served in the same way, because they may have missed messages. The
+// caller must not append to the store afterwards.
 func (s *Server) EndSession() {
 	s.ended.Store(true)
 	s.wakeAll()
 }
 
-// Suspend closes every connection and refuses logins, with the reason in a debug packet, until
-// Resume: what this server has may be out of date, and a client cannot tell that from a quiet
-// market.
+// Suspend disconnects all logged-in clients, and rejects logins until Resume. The clients get the
+// reason in a debug packet. Call it when the store may be out of date, because a client cannot tell
+// a stale feed from a quiet market.
 func (s *Server) Suspend(why string) {
 	s.port.Suspended.Store(&why)
 	s.port.Each(func(c *connection) { c.suspend(why) })
 }
 
-// Resume takes logins again.
+// Resume makes the server accept logins again after Suspend.
 func (s *Server) Resume() { s.port.Suspended.Store(nil) }
 
-// Connections counts the clients.
+// Connections returns the number of open connections.
 func (s *Server) Connections() (n int) {
 	s.port.Each(func(*connection) { n++ })
 	return n
 }
 
-// Serve takes connections until Close or an error of the listener, which it owns. It may be called
-// for several listeners.
+// Serve accepts connections until the server is closed or the listener fails. It closes the
+// listener when it returns. It may be called for several listeners.
 func (s *Server) Serve(l net.Listener) error { return s.port.Serve(l) }
 
-// Close closes the listeners and every connection, and waits until all is over.
+// Close closes the listeners and all connections, and waits for the connections to end.
 func (s *Server) Close() {
 	s.port.Close()
 	s.closing.Do(s.follower.Close)
 }
 
-// wakeAll wakes the connections that wait. It is the store's follower: a connection that has
-// nothing to send arms itself, then the follower, then looks once more, so whoever publishes after
-// that look wakes it here.
+// wakeAll wakes all connections that wait for messages. The store calls it through the server's
+// follower. Before a connection waits, it arms itself, arms the follower, and reads the store once
+// more. So any message that this read misses causes a wake-up.
 func (s *Server) wakeAll() { s.port.Each((*connection).wakeIfArmed) }
 
-// expressConnections is up to how many connections the writer of the store sends new messages to
-// itself.
+// expressConnections is the highest number of connections for which the store's writer sends new
+// messages itself, on the fast path.
 const expressConnections = 2
 
-// expressly sends what is new on the thread of the store's writer, if connections and messages are
-// few: to wake a connection's writer costs more than the write. It tells whether all is on its way.
+// expressly is the fast path, which sends new messages on the thread of the store's writer. With
+// few connections and few messages, that is cheaper than waking the connections' goroutines. It
+// reports whether all messages were written to all sockets.
 func (s *Server) expressly() bool {
 	if !s.port.TryLock() {
 		return false

@@ -15,7 +15,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// patience bounds how long a test waits for what has to come; nothing is measured by it.
+// patience is the timeout for events that must happen. No test measures speed with it.
 const patience = time.Minute
 
 func numbered(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
@@ -27,7 +27,7 @@ func appendTo(s *feed.Store, upTo uint64) {
 	s.Publish()
 }
 
-// serve starts a server of the store on a port of the loopback.
+// serve starts a server for the store on a loopback port.
 func serve(t *testing.T, store *feed.Store, config ServerConfig) (*Server, string) {
 	t.Helper()
 	s, err := NewServer(store, config)
@@ -54,7 +54,7 @@ func serve(t *testing.T, store *feed.Store, config ServerConfig) (*Server, strin
 	return s, l.Addr().String()
 }
 
-// dialed is a client with its socket.
+// dialed is a SoupBinTCP client with its connection.
 type dialed struct {
 	t    *testing.T
 	conn net.Conn
@@ -75,7 +75,7 @@ func dial(t *testing.T, address string, core *soupbin.Client, username string) *
 	return &dialed{t: t, conn: conn, core: core}
 }
 
-// next gives the next event that is one.
+// next reads packets until one of them causes an event, and returns that event.
 func (d *dialed) next() (soupbin.ClientEvent, error) {
 	d.conn.SetReadDeadline(time.Now().Add(patience))
 	for {
@@ -133,8 +133,8 @@ func TestFromAnyNumberAndOnwards(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedWakesTheConnections: without a tick nothing but the store's wake-up can send
-// it.
+// TestWhatIsPublishedWakesTheConnections slows the ticker down, so that only the store's wake-up
+// can make the connection send a new message.
 func TestWhatIsPublishedWakesTheConnections(t *testing.T) {
 	store := feed.NewStore(0)
 	s, err := NewServer(store, ServerConfig{})
@@ -151,7 +151,7 @@ func TestWhatIsPublishedWakesTheConnections(t *testing.T) {
 	for c = range s.port.Conns {
 	}
 	core := soupbin.MakeClient(soupbin.Session{}, 1)
-	// A byte at a time: a packet may come in pieces.
+	// Send the login byte by byte, because TCP may split a packet anywhere.
 	for _, b := range core.Login(nil, "anyone", "secret", 0) {
 		if _, err := ours.Write([]byte{b}); err != nil {
 			t.Fatal(err)
@@ -160,7 +160,7 @@ func TestWhatIsPublishedWakesTheConnections(t *testing.T) {
 	d := &dialed{t: t, conn: ours, core: &core}
 	d.want(soupbin.LoginWasAccepted)
 	for n := uint64(1); n < 5000; n += 1 + n%3 {
-		// Only a connection that waits is woken: let it come to that.
+		// Wait until the connection is armed, because only then does it need a wake-up.
 		for deadline := time.Now().Add(patience); !c.armed.Load(); runtime.Gosched() {
 			if time.Now().After(deadline) {
 				t.Fatal("the connection does not wait for messages")
@@ -186,7 +186,7 @@ func TestAStreamOverCutConnections(t *testing.T) {
 		appendTo(store, want+stretch+20)
 		d.wantMessages(want, want+stretch-1)
 		want += stretch
-		d.conn.Close() // with more under way
+		d.conn.Close() // the server still has messages for this client
 	}
 }
 
@@ -237,8 +237,8 @@ func TestTheEndOfTheSession(t *testing.T) {
 	if _, err := d.next(); !errors.Is(err, io.EOF) {
 		t.Errorf("after the end: %v", err)
 	}
-	// One that was cut before it had everything gets the rest, and hears of the end too; one that
-	// has everything hears of the end alone.
+	// A client that logs in after the end gets the messages that it lacks, and then End of Session.
+	// A client that has all messages gets only End of Session.
 	for _, from := range []uint64{4990, 5001} {
 		late := soupbin.MakeClient(soupbin.Session{}, from)
 		d := dial(t, address, &late, "anyone")
@@ -250,7 +250,7 @@ func TestTheEndOfTheSession(t *testing.T) {
 	}
 }
 
-// ended gives the reasons that connections ended with, in order.
+// ended returns a channel that receives the reason for each connection that ends.
 func ended(config *ServerConfig) chan error {
 	why := make(chan error, 64)
 	config.Closed = func(_ net.Addr, err error) { why <- err }
@@ -277,7 +277,7 @@ func TestAClientThatTakesNothingIsCut(t *testing.T) {
 	slow, fast := soupbin.MakeClient(soupbin.Session{}, 1), soupbin.MakeClient(soupbin.Session{}, 1)
 	dial(t, address, &slow, "slow").want(soupbin.LoginWasAccepted)
 	for range 12 {
-		for range 20 { // some 12 MB in all: more than the sockets take
+		for range 20 { // about 12 MB in total, which is more than the socket buffers hold
 			big := make([]byte, feed.MaxMessage)
 			for range 50 {
 				store.Append(store.Next(), big)
@@ -296,7 +296,8 @@ func TestAClientThatTakesNothingIsCut(t *testing.T) {
 	}
 }
 
-// wantWord reads to the end: the last packet tells why.
+// wantWord reads until the connection ends, and checks that the last packet is a debug packet with
+// the text.
 func (d *dialed) wantWord(text string) {
 	d.t.Helper()
 	d.conn.SetReadDeadline(time.Now().Add(patience))
@@ -317,8 +318,8 @@ func (d *dialed) wantWord(text string) {
 	}
 }
 
-// A client reads so slowly that what it needs next is dropped: it is told so, behind what it got in
-// sequence.
+// A client reads so slowly that the store drops its next message. The server must send the reason
+// after the last message that the client got.
 func TestAClientThatIsTooSlowIsToldSo(t *testing.T) {
 	store := feed.NewStore(2 * feed.ChunkSize)
 	appendTo(store, 10)
@@ -328,7 +329,7 @@ func TestAClientThatIsTooSlowIsToldSo(t *testing.T) {
 	core := soupbin.MakeClient(soupbin.Session{}, 1)
 	d := dial(t, address, &core, "slow")
 	d.want(soupbin.LoginWasAccepted)
-	// far more than the sockets take
+	// Publish far more than the socket buffers hold.
 	for big := make([]byte, feed.MaxMessage); store.First() < 60_000; {
 		store.Append(store.Next(), big)
 		store.Publish()

@@ -14,13 +14,13 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// TestASuspendedServerSendsItsClientsElsewhere: they are told and closed, new logins are refused,
-// and after Resume all is as before.
+// TestASuspendedServerSendsItsClientsElsewhere checks that Suspend sends clients the reason,
+// disconnects them and rejects new logins. After Resume the server must serve them again.
 func TestASuspendedServerSendsItsClientsElsewhere(t *testing.T) {
 	store := feed.NewStore(0)
 	store.Append(1, []byte("one"))
 	store.Publish()
-	var told atomic.Bool // refused logins are closed too
+	var told atomic.Bool // Closed is also called for rejected logins, so check the reason
 	s, err := marketdata.NewServer(store, marketdata.ServerConfig{Closed: func(_ net.Addr, why error) {
 		if errors.Is(why, marketdata.ErrSuspended) {
 			told.Store(true)

@@ -1,19 +1,21 @@
 package feed
 
-// Archive has messages that a store has dropped. Its methods may wait for a disk, and any goroutine
-// but the store's writer calls them.
+// Archive provides old messages that a store has dropped from memory. Its methods may wait for a
+// disk. Any goroutine may call them, except the store's writer.
 type Archive interface {
-	// First is the number from which on every message is in the archive or in the store.
+	// First returns the lowest feed number from which all messages are available, either in the
+	// archive or in the store.
 	First() uint64
-	// Read gives successive messages among which is the one asked for, and the number of the first;
-	// none, if it does not have it. They belong to the caller.
+	// Read returns a run of consecutive messages that includes the given feed number, and the feed
+	// number of the run's first message. It returns no messages if the archive lacks that feed
+	// number. The caller owns the result.
 	Read(number uint64) (messages [][]byte, first uint64)
 }
 
-// UseArchive gives the store an archive of its messages.
+// UseArchive sets the archive in which readers find the messages that the store has dropped.
 func (s *Store) UseArchive(a Archive) { s.archive.Store(&a) }
 
-// FirstAvailable is First with what the archive has. It may wait for a disk.
+// FirstAvailable is like First, but includes the messages in the archive. It may wait for a disk.
 func (s *Store) FirstAvailable() uint64 {
 	if a := s.archive.Load(); a != nil {
 		return (*a).First()
@@ -21,15 +23,15 @@ func (s *Store) FirstAvailable() uint64 {
 	return s.First()
 }
 
-// NewArchiveReader is NewReader for a reader that may wait for a disk: it also gets the messages
-// that only the archive has.
+// NewArchiveReader is like NewReader, but the reader gets dropped messages from the archive. Its
+// Next may therefore wait for a disk.
 func (s *Store) NewArchiveReader(number uint64) Reader {
 	r := s.NewReader(number)
 	r.archived = new(archived)
 	return r
 }
 
-// archived is what a reader got from the archive last.
+// archived caches the run of messages that a reader last got from the archive.
 type archived struct {
 	messages [][]byte
 	first    uint64

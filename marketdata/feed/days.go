@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-// ITCH messages tell the time of the day and not the date. The store keeps the dates beside them:
-// readers on every replica then give a message the same date, however long the feed was silent
-// before it.
+// An ITCH message has the time of day, but no date. So the store keeps the dates separately.
+// Readers on all replicas then give a message the same date, even after days without messages.
 
-// day is a date: message number is the first one that was sent on the day which begins at midnight
-// (UTC, ns since the Unix epoch).
+// day marks a change of date in the feed. number is the feed number of the first message with that
+// date. midnight is the start of the day in UTC, in nanoseconds since the Unix epoch.
 type day struct {
 	number   uint64
 	midnight int64
@@ -22,8 +21,9 @@ type day struct {
 
 const nanosPerDay = int64(24 * time.Hour)
 
-// AppendAt is Append for a message whose time is known, in ns since the Unix epoch. Times fall only
-// if an operator sets the market's time back.
+// AppendAt is like Append, and also records the message's date. at is the message's time in
+// nanoseconds since the Unix epoch. Times go backwards only if an operator sets the market's time
+// back.
 func (s *Store) AppendAt(number uint64, at int64, message []byte) {
 	if uint64(at-s.today) >= uint64(nanosPerDay) {
 		s.beginDay(number, at-at%nanosPerDay)
@@ -31,7 +31,8 @@ func (s *Store) AppendAt(number uint64, at int64, message []byte) {
 	s.Append(number, message)
 }
 
-// beginDay notes the date of the next message. All dates stay, for messages in an archive.
+// beginDay records that a new date begins at the given feed number. The store never drops dates,
+// because the messages in the archive need them too.
 func (s *Store) beginDay(number uint64, midnight int64) {
 	if midnight == s.today {
 		return
@@ -42,8 +43,8 @@ func (s *Store) beginDay(number uint64, midnight int64) {
 	s.days.Store(&days)
 }
 
-// Midnight gives the beginning of the day on which a message was sent (UTC, ns since the Unix
-// epoch); false: the message came without a time.
+// Midnight returns the start of the UTC day on which a message was sent, in nanoseconds since the
+// Unix epoch. It returns false if no date was recorded at or before that message.
 func (s *Store) Midnight(number uint64) (int64, bool) {
 	days := *s.days.Load()
 	i := sort.Search(len(days), func(i int) bool { return days[i].number > number })
@@ -53,7 +54,7 @@ func (s *Store) Midnight(number uint64) (int64, bool) {
 	return days[i-1].midnight, true
 }
 
-// appendDays appends the dates of the messages before next.
+// appendDays encodes the dates of all messages before feed number next, followed by a checksum.
 func appendDays(b []byte, days []day, next uint64) []byte {
 	for len(days) > 0 && days[len(days)-1].number >= next {
 		days = days[:len(days)-1]
@@ -68,7 +69,7 @@ func appendDays(b []byte, days []day, next uint64) []byte {
 	return binary.LittleEndian.AppendUint64(b, hash)
 }
 
-// loadDays reads what appendDays wrote.
+// loadDays decodes what appendDays wrote, and returns the remaining bytes of b.
 func loadDays(b []byte) (days []day, rest []byte, err error) {
 	word := func() (v uint64) {
 		v = binary.LittleEndian.Uint64(b)

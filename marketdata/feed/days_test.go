@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// TestDatesSurviveSilenceAndTransfer: three messages on a Friday, none until the Tuesday after, at
-// a later time of the day; and one more the day after.
+// TestDatesSurviveSilenceAndTransfer stores three messages on a Friday, one on the next Tuesday and
+// one on Wednesday. Tuesday's message has a later time of day than Friday's, so the times alone do
+// not show that the date has changed.
 func TestDatesSurviveSilenceAndTransfer(t *testing.T) {
 	friday := time.Date(2028, 3, 3, 0, 0, 0, 0, time.UTC)
 	sent := []time.Time{friday.Add(9 * time.Hour), friday.Add(10 * time.Hour), friday.Add(11 * time.Hour), friday.Add((4*24 + 12) * time.Hour), friday.Add((5*24 + 1) * time.Hour)}
@@ -48,7 +49,8 @@ func TestDatesSurviveSilenceAndTransfer(t *testing.T) {
 	}
 }
 
-// Messages that are read from an archive need their dates too, also on a replica that came later.
+// The store must keep and export the dates of dropped messages, because readers of the archive need
+// those dates.
 func TestDatesOfDroppedMessagesStay(t *testing.T) {
 	s := NewStore(0)
 	const days = 40

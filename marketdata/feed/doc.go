@@ -1,17 +1,17 @@
-// Package feed stores the messages of the market data feed by number. The replica's loop writes
-// them; every line and connection that publishes the feed reads them.
+// Package feed stores the messages of the market data feed by feed number. The replica's loop is
+// the store's only writer. Each MoldUDP64 line and each client connection reads the store.
 //
-// The state machine numbers the messages: a number has the same bytes on every replica, which
-// HashAt verifies. Numbers begin at 1 and have no gap.
+// The state machine assigns the feed numbers, which begin at 1 and have no gaps. A feed number has
+// the same bytes on every replica, and replicas verify that by comparing Store.HashAt.
 //
-//	store.go     Store: chunks of bytes and their index; one writer calls Append and Publish
-//	reader.go    Reader: a cursor; a slow reader keeps one chunk in memory
-//	archive.go   Archive: where readers find what memory has dropped
-//	follower.go  Follower: wakes a reader that has reached the end
+//	store.go     Store: the messages in large chunks; one writer calls Append and Publish
+//	reader.go    Reader: a cursor; a slow reader keeps at most one dropped chunk in memory
+//	archive.go   Archive: where readers find the messages that were dropped from memory
+//	follower.go  Follower: wakes a reader that waits for new messages
 //	days.go      the dates, which the messages do not contain
-//	hash.go      the rolling hash over the stream
-//	transfer.go  the content as bytes, for a replica that returns without its memory
+//	hash.go      the rolling hash over all messages
+//	transfer.go  exports and loads the content, for a replica that has lost its memory
 //
 // The writer takes no lock and never waits. Published data never changes, so readers need no lock
-// either: they read counters that only rise, and the chunks below them.
+// either. A reader loads an atomic count of messages, and reads only the messages below that count.
 package feed

@@ -6,7 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Follower is woken when messages are published: Arm, look at the store once more, then wait on C.
+// Follower wakes a goroutine when messages are published. The goroutine must call Arm, check the
+// store once more, and only then wait on C:
 //
 //	for {
 //		f.Arm()
@@ -17,28 +18,31 @@ import (
 //		<-f.C
 //	}
 //
-// A wake-up may come for what was seen already; none is lost.
+// No wake-up is lost, but a wake-up may come for messages that the goroutine has already read.
 type Follower struct {
-	// C has one element after a Publish that followed Arm.
+	// C receives a value when messages are published after Arm.
 	C     chan struct{}
 	store *Store
 	armed atomic.Bool
-	// direct, if not nil, is called in place of a send to C.
+	// direct, if not nil, is called instead of a send to C.
 	direct func()
-	// express, if not nil, is asked first, by the writer: see FollowExpress.
+	// express, if not nil, is the fast path that the store's writer tries before a wake-up. See
+	// FollowExpress.
 	express func() bool
 }
 
-// Follow registers a follower, of whom there may be MaxFollowers.
+// Follow registers a follower. It returns an error if the store already has MaxFollowers.
 func (s *Store) Follow() (*Follower, error) { return s.FollowWith(nil) }
 
-// FollowWith is Follow for one who wakes others: wake is called in place of a send to C, by whoever
-// calls Wake or Publish, and must not block for long.
+// FollowWith is like Follow, but the store calls wake instead of sending to C. This suits a
+// follower that wakes several goroutines. wake runs on the goroutine that calls Wake or Publish,
+// and must not block for long.
 func (s *Store) FollowWith(wake func()) (*Follower, error) { return s.follow(wake, nil) }
 
-// FollowExpress is FollowWith (Follow, if wake is nil) for one that can do its work on the writer's
-// own thread: express is called by Publish before anybody is woken, must not wait for anything, and
-// tells whether it has done all that there was to do. Otherwise the follower is woken.
+// FollowExpress is like FollowWith, and adds a fast path. If the follower is armed, Publish first
+// calls express on the writer's own thread. express must not block. If it reports that it has
+// handled all new messages, the follower needs no wake-up. wake may be nil, and the store then
+// sends to C.
 func (s *Store) FollowExpress(express func() bool, wake func()) (*Follower, error) {
 	return s.follow(wake, express)
 }
@@ -56,13 +60,13 @@ func (s *Store) follow(wake func(), express func() bool) (*Follower, error) {
 	return f, nil
 }
 
-// Arm asks for a wake-up at the next Publish.
+// Arm requests one wake-up when the next messages are published.
 func (f *Follower) Arm() { f.armed.Store(true) }
 
-// Disarm takes Arm back, if it comes in time.
+// Disarm cancels Arm. A wake-up that is already in progress may still arrive.
 func (f *Follower) Disarm() { f.armed.Store(false) }
 
-// Close ends it.
+// Close unregisters the follower.
 func (f *Follower) Close() {
 	f.store.following.Lock()
 	defer f.store.following.Unlock()
@@ -71,12 +75,14 @@ func (f *Follower) Close() {
 	f.store.followers.Store(&all)
 }
 
-// PassOn makes Publish call raise in place of waking the followers, if one of them waits: raise has
-// to see to it that another goroutine calls Wake at once. It is for a writer whose thread is not to
-// wake goroutines itself. To be called before anything is appended.
+// PassOn makes Publish call raise, instead of Wake, when a follower needs a wake-up. raise must
+// make another goroutine call Wake at once. This saves the writer's thread the cost of waking the
+// followers. Call PassOn before the first Append.
 func (s *Store) PassOn(raise func()) { s.raise = raise }
 
-// wake wakes who is armed, or passes that on: a load each if nobody is.
+// wake tries the fast path of each armed follower. If any follower still needs a wake-up, it calls
+// Wake or the function that was given to PassOn. A follower that is not armed costs only one atomic
+// load.
 func (s *Store) wake() {
 	waiting := false
 	for _, f := range *s.followers.Load() {
@@ -93,8 +99,8 @@ func (s *Store) wake() {
 	}
 }
 
-// Wake wakes the followers that are armed. The follower armed before it looked at next, so it
-// either saw the new number or is seen armed here. Any goroutine may call it.
+// Wake wakes and disarms all armed followers. Any goroutine may call it. A follower arms itself
+// before it reads the store, so it has either seen the new messages or is armed here.
 func (s *Store) Wake() {
 	for _, f := range *s.followers.Load() {
 		if f.armed.Load() && f.armed.Swap(false) {

@@ -2,8 +2,8 @@ package feed
 
 import "testing"
 
-// TestAWriterThatPassesTheWakingOn asks once for a wake-up when somebody waits, and not when nobody
-// does.
+// TestAWriterThatPassesTheWakingOn checks that Publish calls the function given to PassOn once if a
+// follower is armed, and not at all otherwise.
 func TestAWriterThatPassesTheWakingOn(t *testing.T) {
 	s := NewStore(1 << 20)
 	raised := 0

@@ -5,13 +5,13 @@ import (
 	"fmt"
 )
 
-// The rolling hash: h begins at hashStart; for each message, for each of its 8-byte little-endian
-// words (the last one filled up with zeros) and then for its length, h = (h xor x) * hashPrime mod
-// 2^64, h = h xor (h >> 32). Every replica has the same h after the same number.
+// The rolling hash h starts as hashStart. Each message is split into little-endian words of 8
+// bytes, and the last word is padded with zeros. hashWord mixes each word into h, and then the
+// message's length. All replicas have the same h after the same feed number.
 const (
 	hashStart = 14695981039346656037
 	hashPrime = 0x9E3779B97F4A7C15
-	// hashEvery is how many messages lie between two hashes that are kept.
+	// hashEvery is the number of messages between two stored hashes.
 	hashEvery = 64
 )
 
@@ -37,19 +37,21 @@ func hashMessage(h uint64, message []byte) uint64 {
 	return hashWord(h, n)
 }
 
-// HashAt gives the rolling hash over messages 1 to number, from the nearest hash that is kept:
-// number lies between First-1 and Next-1, else the error is ErrDropped or ErrNotYet.
+// HashAt returns the rolling hash over the messages from 1 to number, which it computes from the
+// nearest stored hash. It returns ErrDropped if number is below First-1, and ErrNotYet if the
+// message is not yet published.
 func (s *Store) HashAt(number uint64) (uint64, error) {
 	dir := s.dir.Load()
 	c := dir.find(number)
 	if c == nil {
-		// The hash before the first kept message is kept with it.
+		// The oldest chunk also stores the hash of all messages before it.
 		if first := dir.chunks[0]; number+1 == first.first {
 			return first.hashes[0], nil
 		}
 		return 0, fmt.Errorf("hash after message %d: %w", number, ErrDropped)
 	}
-	// not Next, which rises a little later: whoever has read a message gets its hash
+	// Use the chunk's count and not Next, which rises slightly later. A caller that has already
+	// read a message must be able to get its hash.
 	if number-c.first >= uint64(c.count.Load()) {
 		return 0, fmt.Errorf("hash after message %d: %w", number, ErrNotYet)
 	}

@@ -1,7 +1,7 @@
 package feed
 
-// Reader is a cursor in a store. It is not safe for concurrent use; any number of readers may read
-// at once.
+// Reader is a cursor in a store. One Reader is not safe for concurrent use, but any number of
+// Readers may read the same store at once.
 type Reader struct {
 	store  *Store
 	chunk  *chunk
@@ -10,8 +10,8 @@ type Reader struct {
 	archived *archived
 }
 
-// NewReader makes a cursor whose first message is number. Number 0 stands for the next to be
-// published.
+// NewReader returns a reader that starts at the given feed number. If number is 0, the reader
+// starts at the next message to be published.
 func (s *Store) NewReader(number uint64) Reader {
 	if number == 0 {
 		number = s.Next()
@@ -19,11 +19,12 @@ func (s *Store) NewReader(number uint64) Reader {
 	return Reader{store: s, number: number}
 }
 
-// Number is the number of the message that Next gives.
+// Number returns the feed number of the message that Next will return.
 func (r *Reader) Number() uint64 { return r.number }
 
-// Next gives the next message and moves on. ErrNotYet: the tail is reached. ErrDropped: the reader
-// was so slow that the message is gone. The bytes are the store's and never change.
+// Next returns the next message and advances the reader. It returns ErrNotYet at the end of the
+// feed, and ErrDropped if the message is no longer kept. The bytes are shared, and the caller must
+// not change them.
 func (r *Reader) Next() ([]byte, error) {
 	message, err := r.NextInMemory()
 	if err == ErrDropped && r.archived != nil {
@@ -32,7 +33,7 @@ func (r *Reader) Next() ([]byte, error) {
 	return message, err
 }
 
-// NextInMemory is Next without the archive: it never waits.
+// NextInMemory is like Next, but never reads the archive, and so never blocks.
 func (r *Reader) NextInMemory() ([]byte, error) {
 	if r.chunk == nil || r.number-r.chunk.first >= uint64(r.chunk.count.Load()) {
 		if err := r.find(); err != nil {
@@ -44,7 +45,7 @@ func (r *Reader) NextInMemory() ([]byte, error) {
 	return m, nil
 }
 
-// find takes the chunk that has the number.
+// find moves the reader to the chunk that holds its next message.
 func (r *Reader) find() error {
 	if r.number >= r.store.Next() {
 		return ErrNotYet
@@ -53,8 +54,8 @@ func (r *Reader) find() error {
 	if c == nil {
 		return ErrDropped
 	}
-	// The number is published, so a chunk of this directory or a later one has it; this one was
-	// full if it is not this one.
+	// The message is published, so c should hold it. Check anyway, so that the reader never reads
+	// beyond the chunk's published messages.
 	if r.number-c.first >= uint64(c.count.Load()) {
 		return ErrNotYet
 	}

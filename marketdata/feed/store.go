@@ -10,40 +10,44 @@ import (
 )
 
 const (
-	// MaxMessage is the longest message, in bytes. It has to fit one datagram.
+	// MaxMessage is the maximum length of a message, in bytes. A message must fit into one
+	// datagram.
 	MaxMessage = 1024
-	// MaxFollowers bounds who is woken by the writer itself; a server with many connections follows
-	// once and wakes them.
+	// MaxFollowers limits the followers of a store, because the writer checks each of them when it
+	// publishes. A server with many connections registers one follower, which wakes the
+	// connections.
 	MaxFollowers = 16
 
 	chunkBytes    = 1 << 20
 	chunkMessages = 1 << 15
-	// chunksAtLeast keeps the store useful at a bound that is too small: one full chunk and the one
-	// being filled.
+	// chunksAtLeast is the minimum capacity of a store, however low its memory limit is. It allows
+	// one full chunk and the chunk that is being filled.
 	chunksAtLeast = 2
 )
 
-// ChunkSize is the memory of one chunk, in bytes: the granularity of the store's bound.
+// ChunkSize is the memory of one chunk, in bytes. A store allocates and drops whole chunks.
 const ChunkSize = int64(unsafe.Sizeof(chunk{}))
 
 var (
-	// ErrDropped: the number was kept once; the bound was reached and the oldest messages went.
-	ErrDropped = errors.New("message is no longer kept: the feed's memory bound was reached; ask another replica, or begin with a snapshot")
-	// ErrNotYet: no message has this number yet.
+	// ErrDropped means that the store has dropped the message to stay within its memory limit.
+	ErrDropped = errors.New("message is no longer kept: the feed's memory bound was reached; " +
+		"ask another replica, or begin with a snapshot")
+	// ErrNotYet means that the message has not been published yet.
 	ErrNotYet = errors.New("no message has this number yet")
 )
 
-// chunk is a stretch of the stream. Bytes and index below count never change.
+// chunk holds consecutive messages of the feed. Its first count messages are published, and their
+// entries in ends and data never change.
 type chunk struct {
-	first uint64 // number of its first message
+	first uint64 // feed number of the chunk's first message
 	count atomic.Uint32
 	ends  [chunkMessages]uint32
-	// hashes[i] is the rolling hash before message i x hashEvery of the chunk.
+	// hashes[i] is the rolling hash before the chunk's message with the index i*hashEvery.
 	hashes [chunkMessages / hashEvery]uint64
 	data   [chunkBytes]byte
 }
 
-// message gives message i, which the caller knows to be published.
+// message returns the chunk's message with index i, which must be published.
 func (c *chunk) message(i uint32) []byte {
 	var from uint32
 	if i > 0 {
@@ -53,10 +57,12 @@ func (c *chunk) message(i uint32) []byte {
 	return c.data[from:to:to]
 }
 
-// directory is the kept chunks in order. A directory is never changed, a new one takes its place.
+// directory lists the chunks in memory, oldest first. A directory never changes: the writer
+// replaces it with a new directory.
 type directory struct{ chunks []*chunk }
 
-// find gives the chunk that has or will have the number; nil if it is dropped.
+// find returns the last chunk that begins at or before the feed number. It returns nil if that
+// message was dropped.
 func (d *directory) find(number uint64) *chunk {
 	i := sort.Search(len(d.chunks), func(i int) bool { return d.chunks[i].first > number })
 	if i == 0 {
@@ -65,13 +71,14 @@ func (d *directory) find(number uint64) *chunk {
 	return d.chunks[i-1]
 }
 
-// Store is the stream. One goroutine may call the writer's methods (Append, Publish, Load, Export,
-// Replace); any number the others.
+// Store holds the newest messages of one feed session in memory. Only one goroutine, the writer,
+// may call Append, AppendAt, Publish, PublishQuietly, Load, Export, Clone and Replace. Any
+// goroutine may call the methods that read.
 type Store struct {
 	maxChunks int
 
-	// The writer's own: the chunk being filled, how many messages and bytes of it are written, and
-	// the hash after them.
+	// Only the writer uses these fields. They are the chunk that is being filled, the numbers of
+	// messages and bytes written to it, and the rolling hash after those messages.
 	last    *chunk
 	written uint32
 	used    uint32
@@ -80,21 +87,23 @@ type Store struct {
 
 	dir  atomic.Pointer[directory]
 	days atomic.Pointer[[]day]
-	next atomic.Uint64 // number of the first message that is not published
-	// whole is next at the last call of Publish by the writer: a chunk that was filled in the
-	// middle of a batch raises next alone.
+	next atomic.Uint64 // feed number of the first unpublished message
+	// whole is the value of next after the writer last published a complete batch. next can be
+	// higher, because a chunk that becomes full in the middle of a batch is published at once.
 	whole atomic.Uint64
-	// owesWake: whole has risen since the followers were woken. It is the writer's.
+	// owesWake is true if whole has risen since Publish last woke the followers. Only the writer
+	// uses it.
 	owesWake bool
 
 	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
 	raise     func()     // see PassOn
-	following sync.Mutex // serialises changes of followers; the writer never takes it
+	following sync.Mutex // guards changes to followers; the writer never takes it
 }
 
-// NewStore makes an empty store that keeps at most maxBytes in whole chunks (ChunkSize each, two at
-// least). When they are full the oldest chunk is dropped: its numbers give ErrDropped from then on.
+// NewStore returns an empty store that uses at most maxBytes of memory, but at least two chunks of
+// ChunkSize. When the store is full, it drops its oldest chunk. Reading a dropped message returns
+// ErrDropped.
 func NewStore(maxBytes int64) *Store {
 	s := &Store{maxChunks: int(max(chunksAtLeast, maxBytes/ChunkSize))}
 	s.followers.Store(new([]*Follower))
@@ -103,7 +112,8 @@ func NewStore(maxBytes int64) *Store {
 	return s
 }
 
-// begin makes number the first of a store without messages, after the hash given.
+// begin empties the store. Its first message will have the given feed number, and hash is the
+// rolling hash before that message.
 func (s *Store) begin(number, hash uint64) {
 	s.last = newChunk(number, hash)
 	s.written, s.used, s.hash = 0, 0, hash
@@ -118,15 +128,15 @@ func newChunk(first, hash uint64) *chunk {
 	return c
 }
 
-// First is the lowest number that is kept, or Next if there is none.
+// First returns the lowest feed number in memory, or Next if the store is empty.
 func (s *Store) First() uint64 { return s.dir.Load().chunks[0].first }
 
-// Next is the number of the next message to be published.
+// Next returns the feed number of the next message to be published.
 func (s *Store) Next() uint64 { return s.next.Load() }
 
-// Append writes a message, which has to be the next number: a hole or a repetition is a broken
-// state machine and panics, as is a message longer than MaxMessage. Readers see it after Publish,
-// or when the next chunk begins.
+// Append adds a message. Readers see it after Publish, or earlier if its chunk becomes full. Append
+// panics if number is not the next feed number, or if the message is longer than MaxMessage. Either
+// would be a bug in the state machine.
 func (s *Store) Append(number uint64, message []byte) {
 	if want := s.last.first + uint64(s.written); number != want {
 		panic(fmt.Sprintf("feed: message %d appended where %d is next", number, want))
@@ -147,7 +157,8 @@ func (s *Store) Append(number uint64, message []byte) {
 	s.written++
 }
 
-// extend begins a new chunk and drops the oldest if that is one too many.
+// extend publishes the current chunk and starts a new chunk. If the store is full, it drops the
+// oldest chunk.
 func (s *Store) extend() {
 	s.show()
 	s.wake()
@@ -160,8 +171,8 @@ func (s *Store) extend() {
 	s.last, s.written, s.used = c, 0, 0
 }
 
-// Publish makes what was appended visible and wakes the followers that wait for it. Once per batch
-// is enough.
+// Publish makes the appended messages visible to readers, and wakes the armed followers. Call it
+// once for each batch of messages.
 func (s *Store) Publish() {
 	s.PublishQuietly()
 	if s.owesWake {
@@ -170,8 +181,8 @@ func (s *Store) Publish() {
 	}
 }
 
-// PublishQuietly makes what was appended visible, and leaves it to the next Publish to wake the
-// followers. It makes no system call.
+// PublishQuietly makes the appended messages visible, but wakes no follower until the next Publish.
+// It makes no system call.
 func (s *Store) PublishQuietly() {
 	s.show()
 	if next := s.next.Load(); s.whole.Load() != next {
@@ -180,7 +191,7 @@ func (s *Store) PublishQuietly() {
 	}
 }
 
-// show makes what was appended visible.
+// show makes the appended messages visible to readers, without marking the end of a batch.
 func (s *Store) show() {
 	if next := s.last.first + uint64(s.written); next != s.next.Load() {
 		s.last.count.Store(s.written)
@@ -188,18 +199,18 @@ func (s *Store) show() {
 	}
 }
 
-// Whole is the number up to which the writer's batches are complete, at most Next: a reader that
-// stands at it has read everything that the commands so far caused, and not the half of what one of
-// them did.
+// Whole returns the feed number after the writer's last complete batch, which is at most Next. A
+// reader that has read up to that feed number has all messages of the commands so far, and is not
+// in the middle of a command.
 func (s *Store) Whole() uint64 { return s.whole.Load() }
 
-// Read gives a message by number: ErrDropped below First, ErrNotYet from Next on. The bytes are the
-// store's and never change.
+// Read returns the message with the given feed number. It returns ErrDropped below First, and
+// ErrNotYet from Next on. The bytes are shared, and the caller must not change them.
 func (s *Store) Read(number uint64) ([]byte, error) {
 	r := s.NewReader(number)
 	return r.Next()
 }
 
-// Fill is which part of the memory that the store may use is in use, from 0 to 1: at 1 the oldest
-// messages go.
+// Fill returns the fraction of the store's memory limit that is in use, from 0 to 1. At 1, each new
+// chunk replaces the oldest chunk.
 func (s *Store) Fill() float64 { return float64(len(s.dir.Load().chunks)) / float64(s.maxChunks) }

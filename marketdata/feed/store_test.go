@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// messageOf makes the message that the tests put under a number: of changing length, 0 bytes among
-// them.
+// messageOf returns the test message for a feed number. Its length varies from 0 to 50 bytes.
 func messageOf(number uint64) []byte {
 	n := int(number % 51)
 	m := make([]byte, n)
@@ -35,7 +34,7 @@ func filled(t *testing.T, maxBytes int64, messages uint64) *Store {
 	return s
 }
 
-// hashOf is the rolling hash from its definition, byte by byte.
+// hashOf computes the rolling hash directly from its definition, without the store's code.
 func hashOf(messages uint64) uint64 {
 	h := uint64(14695981039346656037)
 	step := func(x uint64) {
@@ -105,7 +104,7 @@ func TestNothingIsSeenBeforePublish(t *testing.T) {
 
 func TestChunksFillByBytesToo(t *testing.T) {
 	s := NewStore(1 << 30)
-	// A length that leaves a rest at the chunk's end which is nearly enough for another message.
+	// With this length, the space left at the end of a chunk is just too small for another message.
 	long := func(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 980-8), n) }
 	const messages = 3 * chunkBytes / 980
 	for n := uint64(1); n <= messages; n++ {
@@ -144,7 +143,8 @@ func TestTheOldestGoWhenTheBoundIsReached(t *testing.T) {
 	if _, err := stale.Next(); !errors.Is(err, ErrDropped) {
 		t.Errorf("a reader that waited: %v", err)
 	}
-	// A reader inside a dropped chunk reads to its end, and then learns it.
+	// A reader that is inside a dropped chunk can read to the chunk's end, and only then gets
+	// ErrDropped.
 	for n := uint64(2); n <= chunkMessages; n++ {
 		if m, err := slow.Next(); err != nil || !bytes.Equal(m, messageOf(n)) {
 			t.Fatalf("message %d: %x, %v", n, m, err)
@@ -415,8 +415,8 @@ func ExampleStore() {
 	// no message has this number yet
 }
 
-// TestWholeIsTheEndOfABatch: a chunk that is full in the middle of a batch shows its messages, but
-// not that the batch is complete.
+// TestWholeIsTheEndOfABatch fills a chunk in the middle of a batch. Next must then advance, but
+// Whole must not advance until Publish.
 func TestWholeIsTheEndOfABatch(t *testing.T) {
 	s := NewStore(0)
 	message := make([]byte, 20)

@@ -8,22 +8,29 @@ import (
 	"sort"
 )
 
-// The content as bytes, little endian but for the lengths of the messages, which are big-endian as
-// in ITCH's own files:
+// A replica that has lost its memory copies the feed from another replica:
+//
+//  1. The source calls Store.Export, and narrows the export to one piece with From and Within.
+//  2. Export.WriteTo encodes the piece, and Store.Load appends it to a store on the receiver.
+//  3. Store.Replace moves the loaded content into the store that the readers use.
+
+// An export has the format below. Integers are little-endian, except the lengths of messages, which
+// are big-endian as in ITCH files.
 //
 //	"EXFEED02"
-//	u64 number of the first message, u64 number after the last one
-//	u64 rolling hash before the first, u64 rolling hash after the last
-//	u64 count of days; for each: u64 number of its first message, u64 midnight, ns since the Unix epoch
-//	u64 hash over the words of the days
+//	u64 feed number of the first message, u64 feed number after the last message
+//	u64 rolling hash before the first message, u64 rolling hash after the last message
+//	u64 count of days
+//	for each day: u64 feed number of its first message, u64 midnight in ns since the Unix epoch
+//	u64 hash over the count and the days
 //	for each message: u16 length, bytes
 const (
 	transferMagic  = "EXFEED02"
-	transferHeader = len(transferMagic) + 6*8 // without days
+	transferHeader = len(transferMagic) + 6*8 // the header's length if there are no days
 )
 
-// Export is a store's content at one moment: by reference to what never changes, so that it can be
-// written out while the store goes on.
+// Export is a store's content at one moment. It refers only to data that never changes, so another
+// goroutine can write it out while the store grows.
 type Export struct {
 	chunks      []*chunk
 	first, next uint64
@@ -32,7 +39,8 @@ type Export struct {
 	days        []day
 }
 
-// Export takes the published content. The writer's.
+// Export publishes the appended messages, and returns the store's content. Only the writer may call
+// it.
 func (s *Store) Export() Export {
 	s.Publish()
 	chunks := s.dir.Load().chunks
@@ -40,8 +48,8 @@ func (s *Store) Export() Export {
 		after: s.hash, days: *s.days.Load()}
 }
 
-// From leaves out what comes before the number, for a replica that has that already. A number that
-// is not kept, or lies beyond the export, changes nothing.
+// From returns the export without the messages before the given feed number, which the receiver
+// already has. If the feed number is outside the export, From returns the export unchanged.
 func (x Export) From(number uint64) Export {
 	if number <= x.first || number > x.next {
 		return x
@@ -54,8 +62,8 @@ func (x Export) From(number uint64) Export {
 	return x
 }
 
-// Within leaves out what comes behind the first messages that WriteTo would write in so many bytes,
-// which have to be enough for one.
+// Within returns the export with only as many of its first messages as WriteTo can write in the
+// given number of bytes, not counting the header. The limit must allow at least one message.
 func (x Export) Within(bytes int) Export {
 	for i, c := range x.chunks {
 		from := uint32(max(x.first, c.first) - c.first)
@@ -83,7 +91,8 @@ func (x Export) Within(bytes int) Export {
 	return x
 }
 
-// hashBefore is the rolling hash before a message of the export, or behind its last.
+// hashBefore returns the rolling hash before the given feed number, which must be in the range from
+// x.first to x.next.
 func (x *Export) hashBefore(number uint64) uint64 {
 	if number == x.next {
 		return x.after
@@ -99,13 +108,13 @@ func (x *Export) hashBefore(number uint64) uint64 {
 	return hash
 }
 
-// First is the number of the export's first message, Next that after its last.
+// First returns the feed number of the export's first message.
 func (x *Export) First() uint64 { return x.first }
 
-// Next is the number after the last message of the export.
+// Next returns the feed number after the export's last message.
 func (x *Export) Next() uint64 { return x.next }
 
-// WriteTo writes the content out.
+// WriteTo writes the export in the format that Store.Load reads.
 func (x *Export) WriteTo(w io.Writer) (int64, error) {
 	out := bufio.NewWriterSize(w, 1<<16)
 	b := append(make([]byte, 0, transferHeader), transferMagic...)
@@ -131,10 +140,11 @@ func (x *Export) WriteTo(w io.Writer) (int64, error) {
 	return written, out.Flush()
 }
 
-// Load takes in what WriteTo wrote, into an empty store or behind the messages there are, and gives
-// what follows it in b. Content that begins later replaces them: its sender has dropped what lies
-// between. The hash of the whole is checked. The writer's. After an error the store is not to be
-// used.
+// Load appends the messages that Export.WriteTo wrote, checks their rolling hash, and returns the
+// remaining bytes of b. If there is a gap between the store's messages and the new messages, the
+// sender has dropped that part of the feed. Load then discards the store's messages.
+//
+// Only the writer may call Load. After an error the store must not be used.
 func (s *Store) Load(b []byte) (rest []byte, err error) {
 	if len(b) < transferHeader || string(b[:len(transferMagic)]) != transferMagic {
 		return nil, fmt.Errorf("feed: the content is not a feed, or of another version")
@@ -171,14 +181,15 @@ func (s *Store) Load(b []byte) (rest []byte, err error) {
 		b = b[n:]
 	}
 	if s.hash != after {
-		return nil, fmt.Errorf("feed: content of messages %d to %d has hash %016x, its sender had %016x: damaged, or another stream", first, next-1, s.hash, after)
+		return nil, fmt.Errorf("feed: content of messages %d to %d has hash %016x, its sender had %016x: "+
+			"damaged, or another stream", first, next-1, s.hash, after)
 	}
 	s.Publish()
 	return b, nil
 }
 
-// Clone gives a store of its own with the published content. What is full and never changes is
-// shared. The writer's.
+// Clone publishes the appended messages, and returns an independent store with the same content.
+// The two stores share the full chunks, which never change. Only the writer may call Clone.
 func (s *Store) Clone() *Store {
 	s.Publish()
 	c := &Store{maxChunks: s.maxChunks, written: s.written, used: s.used, hash: s.hash, today: s.today}
@@ -197,13 +208,15 @@ func (s *Store) Clone() *Store {
 	return c
 }
 
-// Replace makes the content that of other, which is the same stream at least as far on; other is
-// not to be used afterwards. Readers go on by number. The writer's.
+// Replace replaces the store's content with that of other, which must hold the same feed and must
+// not end earlier. Existing readers continue at their feed numbers. Only the writer may call
+// Replace, and other must not be used afterwards.
 func (s *Store) Replace(other *Store) error {
 	s.Publish()
 	other.Publish()
 	if other.Next() < s.Next() {
-		return fmt.Errorf("feed: the new content ends before message %d, %d is already published: it belongs to an older state", other.Next(), s.Next())
+		return fmt.Errorf("feed: the new content ends before message %d, %d is already published: "+
+			"it belongs to an older state", other.Next(), s.Next())
 	}
 	s.last, s.written, s.used, s.hash, s.today = other.last, other.written, other.used, other.hash, other.today
 	s.days.Store(other.days.Load())

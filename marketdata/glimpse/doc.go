@@ -1,18 +1,23 @@
-// Package glimpse sends late subscribers a snapshot of the order books over SoupBinTCP, with the
-// number of the feed message to continue from.
+// Package glimpse sends a snapshot of the order books over SoupBinTCP to subscribers that join
+// late. The snapshot ends with the feed number at which the subscriber continues.
 //
-//	snapshot_builder.go    Keeper: follows the feed store in its own goroutine and keeps the books up to date
-//	seed.go                where the books come from when the store has dropped the feed's first messages
-//	short_lived_orders.go  orders that come and go while the books are behind, and are left out
-//	snapshot.go            Image: the books at one message number, as packets; made once for all who ask at that time
-//	server.go              Server: the port
+//	snapshot_builder.go    Keeper: builds the order books from the feed store, in its own goroutine
+//	seed.go                gets the books again when the store has dropped messages that they need
+//	short_lived_orders.go  skips orders that were added and deleted while the books were behind
+//	snapshot.go            Image: a snapshot as packets, shared by all clients that ask at that time
+//	server.go              Server: serves the snapshot port
 //	end.go                 the message that ends a snapshot
 //
-// A login begins a private stream from number 1: the system event, every instrument's directory
-// entry and trading state with the collar and imbalance of its call, every order as an Add Order
-// message in the order of priority, and last End of Snapshot with the number of the first feed
-// message to apply after it. Then the session ends. A client that subscribed to the feed before
-// drops the messages below that number.
+// Each login gets its own SoupBinTCP stream, which starts at sequence number 1 and contains:
 //
-// The matching engine takes no part: the books are built from the messages that it published.
+//  1. the latest System Event;
+//  2. each instrument's Stock Directory and Trading Action messages, and in a call phase its
+//     Auction Collar and Imbalance messages;
+//  3. an Add Order message for each resting order, in order of priority;
+//  4. End of Snapshot, with the first feed number to apply after the snapshot.
+//
+// Then the session ends. A client that has already subscribed to the feed drops the messages below
+// that feed number.
+//
+// The matching engine does no work for a snapshot, because the books are built from the feed.
 package glimpse

@@ -7,18 +7,18 @@ import (
 	"strconv"
 )
 
-// EndOfSnapshot is the type of the last message of a snapshot, EndLen its length in bytes: the type
-// and a number of 20 digits.
+// EndOfSnapshot is the type of a snapshot's last message. EndLen is the length of that message: one
+// byte for the type, and 20 characters for the feed number.
 const (
 	EndOfSnapshot = 'G'
 	EndLen        = 21
 )
 
-// ErrEnd is a message that begins as an end of snapshot and is none.
+// ErrEnd is wrapped by the errors of ParseEnd.
 var ErrEnd = errors.New("not an End of Snapshot message")
 
-// AppendEnd appends the message that ends a snapshot; next is the number of the feed's first
-// message to be applied after it.
+// AppendEnd appends an End of Snapshot message. next is the first feed number that the client must
+// apply after the snapshot.
 func AppendEnd(dst []byte, next uint64) []byte {
 	text := strconv.AppendUint(make([]byte, 0, EndLen), next, 10)
 	dst = append(dst, EndOfSnapshot)
@@ -28,7 +28,8 @@ func AppendEnd(dst []byte, next uint64) []byte {
 	return append(dst, text...)
 }
 
-// ParseEnd reads it. Zeros for blanks and a number on the left are taken too.
+// ParseEnd returns the feed number in an End of Snapshot message. It also accepts leading zeros,
+// and padding with spaces or NUL bytes on either side.
 func ParseEnd(message []byte) (next uint64, err error) {
 	if len(message) != EndLen || message[0] != EndOfSnapshot {
 		return 0, fmt.Errorf("%w: %d bytes", ErrEnd, len(message))

@@ -23,13 +23,13 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// patience bounds how long a test waits for what has to come; nothing is measured by it.
+// patience is the timeout for events that must happen. No test measures speed with it.
 const patience = time.Minute
 
 var abc = itch.MakeSymbol("ABC")
 
-// day makes a feed's messages: orders come, are executed and go; about resting of them stand at a
-// time.
+// day generates feed messages in which orders are added, executed and deleted. The field resting is
+// roughly the number of orders in the book at any time.
 type day struct {
 	random  *rand.Rand
 	number  uint64
@@ -82,7 +82,7 @@ func session(t *testing.T) soupbin.Session {
 	return s
 }
 
-// port serves a store's snapshots on a port of its own.
+// port starts a keeper and a snapshot server for the store, on a free port.
 func port(t *testing.T, store *feed.Store, k glimpse.KeeperConfig, c glimpse.ServerConfig) (string, *glimpse.Keeper, *glimpse.Server) {
 	t.Helper()
 	keeper := glimpse.NewKeeper(store, k)
@@ -108,7 +108,7 @@ func content(b *depth.Builder) (all []string) {
 	return all
 }
 
-// builtFrom gives what the store's messages below next build.
+// builtFrom returns the books that result from the store's messages below feed number next.
 func builtFrom(t *testing.T, s *feed.Store, next uint64) []string {
 	t.Helper()
 	b := depth.NewBuilder()
@@ -163,7 +163,7 @@ func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
 		if stretches == 3 {
 			close(asked)
 		}
-		return stretches > 1 // in the middle of a window
+		return stretches > 1 // stop the Keeper in the middle of a window of short-lived orders
 	}}, glimpse.ServerConfig{})
 	<-asked
 	if next := keeper.Status().Next; next <= 1 || next >= store.Next() {
@@ -180,8 +180,8 @@ func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
 	}
 }
 
-// TestLateJoinersWhileTheFeedGoesOn: many at once, each builds the rest from the feed and comes to
-// the same books.
+// TestLateJoinersWhileTheFeedGoesOn lets many clients take snapshots while the feed grows. Each
+// client applies the rest of the feed, and all must end with the same books.
 func TestLateJoinersWhileTheFeedGoesOn(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(2, 500)
 	publish(store, d, 100)
@@ -241,8 +241,8 @@ func TestLateJoinersWhileTheFeedGoesOn(t *testing.T) {
 	}
 }
 
-// TestAKeeperWhoseFeedBeginsInTheMiddleIsSeeded: the first messages are gone; another replica's
-// snapshot takes their place.
+// TestAKeeperWhoseFeedBeginsInTheMiddleIsSeeded checks that a Keeper uses another replica's
+// snapshot if its store has dropped the first messages.
 func TestAKeeperWhoseFeedBeginsInTheMiddleIsSeeded(t *testing.T) {
 	whole, d := feed.NewStore(1<<30), newDay(3, 300)
 	small, same := feed.NewStore(0), newDay(3, 300)
@@ -338,7 +338,7 @@ func TestWhoIsLetIn(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// The stream is the login's own: there is no going on.
+	// A client cannot resume a snapshot, so a login with sequence number 2 is rejected.
 	conn, err := net.Dial("tcp", open)
 	if err != nil {
 		t.Fatal(err)
@@ -351,7 +351,7 @@ func TestWhoIsLetIn(t *testing.T) {
 	if n, err := conn.Read(buf); err != nil || string(buf[2:n]) != "JS" {
 		t.Errorf("a login that wants number 2: %q, %v", buf[:n], err)
 	}
-	// What is no SoupBinTCP is told so.
+	// A client that does not speak SoupBinTCP gets an error text.
 	stranger, err := net.Dial("tcp", open)
 	if err != nil {
 		t.Fatal(err)
@@ -363,7 +363,7 @@ func TestWhoIsLetIn(t *testing.T) {
 	if p, n, err := soupbin.Next(word, soupbin.MaxPayload); err != nil || n == 0 || p.Type != soupbin.Debug || !strings.Contains(string(p.Payload), "longer than this end accepts") {
 		t.Errorf("a stranger hears %q, %v", word, err)
 	}
-	// Two connections that say nothing fill the house.
+	// Two silent connections use up the connection limit.
 	for range 2 {
 		c, err := net.Dial("tcp", narrow)
 		if err != nil {
@@ -382,8 +382,8 @@ func TestWhoIsLetIn(t *testing.T) {
 	}
 }
 
-// TestSlowReadersShareImages: while as many are held as may be, nobody gets another one; afterwards
-// there is a new one.
+// TestSlowReadersShareImages checks that the Keeper makes no new image while MaxImages are in use.
+// After they are released, it must make a new image.
 func TestSlowReadersShareImages(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(6, 100)
 	publish(store, d, 100)
@@ -425,7 +425,8 @@ func TestTheEnd(t *testing.T) {
 	}
 }
 
-// pipes is a listener whose connections hold nothing: what is written has been read.
+// pipes is a listener whose connections have no buffer, so a write returns only after the peer has
+// read the bytes.
 type pipes chan net.Conn
 
 func (p pipes) Accept() (net.Conn, error) {
@@ -439,8 +440,8 @@ func (p pipes) Accept() (net.Conn, error) {
 func (p pipes) Close() error   { return nil }
 func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// TestWhoReadsTooSlowlyIsCut: a client that takes something now and then does not keep an image for
-// as long as it likes.
+// TestWhoReadsTooSlowlyIsCut checks that a client cannot hold an image forever by reading a few
+// bytes at a time.
 func TestWhoReadsTooSlowlyIsCut(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(7, 20_000)
 	publish(store, d, 60_000)
@@ -474,7 +475,8 @@ func TestWhoReadsTooSlowlyIsCut(t *testing.T) {
 	}
 }
 
-// Orders that come and go between two snapshots are left out; nothing else may be.
+// The Keeper skips orders that are added and deleted between two snapshots. It must not skip an
+// order that has any other history.
 func TestSnapshotsAfterEveryFateOfAnOrder(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(1, 0)
 	publish(store, d, 2)

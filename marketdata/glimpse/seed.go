@@ -7,18 +7,21 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// When the store has dropped messages that the books lack, there are two ways on: another replica's
-// books, and the whole feed from the archive. The first is faster, but after a restart of all
-// replicas none has books. So the Keeper begins both, and takes what comes first.
+// If the store has dropped messages that the books have not yet applied, the Keeper can recover in
+// two ways. It can copy another replica's books, which are called a seed, or it can replay the
+// whole feed from the archive. A seed is faster, but after a restart of all replicas no replica has
+// books. So the Keeper starts both, and uses whichever finishes first.
 
 const (
-	// seedAgain is the pause after a seed could not be had.
+	// seedAgain is the pause between two attempts to get a seed or to start a replay.
 	seedAgain = 200 * time.Millisecond
-	// replayAgain is how soon the archive is read again after a part of it could not be read.
+	// replayAgain is the minimum time between the starts of two replays of the archive. A replay is
+	// repeated if a part of the archive could not be read.
 	replayAgain = time.Minute
 )
 
-// seeding is a call of KeeperConfig.Seed. Its results may be read when done is closed.
+// seeding is a call of KeeperConfig.Seed that runs in the background. Its results are valid after
+// done is closed.
 type seeding struct {
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -27,7 +30,9 @@ type seeding struct {
 	err    error
 }
 
-// seed gets books to go on from, and tells whether it did.
+// seed sets k.books, either to empty books for a replay of the archive or to another replica's
+// books. It reports whether it succeeded. It blocks while a request for a seed is in progress and
+// no replay is possible.
 func (k *Keeper) seed() bool {
 	k.beginSeeding()
 	for !k.beginReplay() {
@@ -44,18 +49,21 @@ func (k *Keeper) seed() bool {
 			case <-time.After(seedAgain):
 			case <-k.ctx.Done():
 			}
-		case <-time.After(seedAgain): // the archive may have got the feed's beginning
+		case <-time.After(seedAgain): // check again: the archive may now have the feed's beginning
 		}
 	}
 	return true
 }
 
-// beginReplay begins with empty books if the archive has the feed from its first message.
+// beginReplay starts again with empty books at feed number 1, and returns true. It returns false if
+// that message is not available, or if the last replay began less than replayAgain ago.
 func (k *Keeper) beginReplay() bool {
 	if time.Since(k.replayed) < replayAgain || k.store.FirstAvailable() > 1 {
 		return false
 	}
-	k.books, k.reader, k.replayed = depth.NewBuilder(), k.store.NewArchiveReader(1), time.Now()
+	k.books = depth.NewBuilder()
+	k.reader = k.store.NewArchiveReader(1)
+	k.replayed = time.Now()
 	return true
 }
 
@@ -72,8 +80,8 @@ func (k *Keeper) beginSeeding() {
 	})
 }
 
-// takeSeed goes on from another replica's books if they have come, the store goes on from there,
-// and the replay is not further.
+// takeSeed switches to another replica's books if they have arrived. It discards them if the store
+// has dropped the messages that follow them, or if the replay has already got as far.
 func (k *Keeper) takeSeed() {
 	s := k.seeding
 	if s == nil {
@@ -86,7 +94,9 @@ func (k *Keeper) takeSeed() {
 	}
 	k.endSeeding()
 	if s.err == nil && s.next >= k.store.First() && (k.books == nil || s.next > k.reader.Number()) {
-		k.books, k.reader, k.fleeting.end = s.books, k.store.NewArchiveReader(s.next), 0
+		k.books = s.books
+		k.reader = k.store.NewArchiveReader(s.next)
+		k.fleeting.end = 0
 	}
 }
 

@@ -16,37 +16,40 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// ServerConfig holds the settings of a Server; zero means the default.
+// ServerConfig holds the settings of a Server. A zero field selects its default.
 type ServerConfig struct {
-	// Session is the feed's: a snapshot belongs to it.
+	// Session is the id of the feed session that the snapshots belong to. It is required.
 	Session soupbin.Session
-	// Username and Password that a login must have; both empty: any login is taken.
+	// Username and Password are the credentials that a login must have. If both are empty, the
+	// server accepts any credentials.
 	Username, Password string
-	// MaxConnections bounds the snapshots under way (default 64); one more is closed at once. Each
-	// holds an image.
+	// MaxConnections limits the number of open connections (default 64), each of which can hold an
+	// Image in memory. The server closes any further connection at once.
 	MaxConnections int
-	// WriteTimeout is how long a client may take nothing before it is cut (default 10 s).
+	// WriteTimeout is how long a write to a client may block before the server disconnects the
+	// client (default 10 s).
 	WriteTimeout time.Duration
-	// SlowestReader is how many bytes a second a client has to take at least, beside WriteTimeout
-	// (default 256 KiB): others get older books while images are held by slow clients.
+	// SlowestReader is the lowest rate, in bytes per second, at which a client may read its
+	// snapshot (default 256 KiB). The client gets WriteTimeout as extra time. The limit exists
+	// because other clients get older snapshots while slow clients hold all images.
 	SlowestReader int
-	// Closed, if not nil, is told how each connection ended; ErrServed: the client got all of it.
-	// It must not block.
+	// Closed, if not nil, is called for each connection that ends, with the reason. The reason is
+	// ErrServed if the whole snapshot was sent. Closed must not block.
 	Closed func(remote net.Addr, why error)
 }
 
 const (
 	defaultMaxConnections = 64
 	defaultSlowestReader  = 256 << 10
-	// patience bounds the wait for an image.
+	// patience is how long a connection waits for the Keeper to provide an image.
 	patience = 30 * time.Second
-	// piece is how much is written at once.
+	// piece is the number of bytes in one write to a socket.
 	piece = 64 << 10
-	// farewell is how long a client may take to close after the end.
+	// farewell is how long the server waits for the client to close after End of Session.
 	farewell = 5 * time.Second
 )
 
-// How a connection ended.
+// These errors are the reasons why a connection ends, as passed to ServerConfig.Closed.
 var (
 	ErrServed             = errors.New("the snapshot was sent")
 	ErrTooManyConnections = errors.New("too many snapshots are being sent: the limit is reached")
@@ -55,7 +58,7 @@ var (
 	ErrTooSlow            = errors.New("the client reads too slowly")
 )
 
-// Server is the snapshot port.
+// Server serves book snapshots over SoupBinTCP.
 type Server struct {
 	keeper *Keeper
 	config ServerConfig
@@ -66,7 +69,8 @@ type Server struct {
 	served, refused atomic.Uint64
 }
 
-// NewServer makes a server of the keeper's images. The keeper stays the caller's.
+// NewServer returns a server that sends the keeper's images. Closing the server does not close the
+// keeper.
 func NewServer(keeper *Keeper, config ServerConfig) (*Server, error) {
 	if config.Session.Blank() {
 		return nil, errors.New("glimpse: no session name")
@@ -85,20 +89,22 @@ func NewServer(keeper *Keeper, config ServerConfig) (*Server, error) {
 	return s, nil
 }
 
-// Suspend refuses logins, with the reason in a debug packet, until Resume: the books may be out of
-// date.
+// Suspend rejects logins until Resume, and sends the reason in a debug packet. Call it when the
+// books may be out of date.
 func (s *Server) Suspend(why string) { s.port.Suspended.Store(&why) }
 
-// Resume takes logins again.
+// Resume makes the server accept logins again after Suspend.
 func (s *Server) Resume() { s.port.Suspended.Store(nil) }
 
-// Counts gives how many snapshots were sent whole, and how many logins were refused.
+// Counts returns how many snapshots were sent completely, and how many logins or connections were
+// refused.
 func (s *Server) Counts() (served, refused uint64) { return s.served.Load(), s.refused.Load() }
 
-// Serve takes connections until Close or an error of the listener, which it owns.
+// Serve accepts connections until the server is closed or the listener fails. It closes the
+// listener when it returns.
 func (s *Server) Serve(l net.Listener) error { return s.port.Serve(l) }
 
-// count counts a connection that has ended.
+// count updates the counters for a connection that has ended, and calls ServerConfig.Closed.
 func (s *Server) count(remote net.Addr, why error) {
 	switch {
 	case errors.Is(why, ErrServed):
@@ -111,7 +117,7 @@ func (s *Server) count(remote net.Addr, why error) {
 	}
 }
 
-// Close closes the listeners and every connection, and waits until all is over.
+// Close closes the listeners and all connections, and waits for the connections to end.
 func (s *Server) Close() {
 	s.cancel()
 	s.port.Close()
@@ -127,7 +133,8 @@ type connection struct {
 // End closes the connection.
 func (c *connection) End(error) { c.conn.Close() }
 
-// Run serves a login, the image, and the end.
+// Run reads and checks the login, sends a snapshot, and waits for the client to close. It returns
+// ErrServed if it sent the whole snapshot.
 func (c *connection) Run() error {
 	s := c.server
 	login, err := c.login()
@@ -140,7 +147,7 @@ func (c *connection) Run() error {
 	if refusal, why := s.port.Check(nil, &c.core, login); why != nil {
 		return cmp.Or(c.write(refusal), why)
 	}
-	// The stream is this login's own and starts at 1: there is nothing to go on from.
+	// Each login gets a new stream that starts at sequence number 1, so a client cannot resume.
 	if _, ok := login.Decide(s.config.Session, 1, 1); !ok {
 		return c.refuse(errors.New(soupbin.SessionNotAvailable.String()))
 	}
@@ -154,8 +161,8 @@ func (c *connection) Run() error {
 	if err := c.send(image.packets); err != nil {
 		return err
 	}
-	// Closed by us with bytes of the client unread, the connection would be reset, and the client
-	// might lose the end.
+	// Let the client close first. If the server closed a socket with unread input, TCP would reset
+	// the connection, and the client could lose the end of the snapshot.
 	if half, ok := c.conn.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
 	}
@@ -164,14 +171,14 @@ func (c *connection) Run() error {
 	return ErrServed
 }
 
-// login reads up to the client's login.
+// login reads packets until the client's Login Request arrives, and returns that request.
 func (c *connection) login() (login *soupbin.Login, err error) {
 	_ = c.conn.SetReadDeadline(time.Now().Add(soupbin.LoginLimit))
 	err = soupport.Read(c.conn, func(in []byte) (int, error) {
 		e, n, err := c.core.Receive(in, c.server.port.Now())
 		switch {
 		case err == nil && e.Kind == soupbin.LoginRequested:
-			login, err = &e.Login, io.EOF // nothing more is read
+			login, err = &e.Login, io.EOF // any error makes Read stop
 		case err == nil && e.Kind == soupbin.LogoutRequested:
 			err = errors.New("the client logged out")
 		}
@@ -183,7 +190,8 @@ func (c *connection) login() (login *soupbin.Login, err error) {
 	return nil, err
 }
 
-// send accepts the login, and sends an image's packets and the end of the session.
+// send sends Login Accepted, the image's packets, and End of Session. It returns ErrTooSlow if the
+// client reads more slowly than ServerConfig.SlowestReader allows.
 func (c *connection) send(packets []byte) error {
 	s := c.server
 	if err := c.write(c.core.Accept(nil, s.config.Session, 1, s.port.Now())); err != nil {
@@ -203,7 +211,7 @@ func (c *connection) send(packets []byte) error {
 	return c.write(c.core.EndOfSession(nil, s.port.Now()))
 }
 
-// refuse answers that the session is not available.
+// refuse rejects the login with the reason "session not available".
 func (c *connection) refuse(why error) error {
 	refusal := c.core.Reject(nil, soupbin.SessionNotAvailable, c.server.port.Now())
 	return cmp.Or(c.write(refusal), fmt.Errorf("%w: %w", ErrLoginRefused, why))

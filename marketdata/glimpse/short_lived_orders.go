@@ -7,31 +7,34 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// fleeting finds the orders that are added and deleted within a window of the feed, with nothing
-// in between. Most orders are such, and they leave no trace in the books at the window's end. So
-// their messages need not be applied, which takes several times as long as finding them.
+// fleeting finds the short-lived orders in a window, which is a range of feed messages. An order is
+// short-lived if the window has its Add Order, its Order Delete, and no other message about it.
+// Most orders are short-lived, and they do not affect the books at the window's end. The Keeper
+// skips their messages, because applying them takes several times as long as finding them.
 type fleeting struct {
-	end   uint64  // the number behind the window
-	first uint64  // reference of the first order added in it
-	fates []uint8 // by reference from first on: feeds number their orders in a row
+	end   uint64  // feed number after the window's last message
+	first uint64  // order reference of the first order that the window adds
+	fates []uint8 // indexed by order reference minus first; references are consecutive
 }
 
-// What became of an order in the window.
+// These values say what happened to an order within the window.
 const (
 	notAdded = iota
 	added
 	deleted
-	changed // anything else
+	changed // any other sequence of messages
 )
 
-// maxWindow bounds the messages of a window, and so how long a scan takes: a few milliseconds.
+// maxWindow limits the number of messages in a window, so that a scan takes only a few
+// milliseconds.
 const maxWindow = 1 << 18
 
-// scanAtOnce is how many messages are scanned before others may get the processor.
+// scanAtOnce is the number of messages that scan reads between two calls of giveWay.
 const scanAtOnce = 1 << 14
 
-// scan begins a window at the reader, up to a number. What is not in memory counts as unknown. The
-// window ends early when giveWay, which may be nil, says so.
+// scan starts a new window at the reader's position, and finds its short-lived orders. The window
+// ends at feed number to, after maxWindow messages, or when giveWay returns true. giveWay may be
+// nil. If a message is not in memory, scan finds no further short-lived orders in this window.
 func (f *fleeting) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	f.end, f.first = min(to, r.Number()+maxWindow), 0
 	f.fates = append(f.fates[:0], make([]uint8, f.end-r.Number())...)
@@ -66,15 +69,16 @@ func (f *fleeting) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	}
 }
 
-// has tells whether a message of the window is about a fleeting order.
+// has reports whether a message of the window is about a short-lived order.
 func (f *fleeting) has(message []byte) bool {
 	at := reference(message) - f.first
 	return at < uint64(len(f.fates)) && f.fates[at] == deleted
 }
 
-// reference gives the order that a message is about; 0: none.
+// reference returns the order reference in a message, or 0 if the message is not about a visible
+// order.
 func reference(message []byte) uint64 {
-	const at = 11 // behind the header
+	const at = 11 // the order reference follows the ITCH header
 	if len(message) < at+8 {
 		return 0
 	}

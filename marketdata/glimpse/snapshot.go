@@ -10,21 +10,23 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// Image is the books at one number of the feed. It never changes, and any number of connections
-// send it at once. Whoever was given it says with Release that it is done with it.
+// Image is a snapshot of the books at one feed number, encoded as SoupBinTCP packets. It never
+// changes, so several connections can send it at once. Each caller of Keeper.Image must call
+// Release when it no longer needs the image.
 type Image struct {
-	// Next is the number of the feed's first message to be applied after it.
+	// Next is the first feed number to apply after the snapshot.
 	Next uint64
-	// Messages counts the image's messages, its end included; Orders those of them that are orders.
+	// Messages is the number of messages in the image, including End of Snapshot. Orders is the
+	// number of Add Order messages among them.
 	Messages, Orders int
 
 	made    time.Time
-	packets []byte // sequenced packets of SoupBinTCP, one after another
+	packets []byte // one SoupBinTCP Sequenced Data packet for each message
 	holders atomic.Int32
-	alive   *atomic.Int32 // the keeper's count of images that somebody holds
+	alive   *atomic.Int32 // points to the Keeper's count of images in use
 }
 
-// hold counts one more holder.
+// hold adds a reference to the image, and returns the image.
 func (i *Image) hold() *Image {
 	if i.holders.Add(1) == 1 {
 		i.alive.Add(1)
@@ -32,7 +34,7 @@ func (i *Image) hold() *Image {
 	return i
 }
 
-// Release gives it back.
+// Release drops the caller's reference to the image.
 func (i *Image) Release() {
 	switch n := i.holders.Add(-1); {
 	case n == 0:
@@ -42,7 +44,8 @@ func (i *Image) Release() {
 	}
 }
 
-// makeImage writes the books down.
+// makeImage encodes the books as an image. next is the first feed number that the books have not
+// applied.
 func makeImage(books *depth.Builder, next uint64) *Image {
 	const roomPerOrder = soupbin.HeaderLen + itch.AddOrderMPIDLen
 	image := &Image{Next: next, Orders: books.Orders()}
@@ -63,5 +66,5 @@ func (i *Image) append(message []byte) {
 	i.Messages++
 }
 
-// Bytes is the size of the image on the wire.
+// Bytes returns the size of the image on the wire.
 func (i *Image) Bytes() int { return len(i.packets) }

@@ -13,25 +13,35 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// KeeperConfig holds the settings of a Keeper; zero means the default.
+// A Keeper has one goroutine, which owns the order books:
+//
+//  1. At regular intervals, it applies new feed messages if the feed is quiet or the books are far
+//     behind. It stops early if orders need the processors.
+//  2. When a client asks for a snapshot, it returns the last image if that is recent. Otherwise it
+//     brings the books up to date and makes a new image.
+//  3. If the store has dropped messages that the books need, it gets new books (seed.go).
+//  4. If a message does not fit the books, it reports the fault and makes no further images.
+
+// KeeperConfig holds the settings of a Keeper. A zero field selects its default.
 type KeeperConfig struct {
-	// MaxBehind is how many messages the books may be behind the feed while nobody asks and the
-	// feed is busy (default 1<<17). It is to be far less than what the store keeps.
+	// MaxBehind is how many messages the books may lag behind a busy feed while no client asks for
+	// a snapshot (default 1<<17). It must be far less than the number of messages that the store
+	// keeps.
 	MaxBehind uint64
-	// Fresh is how old an image may be to be given to another client (default 100 ms).
+	// Fresh is the maximum age at which an image is reused for another client (default 100 ms).
 	Fresh time.Duration
-	// MaxImages bounds the images that are being sent at one time (default 4), and so the memory
-	// for them. When so many are, who asks gets the last one, older than Fresh though it is: it is
-	// as good for whoever goes on from the feed at its number.
+	// MaxImages limits the number of images in use (default 4), and so their memory. At the limit,
+	// a new client gets the last image even if it is older than Fresh. That is still correct,
+	// because the client continues with the feed at the image's feed number.
 	MaxImages int
-	// Seed gives books and the number of the message after them, when the store's oldest messages
-	// are gone: another replica's snapshot. Nil: there is none, and without its first messages the
-	// feed makes no books.
+	// Seed returns another replica's books, and the first feed number that they have not applied.
+	// The Keeper calls it when the store has dropped messages that the books need. If Seed is nil,
+	// the Keeper can only rebuild the books from feed number 1.
 	Seed func(ctx context.Context) (books *depth.Builder, next uint64, err error)
-	// Fault, if not nil, is told once when the feed turns out to be impossible.
+	// Fault, if not nil, is called once if a feed message does not fit the books.
 	Fault func(error)
-	// GiveWay, if not nil, tells whether others need the processors just now. Then the books fall
-	// behind, unless somebody asks for them.
+	// GiveWay, if not nil, reports whether more urgent work needs the processors at the moment. The
+	// Keeper then lets the books fall behind, unless a client asks for a snapshot.
 	GiveWay func() bool
 }
 
@@ -39,22 +49,22 @@ const (
 	defaultMaxBehind = 1 << 17
 	defaultFresh     = 100 * time.Millisecond
 	defaultMaxImages = 4
-	// lookEvery is how often a Keeper looks whether it is too far behind, or has the time to catch
-	// up.
+	// lookEvery is how often a Keeper decides whether to apply new messages.
 	lookEvery = 100 * time.Millisecond
-	// stretch is how many messages are applied before others get the processor; a feed with no more
-	// than that between two looks is not busy.
+	// stretch is the number of messages that the Keeper applies before it yields the processor. The
+	// feed counts as quiet if it grows by at most this many messages between two checks.
 	stretch = 1024
 )
 
-// Why there is no image.
+// Keeper.Image returns these errors when it has no image.
 var (
-	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, or it no longer has the feed's first messages and no other replica sent a snapshot")
-	ErrClosed  = errors.New("the source of snapshots is closed")
+	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, " +
+		"or it no longer has the feed's first messages and no other replica sent a snapshot")
+	ErrClosed = errors.New("the source of snapshots is closed")
 )
 
-// Keeper keeps books beside the feed. While nobody asks and the feed is busy it lets it run ahead,
-// so that it takes no time from others just then.
+// Keeper builds order books from the feed, and makes snapshots of them. While the feed is busy and
+// no client asks for a snapshot, it lets the books fall behind, to leave the processors to orders.
 type Keeper struct {
 	store  *feed.Store
 	config KeeperConfig
@@ -63,16 +73,17 @@ type Keeper struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	alive atomic.Int32 // images that somebody holds, the keeper or a connection
+	alive atomic.Int32 // number of images that the Keeper or a connection holds
 
-	// The goroutine's own.
-	books  *depth.Builder // nil: to be seeded
+	// Only the Keeper's goroutine uses the fields of this group.
+	books  *depth.Builder // nil if the books are lost and must be rebuilt; see seed.go
 	reader feed.Reader
-	// Before the end of its window the books lack orders.
+	// fleeting knows the short-lived orders that apply skips. So the books are complete only when
+	// the reader has reached the end of the scanned window.
 	fleeting fleeting
-	// replayed is when the archive was last read from its beginning.
+	// replayed is the time at which the last replay of the archive began.
 	replayed time.Time
-	seeding  *seeding // nil: no other replica is being asked
+	seeding  *seeding // nil unless a request for another replica's books is in progress
 	image    *Image
 	fault    error
 
@@ -87,19 +98,19 @@ type answer struct {
 	err   error
 }
 
-// KeeperStatus is how far a Keeper is.
+// KeeperStatus describes the progress of a Keeper.
 type KeeperStatus struct {
-	// Next is the number of the message to be applied next, 0 while there are no books; Orders rest
-	// in them.
+	// Next is the feed number of the next message to apply, or 0 while there are no books. Orders
+	// is the number of resting orders in the books.
 	Next   uint64
 	Orders int
-	// Images made.
+	// Images is the number of images made so far.
 	Images uint64
-	// Fault is why the feed makes no books any more, nil if it does.
+	// Fault is the error that stopped the Keeper from building the books, or nil.
 	Fault error
 }
 
-// NewKeeper starts to follow the store from its first message.
+// NewKeeper starts a Keeper that reads the store from feed number 1.
 func NewKeeper(store *feed.Store, config KeeperConfig) *Keeper {
 	if config.MaxBehind == 0 {
 		config.MaxBehind = defaultMaxBehind
@@ -121,13 +132,13 @@ func NewKeeper(store *feed.Store, config KeeperConfig) *Keeper {
 	return k
 }
 
-// Close ends it.
+// Close stops the Keeper, and waits for its goroutines to end.
 func (k *Keeper) Close() {
 	k.cancel()
 	k.wg.Wait()
 }
 
-// Status tells how far it is.
+// Status returns the Keeper's progress. Any goroutine may call it.
 func (k *Keeper) Status() KeeperStatus {
 	s := KeeperStatus{Next: k.next.Load(), Orders: int(k.orders.Load()), Images: k.images.Load()}
 	if f := k.broken.Load(); f != nil {
@@ -136,8 +147,9 @@ func (k *Keeper) Status() KeeperStatus {
 	return s
 }
 
-// Image gives the books as they are now, or were a moment ago (KeeperConfig.Fresh). ErrNoBooks, or
-// the feed's fault, if there are none. The image is to be released.
+// Image returns a snapshot of the books, which may be slightly old (see KeeperConfig.Fresh). The
+// caller must release the image. If there are no valid books, Image returns ErrNoBooks or the error
+// of the message that did not fit the books.
 func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 	reply := make(chan answer, 1)
 	select {
@@ -151,7 +163,7 @@ func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 	case a := <-reply:
 		return a.image, a.err
 	case <-ctx.Done():
-		go func() { // the answer is on its way, or the keeper closes
+		go func() { // release the image if it still arrives
 			select {
 			case a := <-reply:
 				if a.image != nil {
@@ -190,7 +202,7 @@ func (k *Keeper) run() {
 	}
 }
 
-// take gives an image for who asks now.
+// take returns an image for one client. It makes a new image unless the last image can be reused.
 func (k *Keeper) take() (*Image, error) {
 	if k.image != nil && k.current() {
 		return k.image.hold(), nil
@@ -202,25 +214,27 @@ func (k *Keeper) take() (*Image, error) {
 	case k.fault != nil:
 		return nil, k.fault
 	case k.books == nil || k.reader.Number() == 1:
-		// a market has a first message; a replica without one has not been told of it yet
+		// A started market has at least one feed message, so this replica has not yet received the
+		// market's state.
 		return nil, ErrNoBooks
 	}
 	k.drop()
 	k.image = makeImage(k.books, k.reader.Number())
 	k.image.alive = &k.alive
-	k.image.hold() // the keeper does
+	k.image.hold() // the Keeper's own reference
 	k.images.Add(1)
 	return k.image.hold(), nil
 }
 
-// current tells whether the image is given to who asks now: it is fresh, or there are so many that
-// no more are made. It has to be one that the feed goes on from.
+// current reports whether the last image can be reused. The image must be fresh, unless MaxImages
+// are already in use. Also, the store must still have the messages that follow the image.
 func (k *Keeper) current() bool {
 	fresh := time.Since(k.image.made) <= k.config.Fresh || int(k.alive.Load()) >= k.config.MaxImages
 	return fresh && k.image.Next >= k.store.First()
 }
 
-// drop gives the keeper's own image back; those who send it hold it.
+// drop releases the Keeper's reference to its image. Connections that are sending the image have
+// their own references.
 func (k *Keeper) drop() {
 	if k.image != nil {
 		k.image.Release()
@@ -228,8 +242,8 @@ func (k *Keeper) drop() {
 	}
 }
 
-// catchUp applies what is published now. What is dropped already is made good by a seed, if one can
-// be had. It ends early when giveWay, which may be nil, says so.
+// catchUp applies all messages that are published at the time of the call. If some of them were
+// dropped, it tries to get new books. It stops early if giveWay is not nil and returns true.
 func (k *Keeper) catchUp(giveWay func() bool) {
 	for to := k.store.Next(); k.fault == nil && k.ctx.Err() == nil; {
 		if k.books == nil && !k.seed() {
@@ -262,7 +276,8 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 	}
 }
 
-// apply applies a stretch of messages below number to.
+// apply applies a limited number of messages below feed number to. It skips the messages of
+// short-lived orders.
 func (k *Keeper) apply(to uint64) error {
 	var change depth.Change
 	for applied := 0; applied < stretch && k.reader.Number() < to; {
@@ -282,7 +297,8 @@ func (k *Keeper) apply(to uint64) error {
 	return nil
 }
 
-// giveUp ends the building: a feed that makes no sense is not given to anybody as books.
+// giveUp stops building the books for good, and reports the fault. No client may get books that
+// were built from an inconsistent feed.
 func (k *Keeper) giveUp(err error) {
 	k.fault = err
 	k.broken.Store(&err)

@@ -11,8 +11,8 @@ import (
 	"exchange/marketdata/glimpse"
 )
 
-// A whole connection, with bytes that follow the layouts of GLIMPSE 5.0 and SoupBinTCP 3.00 and not
-// this module's encoders. Only a login for sequence number 1 gets the snapshot.
+// This test checks all bytes of one connection. The expected bytes follow the layouts in GLIMPSE
+// 5.0 and SoupBinTCP 3.00, and do not come from this module's encoders.
 func TestASnapshotByteForByte(t *testing.T) {
 	const (
 		tracked   = "\x00\x00" + "\x00\x00\x00\x00\x01\x00" // tracking number, time
@@ -21,7 +21,7 @@ func TestASnapshotByteForByte(t *testing.T) {
 		directory = "R" + ofStock + "ABC     " + "Q" + "N" + "\x00\x00\x00\x64" + "N" + "C" + "Z " + "P" + "N" + "N" + "1" + "N" + "\x00\x00\x00\x00" + "N"
 		trading   = "H" + ofStock + "ABC     " + "T" + " " + "    "
 		halted    = "H" + ofStock + "ABC     " + "H" + " " + "T1  "
-		order     = "\x00\x00\x00\x00\x00\x00\x00" // a reference up to its last byte
+		order     = "\x00\x00\x00\x00\x00\x00\x00" // the first 7 bytes of an order reference
 		at10      = "ABC     " + "\x00\x01\x86\xa0"
 		firm      = "F" + ofStock + order + "\x02" + "B" + "\x00\x00\x00\x05" + at10 + "FIRM"
 	)

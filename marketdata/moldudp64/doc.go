@@ -1,19 +1,18 @@
-// Package moldudp64 is MoldUDP64 1.00: the feed in UDP datagrams. Each datagram has the name of its
-// session and the number of its first message.
+// Package moldudp64 implements MoldUDP64 1.00, which carries the feed in UDP datagrams. Each
+// datagram has the session id and the feed number of its first message.
 //
-//	packet.go        the packets: AppendHeader, AppendMessage, Parse, Request
+//	packet.go        encodes and decodes packets: AppendHeader, AppendMessage, Parse, Request
 //	packetizer.go    fills a packet from the store
-//	publisher.go     Publisher: one line. It sends packets, heartbeats and the end of the session,
-//	                 but no packets while nobody receives them
-//	sender_*.go      a line's sockets; multicast_unix.go their options for groups
-//	requests.go      Requests: answers requests for lost messages; RequestServer is its socket
+//	publisher.go     Publisher: sends the packets, heartbeats and End of Session of one line
+//	sender_*.go      the sockets of a line; multicast_unix.go sets their multicast options
+//	requests.go      Requests: answers requests for lost messages; RequestServer adds the socket
 //	receiver.go      Receiver: merges lines and finds gaps; it has no socket
 //	rerequest.go     how a Receiver requests lost messages
 //
-// The specification's terms: a packet is a datagram, a block is a message with its length. A line
-// is one of the streams of packets with the same messages (A and B, one from each replica). Lines
-// may divide the messages into packets differently, so receivers count messages, not packets.
+// As in the specification, a packet is a datagram, and a block is a message with its length. A line
+// is one replica's copy of the feed, which other exchanges call feed A or feed B. All lines carry
+// the same messages, but may pack them differently. So receivers count messages and not packets.
 //
-// A publisher never waits for a receiver. Receivers request lost messages by number from a request
-// server.
+// A publisher never waits for a receiver. Receivers request lost messages by feed number from a
+// request server.
 package moldudp64

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMulticastSettings: the interface and the number of routers that were asked for hold for
-// groups of both families. Nothing is sent.
+// TestMulticastSettings checks that the sockets get the configured interface and TTL, for both IPv4
+// and IPv6 groups. It sends nothing.
 func TestMulticastSettings(t *testing.T) {
 	loopback, err := net.InterfaceByName("lo")
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setMulticast sets the interface and the reach of what a socket sends to groups of its family;
-// processes of this host hear it too.
+// setMulticast sets the TTL and the outgoing interface for a socket's multicast packets. It also
+// enables loopback, so that processes on this host receive the packets too. six is true for an IPv6
+// socket.
 func setMulticast(fd int, six bool, interfaceName string, ttl int) error {
 	level, hops, loop := unix.IPPROTO_IP, unix.IP_MULTICAST_TTL, unix.IP_MULTICAST_LOOP
 	if six {
@@ -36,7 +37,7 @@ func setMulticast(fd int, six bool, interfaceName string, ttl int) error {
 	return unix.SetsockoptInet4Addr(fd, level, unix.IP_MULTICAST_IF, address)
 }
 
-// interfaceAddress is the first IPv4 address of a network interface.
+// interfaceAddress returns the first IPv4 address of a network interface.
 func interfaceAddress(i *net.Interface) (address [4]byte, err error) {
 	all, err := i.Addrs()
 	if err != nil {

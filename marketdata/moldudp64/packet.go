@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	// HeaderLen is the length of a header, and of a request, in bytes.
+	// HeaderLen is the length of a packet's header in bytes. A request has the same length.
 	HeaderLen = 20
-	// BlockLen is what a message takes in a packet beside its own bytes.
+	// BlockLen is the size in bytes of the length field before each message.
 	BlockLen = 2
-	// MaxCount is the highest count of messages in a packet, or asked for.
+	// MaxCount is the highest number of messages in one packet or one request.
 	MaxCount = 1<<16 - 2
-	// DefaultMaxPacket leaves room in an Ethernet frame for tunnels; LargestPacket fills the frame.
+	// DefaultMaxPacket leaves room for tunnel headers in an Ethernet frame. LargestPacket fills the
+	// whole frame.
 	DefaultMaxPacket = 1400
 	LargestPacket    = 1472
 
@@ -23,48 +24,51 @@ const (
 	endOfSessionCount = 1<<16 - 1
 )
 
-// ErrPacket is wrapped by every error about bytes that are no MoldUDP64 packet.
+// ErrPacket is wrapped by every error about a malformed packet or request.
 var ErrPacket = errors.New("not a MoldUDP64 packet")
 
-// Session names a stream; on the wire it is left-justified and padded with spaces.
+// Session is the id of a feed session. On the wire it is padded with spaces on the right.
 type Session = soupbin.Session
 
-// AppendHeader appends the header of a packet of count messages of which number is the first.
+// AppendHeader appends the header of a packet with count messages. number is the feed number of the
+// first message.
 func AppendHeader(dst []byte, session Session, number uint64, count uint16) []byte {
 	dst = append(dst, session[:]...)
 	dst = binary.BigEndian.AppendUint64(dst, number)
 	return binary.BigEndian.AppendUint16(dst, count)
 }
 
-// AppendMessage appends a block.
+// AppendMessage appends a message block: the message's length, and then its bytes.
 func AppendMessage(dst, message []byte) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, uint16(len(message)))
 	return append(dst, message...)
 }
 
-// AppendHeartbeat appends a packet without messages; next is the number of the next one.
+// AppendHeartbeat appends a heartbeat packet. next is the feed number of the next message.
 func AppendHeartbeat(dst []byte, session Session, next uint64) []byte {
 	return AppendHeader(dst, session, next, heartbeatCount)
 }
 
-// AppendEndOfSession appends the packet that says that message next will never come.
+// AppendEndOfSession appends an End of Session packet. next is the feed number after the session's
+// last message.
 func AppendEndOfSession(dst []byte, session Session, next uint64) []byte {
 	return AppendHeader(dst, session, next, endOfSessionCount)
 }
 
-// Packet is a datagram as it was read; messages lie in the datagram's buffer.
+// Packet is a parsed datagram. Its messages point into the datagram's buffer.
 type Packet struct {
 	Session Session
-	// Number of the first message; of the next one to come, if there is none.
+	// Number is the feed number of the first message. If the packet has no message, it is the feed
+	// number of the next message to come.
 	Number uint64
-	// Count of messages, 0 in a heartbeat and at the end.
+	// Count is the number of messages. It is 0 for a heartbeat and for End of Session.
 	Count uint16
-	// End of the session.
+	// End is true for an End of Session packet.
 	End    bool
 	blocks []byte
 }
 
-// Parse reads a whole datagram. Every block is checked to lie in it.
+// Parse parses a whole datagram. It checks that the message blocks fill the datagram exactly.
 func Parse(b []byte) (p Packet, err error) {
 	if len(b) < HeaderLen {
 		return p, fmt.Errorf("%w: %d bytes, a header has %d", ErrPacket, len(b), HeaderLen)
@@ -90,7 +94,8 @@ func Parse(b []byte) (p Packet, err error) {
 	return p, nil
 }
 
-// Next takes the first message off. Number and Count follow. false: there is none.
+// Next removes and returns the packet's first message, and updates Number and Count. It returns
+// false if no message is left.
 func (p *Packet) Next() ([]byte, bool) {
 	if p.Count == 0 {
 		return nil, false
@@ -103,18 +108,18 @@ func (p *Packet) Next() ([]byte, bool) {
 	return message, true
 }
 
-// Request asks a request server for Count messages from Number on. The answer is one packet of as
-// many of them as fit.
+// Request asks a request server for Count messages, starting at the feed number Number. The answer
+// is one packet with as many of those messages as fit.
 type Request struct {
 	Session Session
 	Number  uint64
 	Count   uint16
 }
 
-// AppendTo appends the request as bytes.
+// AppendTo appends the encoded request to dst.
 func (r *Request) AppendTo(dst []byte) []byte { return AppendHeader(dst, r.Session, r.Number, r.Count) }
 
-// ParseRequest reads a request.
+// ParseRequest parses a request. A feed number or count of 0 is an error.
 func ParseRequest(b []byte) (r Request, err error) {
 	if len(b) != HeaderLen {
 		return r, fmt.Errorf("%w: a request of %d bytes instead of %d", ErrPacket, len(b), HeaderLen)

@@ -21,7 +21,7 @@ func session(t testing.TB, name string) Session {
 	return s
 }
 
-// The packets as the specification lays them out, written by hand.
+// These packets follow the layouts in the specification, and do not come from the encoder.
 const (
 	twoMessages = "DAY0001   " + "\x00\x00\x00\x00\x00\x00\x01\x02" + "\x00\x02" + "\x00\x05hello" + "\x00\x00"
 	heartbeat   = "DAY0001   " + "\x00\x00\x00\x00\x00\x00\x01\x04" + "\x00\x00"
@@ -95,7 +95,7 @@ func TestNonsenseIsRefused(t *testing.T) {
 	}
 }
 
-// messageOf makes the message under a number, of changing length.
+// messageOf returns the test message for a feed number. Its length varies.
 func messageOf(n uint64) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, n), bytes.Repeat([]byte{byte(n)}, int(n%40))...)
 }
@@ -124,7 +124,7 @@ func TestAnswersToRequests(t *testing.T) {
 		if err != nil || p.Session != day || p.Number != c.number {
 			t.Fatalf("%+v: %+v, %v", c, p, err)
 		}
-		if c.want == 0 { // filled up
+		if c.want == 0 { // the answer should fill the packet
 			if len(b) > 300 || len(b) < 250 {
 				t.Errorf("%+v: %d bytes of at most 300", c, len(b))
 			}
@@ -170,13 +170,13 @@ func TestWhoAsksTooOftenIsNotAnswered(t *testing.T) {
 		now    int64
 		want   int
 	}{
-		{"10.0.0.1", 0, 5},             // the burst
-		{"10.0.0.2", 0, 5},             // its own allowance
-		{"10.0.0.1", second / 10, 1},   // one more
-		{"10.0.0.3", second / 10, 0},   // no room to remember it
-		{"10.0.0.1", 10 * second, 5},   // saved up, no more than the burst
-		{"10.0.0.3", 20 * second, 5},   // the others are forgotten
-		{"10.0.0.1", 20*second + 1, 5}, // and come again
+		{"10.0.0.1", 0, 5},             // the first address gets its whole burst
+		{"10.0.0.2", 0, 5},             // each address has its own limit
+		{"10.0.0.1", second / 10, 1},   // the limit allows one more answer by now
+		{"10.0.0.3", second / 10, 0},   // the table of addresses is full
+		{"10.0.0.1", 10 * second, 5},   // a long pause saves up only one burst
+		{"10.0.0.3", 20 * second, 5},   // idle addresses are forgotten to make room
+		{"10.0.0.1", 20*second + 1, 5}, // a forgotten address may come back
 	} {
 		if n := answers(c.source, 20, c.now); n != c.want {
 			t.Errorf("%s at %v: %d answers, want %d", c.source, time.Duration(c.now), n, c.want)

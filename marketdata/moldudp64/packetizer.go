@@ -8,7 +8,7 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// checkPackets checks the settings that lines and request servers both have.
+// checkPackets validates the settings that publishers and request servers have in common.
 func checkPackets(session Session, maxPacket int) error {
 	switch {
 	case session.Blank():
@@ -19,9 +19,10 @@ func checkPackets(session Session, maxPacket int) error {
 	return nil
 }
 
-// fill makes one packet of what the reader gives: at most maxBytes and limit messages, but one
-// message at least. count is 0, and the packet is to be left, if there is nothing to read; err is
-// why reading stopped, if it did.
+// fill appends one packet with the reader's next messages to dst. The packet has at most limit
+// messages and maxBytes bytes, but its first message is included even if it is too long. If count
+// is 0, there was no message, and the caller must discard the packet. err is the reader's error, if
+// any, and may come with a valid packet.
 func fill(dst []byte, session Session, reader *feed.Reader, maxBytes int, limit uint16) (packet []byte, count uint16,
 	err error) {
 	start := len(dst)
@@ -39,6 +40,6 @@ func fill(dst []byte, session Session, reader *feed.Reader, maxBytes int, limit 
 		dst = AppendMessage(dst, message)
 		count++
 	}
-	binary.BigEndian.PutUint16(dst[start+18:], count) // into the header
+	binary.BigEndian.PutUint16(dst[start+18:], count) // the header's message count
 	return dst, count, err
 }

@@ -13,55 +13,68 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// PublisherConfig holds the settings of a line; zero means the default.
+// A Publisher sends the feed in these steps:
+//
+//  1. When the store publishes a few messages, the store's writer sends them itself, without
+//     blocking. This is the fast path.
+//  2. Otherwise the line's goroutine is woken, and sends the messages in bursts of packets.
+//  3. When the line is idle, the goroutine sends heartbeats. After EndSession it sends End of
+//     Session packets instead.
+
+// PublisherConfig holds the settings of a line. A zero field selects its default.
 type PublisherConfig struct {
 	Session Session
-	// Destinations get every packet: one multicast group, or a list of unicast addresses.
+	// Destinations receive every packet. They are one multicast group, or a list of unicast
+	// addresses.
 	Destinations []netip.AddrPort
-	// AllowNoDestination lets a line begin without Destinations; SetDestinations gives it some.
+	// AllowNoDestination lets a line start without Destinations. SetDestinations can add them
+	// later.
 	AllowNoDestination bool
-	// Interface is the name of the network interface for multicast; empty: the system's choice.
+	// Interface is the name of the network interface for multicast. If it is empty, the system
+	// chooses the interface.
 	Interface string
-	// TTL is how many routers a multicast packet may pass (default 1: none).
+	// TTL is the time to live of multicast packets. The default is 1, with which a packet passes no
+	// router.
 	TTL int
-	// From is the number of the first message published; 0: the next one.
+	// From is the feed number of the first message to send. If it is 0, the line starts with the
+	// store's next message.
 	From uint64
-	// MaxPacket is the longest packet in bytes (default DefaultMaxPacket). A single longer message
-	// goes alone.
+	// MaxPacket is the maximum packet size in bytes (default DefaultMaxPacket). A message that does
+	// not fit is sent alone, in a longer packet.
 	MaxPacket int
-	// Heartbeat is how long the line may be idle (default 1 s).
+	// Heartbeat is how long the line may be idle before it sends a heartbeat (default 1 s).
 	Heartbeat time.Duration
 }
 
 const (
-	// burstPackets bounds what is sent without a pause of burstPause: a receiver's socket holds not
-	// much more.
+	// burstPackets is the number of packets after which the line pauses for burstPause. A
+	// receiver's socket buffer holds not many more packets than that.
 	burstPackets = 64
 	burstPause   = time.Millisecond
-	// endRepeats is how often the end of the session is sent before Finish or Close returns.
+	// endRepeats is how many End of Session packets Finish sends. Close sends as many if the
+	// session has ended.
 	endRepeats = 3
-	// unheardPause is how long a line waits that nobody heard: so much later may a receiver that
-	// begins to listen have its first packet.
+	// unheardPause is how long a line pauses after a packet that had no receiver. A receiver that
+	// opens its port may get its first packet up to this much later.
 	unheardPause = 5 * time.Millisecond
 )
 
-// Publisher is one line of the feed. It reads the store by itself, in a goroutine; what is little
-// the store's writer sends itself, without waiting for anything.
+// Publisher sends one line of the feed. It reads the store in its own goroutine, but the store's
+// writer sends small batches itself.
 //
-// A packet to a port of this host that nobody has open costs more than one that is heard: the
-// system answers it. Where all destinations are such, and the system tells, a line passes over what
-// had been published when it found that out, for nobody could have heard it, and waits for
-// unheardPause before it tries again. What is published after a receiver has opened its port it
-// gets.
+// A packet to a closed port on this host costs more than a delivered packet, because the kernel
+// answers with an error. If all destinations are closed local ports, the line therefore skips the
+// messages published so far, and pauses briefly before it tries again. A receiver still gets every
+// message that is published after it has opened its port.
 type Publisher struct {
 	config   PublisherConfig
 	store    *feed.Store
 	follower *feed.Follower
 	ended    atomic.Bool
-	quiet    atomic.Bool // no heartbeats
+	quiet    atomic.Bool // true while Suspend has stopped the heartbeats
 
-	// sending is held by whoever reads on and sends: the line's goroutine, or the writer of the
-	// store.
+	// sending guards sender, reader and buf. The line's goroutine or the store's writer holds it
+	// while it reads the store and sends.
 	sending sync.Mutex
 	sender  *sender
 	reader  feed.Reader
@@ -71,32 +84,33 @@ type Publisher struct {
 	once    sync.Once
 	wg      sync.WaitGroup
 
-	// quietUntil is when a line that nobody heard tries again, since start; 0: it was heard. Under
-	// sending.
+	// quietUntil is the end of the pause after a packet that had no receiver, as a time since
+	// start. It is 0 if the last packet may have had a receiver. sending guards it.
 	quietUntil time.Duration
 
 	packets, sendErrors atomic.Uint64
 	skipped, unheard    atomic.Uint64
-	next                atomic.Uint64 // what is below was sent, skipped, or passed over
+	next                atomic.Uint64 // all messages below this feed number were sent or skipped
 	start               time.Time
-	lastSent            atomic.Int64 // ns since start
+	lastSent            atomic.Int64 // time of the last packet, in nanoseconds since start
 }
 
-// PublisherStatus counts what a line did.
+// PublisherStatus holds the counters of a line.
 type PublisherStatus struct {
-	// Packets sent, to each destination; SendErrors of the socket (the packet is lost, receivers
-	// ask again).
+	// Packets is the number of packets sent, each of which goes to all destinations. SendErrors
+	// counts the failed sends to a destination. Receivers must request such lost packets.
 	Packets, SendErrors uint64
-	// Skipped messages: the store dropped them before they were sent.
+	// Skipped is the number of messages that the store dropped before the line could send them.
 	Skipped uint64
-	// Unheard messages were sent, or passed over, while nobody had the port open.
+	// Unheard is the number of messages that were sent or left out while no receiver had its port
+	// open.
 	Unheard uint64
-	// Next is the number of the next message to be sent.
+	// Next is the feed number of the next message to send.
 	Next uint64
 }
 
-// NewPublisher opens the line's socket and starts publishing. It takes one of the store's
-// followers.
+// NewPublisher opens the line's sockets and starts publishing. It registers one follower with the
+// store, which counts towards feed.MaxFollowers.
 func NewPublisher(store *feed.Store, config PublisherConfig) (*Publisher, error) {
 	config.MaxPacket = cmp.Or(config.MaxPacket, DefaultMaxPacket)
 	config.Heartbeat = cmp.Or(max(config.Heartbeat, 0), time.Second)
@@ -141,8 +155,9 @@ func openLine(config PublisherConfig, destinations []netip.AddrPort) (*sender, e
 	return s, nil
 }
 
-// SetDestinations sends all further packets to other destinations. With none, the line passes over
-// its messages. After an error the destinations stay as they were. Do not call it after Close.
+// SetDestinations sends all further packets to other destinations. If the list is empty, the line
+// discards its messages. After an error the old destinations stay in effect. Do not call it after
+// Close.
 func (p *Publisher) SetDestinations(destinations []netip.AddrPort) error {
 	next, err := openLine(p.config, destinations)
 	if err != nil {
@@ -155,14 +170,14 @@ func (p *Publisher) SetDestinations(destinations []netip.AddrPort) error {
 	return nil
 }
 
-// Status counts what the line did.
+// Status returns the line's counters.
 func (p *Publisher) Status() PublisherStatus {
 	return PublisherStatus{Packets: p.packets.Load(), SendErrors: p.sendErrors.Load(), Skipped: p.skipped.Load(),
 		Unheard: p.unheard.Load(), Next: p.next.Load()}
 }
 
-// EndSession publishes what is left and from then on the end of the session in place of heartbeats,
-// until Close. Nothing may be appended to the store any more.
+// EndSession makes the line send its remaining messages. The line then sends End of Session packets
+// instead of heartbeats, until Close. The caller must not append to the store afterwards.
 func (p *Publisher) EndSession() {
 	p.ended.Store(true)
 	select {
@@ -171,21 +186,21 @@ func (p *Publisher) EndSession() {
 	}
 }
 
-// Finish is EndSession that returns when the last message and the end have been sent. The next
-// session's line, begun after that, cannot overtake them.
+// Finish is like EndSession, but returns only after the last message and End of Session have been
+// sent. So a line for the next session that starts afterwards cannot overtake them.
 func (p *Publisher) Finish() {
 	p.EndSession()
 	p.finish()
 }
 
-// Suspend leaves out the heartbeats until Resume: they would tell receivers that there is nothing
-// new, which this replica does not know.
+// Suspend stops the heartbeats until Resume. A heartbeat tells receivers that there are no new
+// messages, and a replica that is cut off cannot know that.
 func (p *Publisher) Suspend() { p.quiet.Store(true) }
 
-// Resume sends heartbeats again.
+// Resume restarts the heartbeats after Suspend.
 func (p *Publisher) Resume() { p.quiet.Store(false) }
 
-// Close ends the line, after what is published now has been sent.
+// Close sends the messages that are already published, and then closes the line.
 func (p *Publisher) Close() {
 	p.once.Do(func() {
 		close(p.done)
@@ -197,7 +212,8 @@ func (p *Publisher) Close() {
 	})
 }
 
-// publish is the line's loop: what is new, or a heartbeat when nothing was for a while.
+// publish is the loop of the line's goroutine. It sends new messages, and heartbeats when the line
+// is idle.
 func (p *Publisher) publish() {
 	idle := time.NewTimer(p.config.Heartbeat)
 	defer idle.Stop()
@@ -205,7 +221,7 @@ func (p *Publisher) publish() {
 		p.follower.Arm()
 		ended := p.ended.Load()
 		if pause := p.drain(p.store.Next()); pause > 0 {
-			p.follower.Disarm() // what comes meanwhile goes out together
+			p.follower.Disarm() // messages published during the pause are sent after it
 			select {
 			case <-time.After(pause):
 				continue
@@ -234,7 +250,7 @@ func (p *Publisher) publish() {
 	}
 }
 
-// finish sends what is left.
+// finish sends the remaining messages, and then End of Session if the session has ended.
 func (p *Publisher) finish() {
 	p.sending.Lock()
 	p.quietUntil = 0
@@ -247,19 +263,20 @@ func (p *Publisher) finish() {
 	}
 }
 
-// say sends a packet without messages.
+// say sends a packet without messages: a heartbeat or End of Session.
 func (p *Publisher) say(appendTo func(dst []byte, session Session, number uint64) []byte) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	p.send(appendTo(p.buf[:0], p.config.Session, p.reader.Number()), 0)
 }
 
-// expressMessages is up to how many new messages the writer of the store sends itself: a packet or
-// two.
+// expressMessages is the highest number of new messages that the store's writer sends itself, on
+// the fast path. They fill one or two packets.
 const expressMessages = 64
 
-// expressly sends what is new on the thread of the store's writer, if it is little: two wake-ups of
-// other threads cost more than the packet.
+// expressly is the fast path, which sends a few new messages on the thread of the store's writer.
+// That is cheaper than the two wake-ups that are needed to run the line's goroutine. It reports
+// whether it sent all new messages.
 func (p *Publisher) expressly() bool {
 	if !p.sending.TryLock() {
 		return false
@@ -278,7 +295,7 @@ func (p *Publisher) expressly() bool {
 		}
 		sent, failed := p.sender.express(packet)
 		if !sent {
-			p.reader = before // the line's goroutine does it
+			p.reader = before // the line's goroutine will send this packet
 			return false
 		}
 		p.sendErrors.Add(uint64(failed))
@@ -287,8 +304,9 @@ func (p *Publisher) expressly() bool {
 	return true
 }
 
-// told notes that a packet was sent, before which everything below number next had been published.
-// Under sending.
+// told updates the counters after a packet was sent. If the packet had no receiver, it starts a
+// pause, and skips the messages below feed number next. Those messages must have been published
+// before the packet was sent. The caller holds sending.
 func (p *Publisher) told(next uint64) {
 	p.packets.Add(1)
 	now := time.Since(p.start)
@@ -304,7 +322,8 @@ func (p *Publisher) told(next uint64) {
 	p.next.Store(p.reader.Number())
 }
 
-// pause is how long the line is to wait yet because nobody heard it. Under sending.
+// pause returns how much longer the line must pause because its last packet had no receiver. The
+// caller holds sending.
 func (p *Publisher) pause() time.Duration {
 	if p.quietUntil == 0 {
 		return 0
@@ -312,8 +331,8 @@ func (p *Publisher) pause() time.Duration {
 	return max(0, p.quietUntil-time.Since(p.start))
 }
 
-// drain sends everything below number next. If nobody hears the line it gives how long to wait
-// before the next attempt.
+// drain sends all messages below feed number next, and returns 0. If the line has no receiver,
+// drain stops, and returns how long to wait before the next attempt.
 func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	for sent := 1; ; sent++ {
 		p.sending.Lock()
@@ -339,8 +358,8 @@ func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	}
 }
 
-// send sends a packet to all destinations, before which everything below number next had been
-// published. Under sending.
+// send sends a packet to all destinations. If the packet has no receiver, the line skips the
+// messages below feed number next, which must already be published. The caller holds sending.
 func (p *Publisher) send(packet []byte, next uint64) {
 	p.sendErrors.Add(uint64(p.sender.send(packet)))
 	p.told(next)

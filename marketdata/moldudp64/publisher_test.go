@@ -12,7 +12,7 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// patience bounds how long a test waits for what has to come; nothing is measured by it.
+// patience is the timeout for events that must happen. No test measures speed with it.
 const patience = time.Minute
 
 func listen(t *testing.T) (*net.UDPConn, netip.AddrPort) {
@@ -25,8 +25,8 @@ func listen(t *testing.T) (*net.UDPConn, netip.AddrPort) {
 	return conn, conn.LocalAddr().(*net.UDPAddr).AddrPort()
 }
 
-// TestALineOverSockets: a publisher, a receiver that loses every third packet, and a request
-// server, over the loopback.
+// TestALineOverSockets runs a publisher, a request server and a receiver over loopback sockets. The
+// receiver loses every third packet, and must still get all messages.
 func TestALineOverSockets(t *testing.T) {
 	const messages = 5_000
 	day := session(t, "DAY0001")
@@ -132,11 +132,12 @@ func TestHeartbeatsWhenIdleAndTheNumberTheyName(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedWakesTheLine: without a heartbeat nothing but the store's wake-up can send it.
+// TestWhatIsPublishedWakesTheLine uses a very long heartbeat interval, so that no timer can make
+// the line send a new message.
 func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 	day, store := session(t, "DAY0001"), storeOf(0)
 	conn, address := listen(t)
-	// As net.UDPAddr gives it: an IPv4 address in IPv6's clothes.
+	// Use the IPv4-mapped IPv6 form of the address, which net.UDPAddr can return.
 	address = netip.AddrPortFrom(netip.AddrFrom16(address.Addr().As16()), address.Port())
 	line, err := NewPublisher(store, PublisherConfig{Session: day, Destinations: []netip.AddrPort{address}, Heartbeat: time.Hour})
 	if err != nil {
@@ -158,9 +159,9 @@ func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 	}
 }
 
-// TestTheWriterSendsWhatIsLittle: up to expressMessages leave before Publish returns, in as many
-// packets as they take, and nobody is woken for them; more are the line's goroutine's. Each is sent
-// once.
+// TestTheWriterSendsWhatIsLittle checks that up to expressMessages are sent before Publish returns,
+// without waking any goroutine. The line's goroutine must send a larger batch. Each message must be
+// sent once.
 func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	raised := 0
@@ -182,7 +183,7 @@ func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 		}
 		store.Publish()
 	}
-	// until the goroutine waits for news, which it then goes on doing
+	// Repeat until the line's goroutine is idle and the fast path sends 20 messages in a row.
 	for end, inTurn := time.Now().Add(patience), 0; inTurn < 20; {
 		publish(1)
 		if line.Status().Next == next {
@@ -222,8 +223,9 @@ func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	}
 }
 
-// TestMulticastOnThisHost: sent to a group, heard by a member. Where the system has no multicast
-// route, that a publisher says so is what is tested.
+// TestMulticastOnThisHost sends to a multicast group, and checks that a member of the group
+// receives the packet. If the system has no multicast route, the publisher must report that
+// instead.
 func TestMulticastOnThisHost(t *testing.T) {
 	day := session(t, "DAY0001")
 	group := net.UDPAddr{IP: net.IPv4(239, 255, 77, 77)}
@@ -267,10 +269,10 @@ func TestMulticastOnThisHost(t *testing.T) {
 	}
 }
 
-// TestALineTellsNoMoreThanItSent: who begins a line again where Status says leaves no hole,
-// whenever the line was killed.
+// TestALineTellsNoMoreThanItSent checks that Status.Next is never ahead of the messages that were
+// sent. So a line that restarts at that feed number leaves no gap.
 func TestALineTellsNoMoreThanItSent(t *testing.T) {
-	const messages = 20_000 // some bursts, with pauses between them
+	const messages = 20_000 // enough for several bursts, with pauses between them
 	store := feed.NewStore(1 << 30)
 	for n := uint64(1); n <= messages; n++ {
 		store.Append(n, messageOf(n))
@@ -283,7 +285,7 @@ func TestALineTellsNoMoreThanItSent(t *testing.T) {
 	}
 	defer line.Close()
 	for next := uint64(0); next <= messages; {
-		line.sending.Lock() // between two packets
+		line.sending.Lock() // stop the line between two packets
 		sent := line.reader.Number()
 		next = line.Status().Next
 		line.sending.Unlock()

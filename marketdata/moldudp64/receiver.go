@@ -7,58 +7,69 @@ import (
 	"time"
 )
 
-// ReceiverConfig holds the settings of a Receiver; zero means the default.
+// A Receiver delivers messages in these steps:
+//
+//  1. Receive drops the messages of a packet that were already delivered.
+//  2. If the packet continues the stream, Next reads its messages without copying them. If the
+//     packet comes after a gap, Receive copies its messages into the window, a ring buffer that is
+//     indexed by feed number.
+//  3. When the gap is filled, Next continues with the messages in the window.
+//  4. If no line fills the gap in time, Request asks for the missing messages (rerequest.go).
+
+// ReceiverConfig holds the settings of a Receiver. A zero field selects its default.
 type ReceiverConfig struct {
-	// Session wanted; blank: that of the first packet.
+	// Session is the feed session to receive. If it is blank, the first packet sets the session.
 	Session Session
-	// From is the number of the first message wanted; 0: whatever the first packet has.
+	// From is the feed number of the first message to deliver. If it is 0, delivery starts with the
+	// first packet.
 	From uint64
-	// Window is how many messages behind a gap are kept for later (default 1,048,576); memory is
-	// taken as they come. What is further on is dropped and asked for in its turn.
+	// Window is how many messages after a gap the receiver can buffer (default 1,048,576). The
+	// memory is allocated as needed. Messages beyond the window are dropped, and requested later.
 	Window int
-	// RequestAfter is how long a gap may wait for another line to fill it (default 2 ms),
-	// RequestAgain how long an answer may take before it is asked for again (default 100 ms).
+	// RequestAfter is how long the receiver waits for another line to fill a gap (default 2 ms).
+	// RequestAgain is how long it waits for an answer before it repeats a request (default 100 ms).
 	RequestAfter, RequestAgain time.Duration
 }
 
 const (
 	defaultWindow = 1 << 20
-	// firstWindow is how much of the window a receiver begins with, and goes back to.
+	// firstWindow is the initial size of the window, in messages.
 	firstWindow = 1 << 12
-	// largestIdle is how wide the window may stay when nothing is kept in it.
+	// largestIdle is the largest size that an empty window keeps. A larger window shrinks back to
+	// firstWindow.
 	largestIdle         = 1 << 16
 	defaultRequestAfter = 2 * time.Millisecond
 	defaultRequestAgain = 100 * time.Millisecond
 )
 
-// ErrSession is a packet of another session than the receiver's.
+// ErrSession means that a packet belongs to a different session than the receiver.
 var ErrSession = errors.New("packet of another session")
 
-// ReceiverStatus counts what a receiver saw, in messages if nothing else is said.
+// ReceiverStatus holds the counters of a Receiver.
 type ReceiverStatus struct {
-	Packets    uint64 // taken, of all lines
+	Packets    uint64 // accepted packets, from all lines and request servers
 	Delivered  uint64
-	Duplicates uint64 // already delivered or kept
-	Early      uint64 // came before their turn and were kept
-	TooEarly   uint64 // beyond the window, dropped
-	Gaps       uint64 // times that a hole opened before the next message
-	Requests   uint64 // sent
-	Repeated   uint64 // requests that were sent again because no answer came
+	Duplicates uint64 // messages that were already delivered or buffered
+	Early      uint64 // messages that arrived after a gap and were buffered
+	TooEarly   uint64 // messages that were dropped because they were beyond the window
+	Gaps       uint64 // how often delivery stopped at a missing message
+	Requests   uint64 // requests returned by Request, including repeats
+	Repeated   uint64 // requests that were repeated because no answer came
 }
 
-// Receiver makes one stream of any number of lines: every message in order and once. Datagrams go
-// in with Receive, messages come out with Next, requests for what is lost with Request. It has no
-// socket and no clock, and is not safe for concurrent use.
+// Receiver merges any number of lines into one stream, in which each message comes once and in
+// order. The caller passes datagrams to Receive, takes messages from Next, and sends the requests
+// that Request returns. A Receiver has no socket and no clock, and is not safe for concurrent use.
 type Receiver struct {
 	config  ReceiverConfig
 	session Session
-	next    uint64 // number of the next message to deliver; 0: not known yet
-	seen    uint64 // the lowest number that no line has spoken of yet
-	end     uint64 // number that will never come, once the end was seen; 0 before
+	next    uint64 // feed number of the next message to deliver, or 0 if not yet known
+	seen    uint64 // all messages below this feed number are known to exist
+	end     uint64 // feed number in the End of Session packet, or 0 before that packet
 
-	packet Packet // what Next takes from first
+	packet Packet // the rest of the last packet, which Next delivers before the window
 	window []early
-	kept   int // elements of window that are full
+	kept   int // number of messages in window
 
 	gapSince int64
 	inGap    bool
@@ -67,13 +78,14 @@ type Receiver struct {
 	status ReceiverStatus
 }
 
-// early is a message that came before its turn. Its buffer is used again.
+// early is a slot of the window, for a message that arrived after a gap. number is 0 if the slot is
+// free. The slot's buffer is reused.
 type early struct {
 	number  uint64
 	message []byte
 }
 
-// NewReceiver makes a receiver.
+// NewReceiver returns a receiver with the given settings.
 func NewReceiver(config ReceiverConfig) *Receiver {
 	config.Window = cmp.Or(max(config.Window, 0), defaultWindow)
 	config.RequestAfter = cmp.Or(max(config.RequestAfter, 0), defaultRequestAfter)
@@ -82,21 +94,21 @@ func NewReceiver(config ReceiverConfig) *Receiver {
 		window: make([]early, min(config.Window, firstWindow))}
 }
 
-// Session of the stream, blank until it is known.
+// Session returns the id of the feed session, which is blank until it is known.
 func (r *Receiver) Session() Session { return r.session }
 
-// NextNumber is the number of the next message to deliver; 0: not known yet.
+// NextNumber returns the feed number of the next message to deliver, or 0 if it is not yet known.
 func (r *Receiver) NextNumber() uint64 { return r.next }
 
-// Ended tells that every message of the session has been delivered.
+// Ended reports whether the session has ended and all its messages have been delivered.
 func (r *Receiver) Ended() bool { return r.end != 0 && r.next >= r.end }
 
-// Status counts what was seen.
+// Status returns the receiver's counters.
 func (r *Receiver) Status() ReceiverStatus { return r.status }
 
-// Receive takes a datagram of any line, or an answer. The messages are to be taken with Next before
-// the next Receive; they may lie in the datagram. An error (ErrPacket, ErrSession) has changed
-// nothing.
+// Receive takes a datagram from any line or from a request server. The caller must then call Next
+// until it returns false, before it reuses the datagram's buffer or calls Receive again. If Receive
+// returns an error (ErrPacket or ErrSession), the receiver is unchanged.
 func (r *Receiver) Receive(datagram []byte, now int64) error {
 	if r.packet.Count > 0 {
 		panic("moldudp64: Receive before Next gave everything")
@@ -135,7 +147,7 @@ func (r *Receiver) Receive(datagram []byte, now int64) error {
 	return nil
 }
 
-// keep stores messages whose turn has not come.
+// keep copies the messages of a packet that arrived after a gap into the window.
 func (r *Receiver) keep(p Packet) {
 	for p.Count > 0 {
 		number := p.Number
@@ -157,7 +169,8 @@ func (r *Receiver) keep(p Packet) {
 	}
 }
 
-// widen makes the window hold so many messages, as far as it may.
+// widen grows the window to hold at least the given number of messages, but not beyond
+// ReceiverConfig.Window.
 func (r *Receiver) widen(messages uint64) {
 	old := r.window
 	r.window = make([]early, min(uint64(r.config.Window), max(messages, 2*uint64(len(old)))))
@@ -168,8 +181,8 @@ func (r *Receiver) widen(messages uint64) {
 	}
 }
 
-// Next gives the next message of the stream, if it is there: valid until the following call of
-// Receive.
+// Next returns the next message and its feed number, or false if that message has not arrived. The
+// message is valid until the next call of Receive.
 func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 	if r.packet.Count > 0 {
 		number = r.next
@@ -189,23 +202,24 @@ func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 	return number, message, true
 }
 
-// give frees the slot of a number that is delivered.
+// give frees the window's slot for a delivered message, if the message is in the window.
 func (r *Receiver) give(number uint64) {
 	if slot := &r.window[number%uint64(len(r.window))]; slot.number == number {
 		slot.number = 0
 		r.kept--
 		if r.kept == 0 && len(r.window) > largestIdle {
-			r.window = make([]early, firstWindow) // what was needed to catch up is given back
+			r.window = make([]early, firstWindow) // free the memory that catching up needed
 		}
 	}
 }
 
-// held tells whether the number waits in the window.
+// held reports whether the message with this feed number is in the window.
 func (r *Receiver) held(number uint64) bool {
 	return r.window[number%uint64(len(r.window))].number == number
 }
 
-// watchGap notes since when the next message is missing though later ones are known to exist.
+// watchGap records the time at which a gap begins. There is a gap if the next message is known to
+// exist, but has not arrived.
 func (r *Receiver) watchGap(now int64) {
 	missing := r.packet.Count == 0 && r.next < r.seen && !r.held(r.next)
 	if missing && !r.inGap {

@@ -11,7 +11,7 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// packed cuts a store into packets of at most maxBytes.
+// packed packs the store's messages into packets of at most maxBytes.
 func packed(s *feed.Store, day Session, from uint64, maxBytes int) (packets [][]byte) {
 	r := s.NewReader(from)
 	for {
@@ -54,7 +54,7 @@ func TestPacketsAreFilledAndFollowEachOther(t *testing.T) {
 	}
 }
 
-// checker takes what a receiver delivers and insists on order and content.
+// checker reads a receiver's messages, and checks their order and content.
 type checker struct {
 	t    *testing.T
 	next uint64
@@ -74,8 +74,9 @@ func (c *checker) take(r *Receiver) {
 	}
 }
 
-// TestLinesWithLossAndDifferentPacking: lines pack differently, lose packets, double and shuffle
-// them; the answers are short and get lost too. The union is every message, in order and once.
+// TestLinesWithLossAndDifferentPacking uses lines that pack messages differently, and that lose,
+// repeat and reorder packets. Answers to requests are short, and are also lost. The receiver must
+// still deliver every message once and in order.
 func TestLinesWithLossAndDifferentPacking(t *testing.T) {
 	const messages = 20_000
 	day := session(t, "DAY0001")
@@ -107,16 +108,16 @@ func TestLinesWithLossAndDifferentPacking(t *testing.T) {
 				switch {
 				case line < lines && len(queues[line]) > 0:
 					at := 0
-					if random.IntN(20) == 0 { // out of order
+					if random.IntN(20) == 0 { // deliver a packet out of order
 						at = min(random.IntN(4), len(queues[line])-1)
 					}
 					packet = queues[line][at]
-					if random.IntN(30) > 0 { // else doubled
+					if random.IntN(30) > 0 { // otherwise the packet stays queued, and arrives twice
 						queues[line] = append(queues[line][:at:at], queues[line][at+1:]...)
 					}
 				case len(answers) > 0:
 					packet, answers = answers[0], answers[1:]
-				case line < lines: // the end, again and again
+				case line < lines: // a line that has sent everything repeats End of Session
 					packet = AppendEndOfSession(nil, day, messages+1)
 				}
 				if packet != nil && random.Float64() >= loss {
@@ -171,26 +172,26 @@ func TestTwoOverlappingLinesByHand(t *testing.T) {
 		}
 	}
 	step(0, packet(1, 4), 5, "")
-	step(0, packet(3, 6), 7, "")      // the other line: its head is known
-	step(0, packet(1, 6), 7, "")      // nothing new
-	step(1*ms, packet(12, 14), 7, "") // a hole: the other line may yet fill it
+	step(0, packet(3, 6), 7, "")      // from another line; 3 and 4 are duplicates
+	step(0, packet(1, 6), 7, "")      // only duplicates
+	step(1*ms, packet(12, 14), 7, "") // a gap, which another line may still fill
 	step(2*ms, packet(16, 16), 7, "")
-	step(3*ms, nil, 7, "7+5")                              // it did not
-	step(4*ms, nil, 7, "")                                 // asked already
-	step(5*ms, packet(7, 9), 10, "10+2")                   // a short answer: go on at once
-	step(6*ms, packet(10, 10), 11, "11+1")                 // shorter still
-	step(7*ms, packet(11, 13), 15, "")                     // and the line itself; now 15 is missing
-	step(8*ms, nil, 15, "")                                // for a moment
-	step(9*ms, nil, 15, "15+1")                            // asked
-	step(108*ms, nil, 15, "")                              // no answer yet
-	step(109*ms, nil, 15, "15+1")                          // lost: again
-	step(110*ms, AppendHeartbeat(nil, day, 19), 15, "")    // shows that 17 and 18 exist
-	step(111*ms, packet(15, 15), 17, "")                   // fills the hole and gives 16
-	step(114*ms, nil, 17, "17+2")                          // the tail was lost
-	step(115*ms, packet(17, 18), 19, "")                   //
-	step(116*ms, AppendEndOfSession(nil, day, 20), 19, "") // one more was sent
-	step(120*ms, nil, 19, "19+1")                          //
-	step(121*ms, packet(19, 19), 20, "")                   // all
+	step(3*ms, nil, 7, "7+5")                           // no line filled the gap, so it is requested
+	step(4*ms, nil, 7, "")                              // the request is not repeated yet
+	step(5*ms, packet(7, 9), 10, "10+2")                // a short answer: the rest is requested at once
+	step(6*ms, packet(10, 10), 11, "11+1")              // another short answer
+	step(7*ms, packet(11, 13), 15, "")                  // a line fills the gap; now 15 is missing
+	step(8*ms, nil, 15, "")                             // the new gap is too young for a request
+	step(9*ms, nil, 15, "15+1")                         // now 15 is requested
+	step(108*ms, nil, 15, "")                           // no answer yet
+	step(109*ms, nil, 15, "15+1")                       // the request timed out and is repeated
+	step(110*ms, AppendHeartbeat(nil, day, 19), 15, "") // shows that 17 and 18 exist
+	step(111*ms, packet(15, 15), 17, "")                // fills the gap, so 16 is delivered too
+	step(114*ms, nil, 17, "17+2")                       // the last two messages are requested
+	step(115*ms, packet(17, 18), 19, "")
+	step(116*ms, AppendEndOfSession(nil, day, 20), 19, "") // shows that 19 exists
+	step(120*ms, nil, 19, "19+1")
+	step(121*ms, packet(19, 19), 20, "") // the session is complete
 	if !r.Ended() {
 		t.Error("not ended")
 	}

@@ -15,36 +15,38 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// RequestConfig holds the settings of a request server; zero means the default.
+// RequestConfig holds the settings of a request server. A zero field selects its default.
 type RequestConfig struct {
 	Session Session
-	// MaxPacket is the longest answer in bytes (default DefaultMaxPacket).
+	// MaxPacket is the maximum size of an answer in bytes (default DefaultMaxPacket).
 	MaxPacket int
-	// PerSecond bounds the answers to one source address in a second (default 10,000), Burst how
-	// many may be saved up (default as many as PerSecond). What is above is not answered.
+	// PerSecond limits the answers per second to one source address (default 10,000). Burst is how
+	// many answers the address may get at once (default PerSecond). Requests beyond these limits
+	// get no answer.
 	PerSecond, Burst int
-	// MaxSources bounds the addresses that are remembered (default 4,096). When it is reached,
-	// those that asked for nothing for a while are forgotten; if there are none, a new one is not
-	// answered.
+	// MaxSources limits the number of source addresses whose rate is tracked (default 4,096). At
+	// the limit, the server forgets the addresses that have been idle for a while. If no address is
+	// idle, a new address gets no answer.
 	MaxSources int
 }
 
 const (
 	defaultPerSecond  = 10_000
 	defaultMaxSources = 4096
-	// archivedAnswers is how many answers one from the archive counts as: others wait for its disk.
+	// archivedAnswers is the cost of an answer from the archive, counted in normal answers for the
+	// rate limit. Other requests have to wait while the disk is read.
 	archivedAnswers = 10
 )
 
-// Requests decides what is answered to requests. It has no socket and is not safe for concurrent
-// use.
+// Requests computes the answers to retransmission requests. It has no socket, and is not safe for
+// concurrent use.
 type Requests struct {
 	config  RequestConfig
 	stores  atomic.Pointer[map[Session]*feed.Store]
 	sources map[netip.Addr]rate.Limiter
 }
 
-// NewRequests makes the answers from a store.
+// NewRequests returns a Requests that answers from the store.
 func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 	config.MaxPacket = cmp.Or(config.MaxPacket, DefaultMaxPacket)
 	config.PerSecond = cmp.Or(max(config.PerSecond, 0), defaultPerSecond)
@@ -58,9 +60,9 @@ func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 	return r, nil
 }
 
-// Answer appends the answer to a request: one packet of what fits. Nothing is appended, and the
-// silence is the answer, if the bytes are no request, for another session, for what is not kept or
-// not there yet, or if the source asks too often.
+// Answer appends the answer to a request: one packet with as many of the requested messages as fit.
+// It appends nothing if the request is malformed, if the session is unknown, if the first message
+// is not available, or if the source has exceeded its rate limit.
 func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []byte {
 	q, err := ParseRequest(request)
 	store := (*r.stores.Load())[q.Session]
@@ -81,7 +83,8 @@ func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []b
 	return packet
 }
 
-// allow takes so many answers off the source's allowance.
+// allow charges the given number of answers to the source's rate limit, and reports whether the
+// limit allows them.
 func (r *Requests) allow(source netip.Addr, answers int, now int64) bool {
 	limiter, known := r.sources[source]
 	if !known && len(r.sources) >= r.config.MaxSources {
@@ -95,7 +98,7 @@ func (r *Requests) allow(source netip.Addr, answers int, now int64) bool {
 	return ok
 }
 
-// RequestServer answers requests on a socket.
+// RequestServer answers retransmission requests on a UDP socket.
 type RequestServer struct {
 	conn     *net.UDPConn
 	requests *Requests
@@ -104,7 +107,7 @@ type RequestServer struct {
 	asked, answered atomic.Uint64
 }
 
-// ListenRequests starts answering on an address such as 127.0.0.1:9131.
+// ListenRequests starts a request server on an address such as 127.0.0.1:9131.
 func ListenRequests(address string, store *feed.Store, config RequestConfig) (*RequestServer, error) {
 	requests, err := NewRequests(store, config)
 	if err != nil {
@@ -123,17 +126,18 @@ func ListenRequests(address string, store *feed.Store, config RequestConfig) (*R
 	return s, nil
 }
 
-// SetSessions replaces the sessions whose requests are answered: the active one, and those whose
-// end is still being sent. The map must not change afterwards. Any goroutine may call it.
+// SetSessions replaces the sessions for which requests are answered. They should be the active
+// session, and the ended sessions that are still available. The caller must not change the map
+// afterwards. Any goroutine may call SetSessions.
 func (s *RequestServer) SetSessions(stores map[Session]*feed.Store) { s.requests.stores.Store(&stores) }
 
-// Addr is where the server listens.
+// Addr returns the address on which the server listens.
 func (s *RequestServer) Addr() netip.AddrPort { return s.conn.LocalAddr().(*net.UDPAddr).AddrPort() }
 
-// Counts gives how many datagrams came and how many were answered.
+// Counts returns how many datagrams the server has received, and how many it has answered.
 func (s *RequestServer) Counts() (asked, answered uint64) { return s.asked.Load(), s.answered.Load() }
 
-// Close ends it.
+// Close closes the socket, and waits for the server's goroutine to end.
 func (s *RequestServer) Close() {
 	s.conn.Close()
 	s.wg.Wait()
@@ -149,7 +153,7 @@ func (s *RequestServer) serve() {
 			return
 		}
 		if err != nil {
-			continue // of an earlier answer: the asker's port is gone
+			continue // an earlier answer went to a port that is now closed
 		}
 		s.asked.Add(1)
 		if answer := s.requests.Answer(out, in[:n], from.Addr(), int64(time.Since(start))); len(answer) > 0 {

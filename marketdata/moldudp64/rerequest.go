@@ -2,45 +2,48 @@ package moldudp64
 
 import "slices"
 
-// How a receiver asks for what no line brought:
+// A receiver requests the messages that no line has delivered in these steps:
 //
-//  1. A hole may wait for another line for RequestAfter. Then all of it is asked for, in one
+//  1. It waits RequestAfter for another line to fill the gap. Then it asks for the whole gap in one
 //     request.
-//  2. An answer is one packet, and may hold less. The rest is asked for at once; how many messages
-//     an answer holds is known from then on.
-//  3. A receiver that is far behind does not wait for one answer after another: up to maxFlights
-//     requests are under way, each for what an answer holds, over all holes that are old enough.
-//  4. What is not answered within RequestAgain is asked for again.
+//  2. An answer is one packet, which may hold only a part of the gap. The receiver then requests
+//     the rest at once, and remembers how many messages fit into an answer.
+//  3. A receiver that is far behind does not wait for each answer. It keeps up to maxFlights
+//     requests in flight, for all gaps that are old enough. Each request is for one full answer.
+//  4. It repeats a request that has no answer after RequestAgain.
 const (
-	// maxFlights bounds the requests under way: with answers of some 35 messages and a round trip
-	// of 1 ms a million messages a second can be had.
+	// maxFlights limits the number of requests in flight. With about 35 messages per answer and a
+	// round trip of 1 ms, a receiver can recover a million messages a second.
 	maxFlights = 32
-	// farBehind is how many messages a receiver is behind at least when it asks ahead.
+	// farBehind is the lag, in messages, above which a receiver sends several requests at once.
 	farBehind = 64
 )
 
-// flight is a request under way. What is missing of it lies in [from, to).
+// flight is a request that is not yet fully answered. The feed numbers that it still lacks are in
+// the range [from, to).
 type flight struct {
-	number   uint64 // the first message that was asked for
+	number   uint64 // first feed number of the request as it was last sent
 	from, to uint64
 	at       int64
-	due      bool // to be asked again at once: the answer held less
+	due      bool // true if the answer was short, so the rest must be requested at once
 }
 
-// asking is what was asked for. Invariant: the flights are in the order of their numbers, and what
-// is below askedTo is delivered, held or in a flight.
+// asking tracks the requests of a receiver. Invariant: flights is sorted by feed number, and each
+// message below askedTo is delivered, in the window, or covered by a request in flights.
 type asking struct {
 	flights []flight
 	askedTo uint64
-	// fits is how many messages an answer holds, as far as is known; 0: not yet.
+	// fits is the estimated number of messages in a full answer, or 0 if not yet known.
 	fits uint64
-	// ripe is a number below which every hole is at least RequestAfter old: what seen was at some
-	// time, which mark will be from markedAt on.
+	// All gaps below the feed number ripe are at least RequestAfter old. mark is the value that
+	// Receiver.seen had at the time markedAt. It becomes the new ripe after RequestAfter.
 	ripe, mark uint64
 	markedAt   int64
 }
 
-// answered notes a packet that may be an answer, or as good as it.
+// answered updates the request that begins at the packet's first feed number, if there is such a
+// request. It does not matter whether the packet is an answer or comes from a line. far is true if
+// the receiver is far behind.
 func (a *asking) answered(p *Packet, far bool) {
 	i := slices.IndexFunc(a.flights, func(f flight) bool { return f.number == p.Number })
 	if i < 0 {
@@ -49,7 +52,7 @@ func (a *asking) answered(p *Packet, far bool) {
 	f, end := &a.flights[i], p.Number+uint64(p.Count)
 	if end >= f.to {
 		if uint64(p.Count) >= a.fits && a.fits > 0 {
-			a.fits += a.fits/8 + 1 // perhaps more would have fitted
+			a.fits += a.fits/8 + 1 // the answer was complete, so try a larger request
 		}
 		a.flights = slices.Delete(a.flights, i, i+1)
 		return
@@ -62,13 +65,14 @@ func (a *asking) answered(p *Packet, far bool) {
 	}
 }
 
-// Behind is how many messages are known to exist from the next one on.
+// Behind returns the number of messages that are known to exist, but have not been delivered.
 func (r *Receiver) Behind() uint64 { return r.seen - min(r.next, r.seen) }
 
 func (r *Receiver) far() bool { return r.Behind() > farBehind }
 
-// Request gives a request to send now, if there is one. To be called until there is none, after
-// everything was taken with Next, and now and then while nothing comes.
+// Request returns a request that the caller must send now, or false if none is due. Call it until
+// it returns false, each time that Next has no more messages. Also call it regularly while no
+// packets arrive.
 func (r *Receiver) Request(now int64) (q Request, ok bool) {
 	a := &r.asking
 	if r.packet.Count > 0 || r.next == 0 || r.next >= r.seen || r.held(r.next) {
@@ -76,14 +80,14 @@ func (r *Receiver) Request(now int64) (q Request, ok bool) {
 		return q, false
 	}
 	if !r.inGap {
-		// What Next gave ended at a hole.
+		// Next has delivered all messages up to a new gap.
 		r.inGap, r.gapSince = true, now
 		r.status.Gaps++
 	}
 	if now-a.markedAt >= int64(r.config.RequestAfter) {
 		a.ripe, a.mark, a.markedAt = a.mark, r.seen, now
 	}
-	// other lines were faster
+	// Forget the requests whose messages have arrived in the meantime.
 	a.flights = slices.DeleteFunc(a.flights, func(f flight) bool { return r.missingFrom(f.from, f.to) == f.to })
 	for i := range a.flights {
 		if f := &a.flights[i]; f.due || now-f.at >= int64(r.config.RequestAgain) {
@@ -116,7 +120,7 @@ func (r *Receiver) Request(now int64) (q Request, ok bool) {
 	return r.ask(&a.flights[len(a.flights)-1], now), true
 }
 
-// ask makes the request for what is missing of a flight.
+// ask returns the request for the messages that f still lacks, and records the time of sending.
 func (r *Receiver) ask(f *flight, now int64) Request {
 	f.from = r.missingFrom(f.from, f.to)
 	f.number, f.at, f.due = f.from, now, false
@@ -124,15 +128,17 @@ func (r *Receiver) ask(f *flight, now int64) Request {
 	return Request{Session: r.session, Number: f.from, Count: uint16(f.to - f.from)}
 }
 
-// missingFrom gives the first missing number in [from, to), or to.
+// missingFrom returns the first missing feed number in [from, to). It returns to if no message is
+// missing.
 func (r *Receiver) missingFrom(from, to uint64) uint64 {
 	for from = max(from, r.next); from < to && r.held(from); from++ {
 	}
 	return min(from, to)
 }
 
-// holeFrom gives the end of the hole that begins at a number, to at most, and what is asked for at
-// once of it.
+// holeFrom returns the end of the next request for the gap that begins at feed number from. The
+// request ends where the gap ends, at feed number to, or at the size limit of one request,
+// whichever comes first.
 func (r *Receiver) holeFrom(from, to uint64) uint64 {
 	most := uint64(MaxCount)
 	if r.far() && r.asking.fits > 0 {

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// TestAReceiverCatchesUpAtAHighRate: 200,000 messages a second on two lines that lose the same
-// packets, in virtual time. A request server with default settings answers after 1 ms, one packet
-// at a time. Two seconds after a second without any packet, or all the time while packets are lost
-// all the time, the receiver is hardly behind.
+// TestAReceiverCatchesUpAtAHighRate sends 200,000 messages a second, in virtual time, on two lines
+// that lose the same packets. A request server with default settings answers after 1 ms. The
+// receiver's lag must stay within a limit, both under constant loss and from two seconds after an
+// outage of one second.
 func TestAReceiverCatchesUpAtAHighRate(t *testing.T) {
 	const (
 		messages  = 800_000
@@ -25,9 +25,9 @@ func TestAReceiverCatchesUpAtAHighRate(t *testing.T) {
 	store := storeOf(messages)
 	for name, c := range map[string]struct {
 		lost    func(at int64, random *rand.Rand) bool
-		answers int // of 10, how many arrive
+		answers int // how many of every 10 answers arrive
 		right   int64
-		behind  uint64 // messages at most, from that time on
+		behind  uint64 // maximum lag in messages, checked from the time in the field right
 	}{
 		"a second of everything": {func(at int64, _ *rand.Rand) bool { return at >= second && at < 2*second }, 10, 4 * second, 20_000},
 		"a tenth all the time":   {func(_ int64, r *rand.Rand) bool { return r.IntN(10) == 0 }, 10, second / 2, 20_000},

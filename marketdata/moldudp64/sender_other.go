@@ -27,7 +27,7 @@ func openSender(config *PublisherConfig) (*sender, error) {
 	return &sender{conn, config.Destinations}, nil
 }
 
-// send sends a packet to all destinations; it tells to how many it failed.
+// send sends a packet to all destinations, and returns the number of failed sends.
 func (s *sender) send(packet []byte) (failed int) {
 	for _, to := range s.to {
 		if _, err := s.conn.WriteToUDPAddrPort(packet, to); err != nil {
@@ -37,10 +37,10 @@ func (s *sender) send(packet []byte) (failed int) {
 	return failed
 }
 
-// express sends without ever waiting; here there is no way to.
+// express never sends, because this system has no non-blocking send for the fast path.
 func (*sender) express([]byte) (sent bool, failed int) { return false, 0 }
 
-// heard is not known here.
+// heard always returns true, because this system does not report closed ports.
 func (*sender) heard() bool { return true }
 
 func (s *sender) close() { s.conn.Close() }

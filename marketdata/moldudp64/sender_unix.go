@@ -11,24 +11,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sender is the sockets of a line, one for each destination. They are not of package net's: those
-// are watched for room to write, so that each packet that has left one wakes a thread.
+// sender holds the sockets of a line, one for each destination. They are raw sockets of the system,
+// not those of package net. Go's poller watches its sockets for free buffer space, so each sent
+// packet would wake a thread.
 type sender struct {
-	to []destination // none: closed
+	to []destination // empty after close
 }
 
-// destination is where packets go. A receiver at a loopback address is connected to: the system
-// then tells, as soon as a packet has been sent, that nobody has its port open. Of another host
-// that is said later, or not at all, and a packet to it costs the same whether it is heard or not.
+// destination is the socket for one address. The socket for a loopback address is connected, so
+// that the kernel reports a closed port right after a send. Other sockets are not connected. A
+// remote host reports a closed port late or never, and a packet to it costs the same either way.
 type destination struct {
 	fd      int
-	address unix.Sockaddr // nil: the socket is connected
-	// nobody had the port open for the last packet, or for none yet; always false where the system
-	// does not tell
+	address unix.Sockaddr // nil if the socket is connected
+	// unheard is true if the port was closed when the last packet was sent, and before the first
+	// packet. It is always false for a socket that is not connected.
 	unheard bool
 }
 
-// openSender opens the sockets, with multicast's settings for a group.
+// openSender opens a socket for each destination, and sets the multicast options for groups.
 func openSender(config *PublisherConfig) (*sender, error) {
 	s := &sender{}
 	for _, to := range config.Destinations {
@@ -73,7 +74,7 @@ func openDestination(to netip.AddrPort, config *PublisherConfig) (d destination,
 	return d, nil
 }
 
-// socketAddress is an address as a socket of the domain takes it.
+// socketAddress converts an address to the socket address of the given address family.
 func socketAddress(d netip.AddrPort, domain int) (unix.Sockaddr, error) {
 	if domain == unix.AF_INET {
 		return &unix.SockaddrInet4{Port: int(d.Port()), Addr: d.Addr().As4()}, nil
@@ -89,8 +90,8 @@ func socketAddress(d netip.AddrPort, domain int) (unix.Sockaddr, error) {
 	return to, nil
 }
 
-// send sends a packet to all destinations and waits for the sockets' room; it tells to how many it
-// failed.
+// send sends a packet to all destinations, and blocks while a socket's buffer is full. It returns
+// the number of failed sends.
 func (s *sender) send(packet []byte) (failed int) {
 	for i := range s.to {
 		if s.to[i].send(packet, 0) != nil {
@@ -100,7 +101,8 @@ func (s *sender) send(packet []byte) (failed int) {
 	return failed
 }
 
-// express is send without ever waiting, for a thread that must not wait. Not sent: to none, now.
+// express is like send, but never blocks. If the send to the first destination fails, it tries no
+// other destination and returns false, so that the caller can send the packet again later.
 func (s *sender) express(packet []byte) (sent bool, failed int) {
 	for i := range s.to {
 		switch err := s.to[i].send(packet, unix.MSG_DONTWAIT); {
@@ -115,7 +117,7 @@ func (s *sender) express(packet []byte) (sent bool, failed int) {
 	return sent, failed
 }
 
-// heard tells whether anybody may have heard the last packet.
+// heard reports whether any destination may have received the last packet.
 func (s *sender) heard() bool {
 	for i := range s.to {
 		if !s.to[i].unheard {
@@ -127,7 +129,7 @@ func (s *sender) heard() bool {
 
 func (d *destination) send(packet []byte, flags int) error {
 	err := d.try(packet, flags)
-	if err == unix.ECONNREFUSED { // that was the one before: this one has not been sent
+	if err == unix.ECONNREFUSED { // the error is about the previous packet, so send this one again
 		d.unheard = true
 		err = d.try(packet, flags)
 	}

@@ -10,10 +10,10 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// The bytes in this file follow the tables of Nasdaq's MoldUDP64 1.00, and not this package's
-// encoder. The names of the checks are the specification's headings.
+// The expected bytes in this file follow the tables of Nasdaq's MoldUDP64 1.00, and do not come
+// from this package's encoder. Each check is named after a heading of the specification.
 func TestTheSpecificationOverSockets(t *testing.T) {
-	const before = "DAY1      " + "\x00\x00\x00\x00\x00\x00\x00" // the header up to the number's last byte
+	const before = "DAY1      " + "\x00\x00\x00\x00\x00\x00\x00" // a header, cut before the feed number's last byte
 	day, store, long := session(t, "DAY1"), feed.NewStore(0), strings.Repeat("x", 0x102)
 	conn, address := listen(t)
 	for i, message := range []string{"one", "", long, long} {
@@ -57,7 +57,7 @@ func TestTheSpecificationOverSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	ask := func(request string) (answer string) { // from the socket that receives the line
+	ask := func(request string) (answer string) { // uses the socket that also receives the line
 		if _, err := conn.WriteToUDPAddrPort([]byte(request), server.Addr()); err != nil {
 			t.Fatal(err)
 		}
@@ -70,8 +70,8 @@ func TestTheSpecificationOverSockets(t *testing.T) {
 	check("Requested Message Count, the highest", ask(before+"\x04"+"\xff\xff"), before+"\x04"+"\x00\x01"+"\x01\x02"+long)
 }
 
-// The specification's Receiver Example, for a receiver that restarts with a session and a number,
-// and whose first packet is the end of that session.
+// This test follows the specification's Receiver Example. The receiver restarts with a known
+// session and feed number, and its first packet of that session is End of Session.
 func TestTheSpecificationsReceiver(t *testing.T) {
 	const before = "DAY1      " + "\x00\x00\x00\x00\x00\x00\x00"
 	r := NewReceiver(ReceiverConfig{Session: session(t, "DAY1"), From: 7})

@@ -13,8 +13,8 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// continuous reads packets until one has a message from `until` on; they must have every message
-// from `from` on, at the latest, and no hole.
+// continuous reads packets until it has the message with feed number until. The packets must begin
+// at or before feed number from, and must have no gap.
 func continuous(t *testing.T, conn *net.UDPConn, from, until uint64) {
 	t.Helper()
 	buf, next := make([]byte, 2048), uint64(0)
@@ -37,7 +37,7 @@ func continuous(t *testing.T, conn *net.UDPConn, from, until uint64) {
 	}
 }
 
-// unheardLine is a line, and the address of its receiver, who is not there.
+// unheardLine returns a line and its destination, which is a closed port.
 func unheardLine(t *testing.T, store *feed.Store) (*Publisher, netip.AddrPort) {
 	t.Helper()
 	conn, address := listen(t)
@@ -50,9 +50,9 @@ func unheardLine(t *testing.T, store *feed.Store) (*Publisher, netip.AddrPort) {
 	return line, address
 }
 
-// TestALineThatNobodyHearsIsPassedOver: of a stream of messages to a port that nobody has open few
-// packets are sent, and hardly anybody is woken for them. Who opens the port gets, again and again,
-// each message that is published from then on.
+// TestALineThatNobodyHearsIsPassedOver checks that a line to a closed port sends few packets and
+// causes few wake-ups. Each time that a receiver opens the port, it must get all messages that are
+// published from then on.
 func TestALineThatNobodyHearsIsPassedOver(t *testing.T) {
 	store := feed.NewStore(1 << 30)
 	raised := 0
@@ -109,8 +109,9 @@ func TestALineThatNobodyHearsIsPassedOver(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedWhileNobodyHearsWaits: the last messages before a receiver opened its port may
-// be in the pause, and nothing comes behind them: those published since then are sent all the same.
+// TestWhatIsPublishedWhileNobodyHearsWaits opens the port while the line may be pausing for lack of
+// a receiver. A message that is published then must be sent after the pause, even if no further
+// message follows.
 func TestWhatIsPublishedWhileNobodyHearsWaits(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	_, address := unheardLine(t, store)
@@ -133,8 +134,8 @@ func TestWhatIsPublishedWhileNobodyHearsWaits(t *testing.T) {
 	}
 }
 
-// TestAReceiverThatComesBack: the packet behind one that nobody heard is refused for that one, and
-// is sent all the same: to a receiver that is back by then.
+// TestAReceiverThatComesBack closes and reopens the receiver's port. The kernel reports the closed
+// port as an error of the next send, so the line must send that next packet again.
 func TestAReceiverThatComesBack(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	conn, address := listen(t)
@@ -162,13 +163,14 @@ func TestAReceiverThatComesBack(t *testing.T) {
 		if conn, err = net.ListenUDP("udp4", net.UDPAddrFromAddrPort(address)); err != nil {
 			t.Fatal(err)
 		}
-		first = publish(expressMessages + 1) // by the line's goroutine
+		first = publish(expressMessages + 1) // too many for the fast path
 		continuous(t, conn, first, next-1)
 	}
 	conn.Close()
 }
 
-// TestOneReceiverIsEnough: a line with several receivers goes on as long as one of them hears.
+// TestOneReceiverIsEnough checks that a line with several destinations skips no message as long as
+// one destination has its port open.
 func TestOneReceiverIsEnough(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	gone, closed := listen(t)
@@ -189,8 +191,9 @@ func TestOneReceiverIsEnough(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedDuringAnAttemptIsKept: only what was there before the packet left is passed
-// over; whoever opens the port while it is under way hears the rest.
+// TestWhatIsPublishedDuringAnAttemptIsKept checks that a line without a receiver skips only the
+// messages that were published before its last packet was sent. A receiver may have opened the port
+// since then, and must get the later messages.
 func TestWhatIsPublishedDuringAnAttemptIsKept(t *testing.T) {
 	store := storeOf(10)
 	conn, address := listen(t)

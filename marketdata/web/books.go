@@ -9,11 +9,12 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// largeBooks gives whole books: one at a time is made, for all who wait for it.
+// largeBooks answers requests for whole order books (levels 2 and 3), which are expensive. All
+// requests that wait for the same product and level share one answer.
 type largeBooks struct {
 	feed *market
 	mu   sync.Mutex
-	book map[bookOf]*Shared[[]byte] // at most one of each product and level
+	book map[bookOf]*Shared[[]byte] // one entry for each product and level requested so far
 }
 
 type bookOf struct {
@@ -21,17 +22,18 @@ type bookOf struct {
 	level   int
 }
 
-// bookRest leaves half of the time to others.
+// bookRest makes the pause after building a book as long as the build took, which leaves half of
+// the time to other work.
 const bookRest = 1
 
 var errNoProduct = errors.New("no such product: /products lists all")
 
-// ask gives the book of a product that there is, as it was when it was asked for or later.
+// ask returns the JSON of a product's book. The book is at least as new as the call.
 func (b *largeBooks) ask(of bookOf) ([]byte, error) {
 	b.mu.Lock()
 	s := b.book[of]
 	if s == nil {
-		size := 0 // of the last one
+		size := 0 // size of the previous answer, to size the next buffer
 		s = &Shared[[]byte]{Rest: bookRest, Make: func() (text []byte, err error) {
 			write, err := b.copy(make([]byte, 0, size+size/8), of)
 			if err == nil {
@@ -46,7 +48,8 @@ func (b *largeBooks) ask(of bookOf) ([]byte, error) {
 	return s.Ask()
 }
 
-// copy holds the market no longer than it must: WebSocket clients get no events meanwhile.
+// copy copies the book while it holds the market's mutex, and returns a function that finishes the
+// JSON without the mutex. WebSocket clients get no events while the mutex is held.
 func (b *largeBooks) copy(dst []byte, of bookOf) (write func(step func()) []byte, err error) {
 	if err := b.feed.current(); err != nil {
 		return nil, err
@@ -59,7 +62,7 @@ func (b *largeBooks) copy(dst []byte, of bookOf) (write func(step func()) []byte
 	return b.feed.market.CopyBook(dst, p, of.level), nil
 }
 
-// book answers with a product's book.
+// book answers a request for /products/ID/book.
 func (s *Server) book(c *fasthttp.RequestCtx, name string) {
 	if err := s.feed.current(); err != nil {
 		unavailable(c, err)

@@ -17,15 +17,25 @@ import (
 	"github.com/fasthttp/websocket"
 )
 
-// client is one WebSocket connection: the goroutine that came with it reads, another one writes;
-// the feed's goroutine only puts frames into the queue. The frames are shared by all who get them
-// and never changed.
+// A WebSocket connection is served in these steps:
+//
+//  1. The reader, which is the connection's own goroutine, receives the client's requests and
+//     changes its subscriptions.
+//  2. The market puts new frames into the client's queue, and never waits for the client. If the
+//     queue overflows, the client gets an error and is disconnected.
+//  3. The writer, a second goroutine, writes the queue to the socket. After that it asks the market
+//     for the next part of any pending snapshot or replay.
+//  4. To end the connection, a close frame is queued as the last frame. The reader then discards
+//     input for a short time, so that the client can read that frame.
+
+// client is one WebSocket connection. The frames in its queue may be shared with other clients, and
+// must never be changed.
 type client struct {
 	feed *market
 	conn *websocket.Conn
 	raw  net.Conn
 
-	// Guarded by the feed's mutex.
+	// The market's mutex guards the fields of this group.
 	subscriptions ws.Subscriptions
 	entering      []entry
 	streams       map[*ws.Product]ws.Set
@@ -34,24 +44,25 @@ type client struct {
 
 	mu     sync.Mutex
 	queue  [][]byte
-	queued int // bytes, with those that the writer has taken and not written
-	// bytes of the last piece that the writer asked for: they say nothing of how fast the client
-	// reads
+	queued int // bytes in queue, plus those that the writer has taken but not yet written
+	// given is the part of queued that belongs to a snapshot or a replay. It does not count towards
+	// the queue's limit, because it does not show that the client is slow.
 	given   int
-	missing bool // there is something to ask for
-	closing bool // what is queued is the last; nothing is put behind it
-	dropped bool // what the writer has taken is not to be written: last words are queued
-	closed  bool // the connection is over: nothing is written any more
+	missing bool // true if the writer must ask the market for a snapshot or a replay
+	closing bool // true once the last frame is queued or a write has failed
+	dropped bool // true if the writer must drop the frames that it has taken, because of an error
+	closed  bool // true once the reader has ended; nothing more is written
 	wake    chan struct{}
-	written chan struct{} // the writer has ended
+	written chan struct{} // closed when the writer has ended
 
-	messages rate.Limiter // of the client
+	messages rate.Limiter // limits the rate of the client's messages
 	opened   time.Time
-	private  PrivateChannel // nil: there is none
-	// hasPrivate tells whether the client is subscribed to that channel.
+	private  PrivateChannel // nil if the server has no private channel
+	// hasPrivate is true while the client is subscribed to the private channel.
 	hasPrivate atomic.Bool
 
-	// Of the reader alone. full is why the client is on standby; nil: it has a place.
+	// Only the reader uses these fields. full is nil once the client is admitted. While the client
+	// is on standby, full says which limit was reached (see places.go).
 	slot *connlimit.Slot
 	full error
 }
@@ -82,11 +93,11 @@ func (w *market) serveWebSocket(conn *websocket.Conn) {
 	c.closed = true
 	c.mu.Unlock()
 	signal(c.wake)
-	_ = c.raw.SetWriteDeadline(time.Now()) // a writer that waits for the client gives up
+	_ = c.raw.SetWriteDeadline(time.Now()) // makes a blocked write fail at once
 	<-c.written
 }
 
-// survive ends the connection where a fault in the program would end the replica.
+// survive calls serve. If serve panics, it ends this connection instead of the whole replica.
 func (c *client) survive(serve func()) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -98,13 +109,14 @@ func (c *client) survive(serve func()) {
 	serve()
 }
 
-// read takes the client's messages until it goes, or breaks a rule and was told so.
+// read is the reader's loop. It handles the client's messages until the connection ends or the
+// client breaks a rule.
 func (c *client) read() {
 	subscribed := false
 	alive := func(string) error {
 		if !c.mayspeak(time.Now()) {
 			return errRate
-		} else if c.full != nil { // the time on standby is not extended
+		} else if c.full != nil { // pings do not extend the time on standby
 			return nil
 		}
 		return c.conn.SetReadDeadline(time.Now().Add(clientSilence))
@@ -146,7 +158,7 @@ func (c *client) read() {
 			if private {
 				subscribed = true
 				_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
-			} else if !subscribed { // the time that the answer took is not the client's
+			} else if !subscribed { // the server's time for the request does not count against the client
 				until = until.Add(time.Since(asked))
 				_ = c.conn.SetReadDeadline(until)
 			}
@@ -173,8 +185,8 @@ func (c *client) read() {
 			_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
 		}
 	}
-	// What was queued last has a moment to get there: a connection closed with something unread
-	// would take it away from the client.
+	// Discard input until the client closes. Closing a socket with unread input would reset the
+	// connection, and the client could lose the last frames.
 	_ = c.raw.SetReadDeadline(time.Now().Add(goodbye))
 	_, _ = io.Copy(io.Discard, c.raw)
 }
@@ -184,8 +196,8 @@ var (
 	errLong = errors.New("message too long")
 )
 
-// message gives the client's next message. The bound is ours and not the connection's, which would
-// close with a word of its own, past the queue.
+// message reads the client's next message. It checks the length itself, because the WebSocket
+// library would write its own close frame and bypass the queue.
 func (c *client) message() (kind int, message []byte, err error) {
 	kind, r, err := c.conn.NextReader()
 	if err != nil {
@@ -198,7 +210,8 @@ func (c *client) message() (kind int, message []byte, err error) {
 	return kind, message, err
 }
 
-// ended tells the client why, if it can still be told.
+// ended queues the last frames after reading has stopped with err. They tell the client the reason,
+// if the client broke a rule or was not admitted.
 func (c *client) ended(err error, subscribed bool) {
 	var timeout net.Error
 	switch {
@@ -219,13 +232,13 @@ func (c *client) ended(err error, subscribed bool) {
 	}
 }
 
-// mayspeak counts a message of the client.
+// mayspeak counts one message of the client, and reports whether the rate limit allows it.
 func (c *client) mayspeak(now time.Time) bool {
 	return c.messages.Take(int64(now.Sub(c.opened)), 1, c.feed.cfg.Messages, c.feed.cfg.MessageBurst)
 }
 
-// send queues frames. A queue that is full ends the connection: what waits is dropped, and the
-// client is told so instead.
+// send queues frames for the client. If the queue is full, send drops the queued frames, and ends
+// the connection with the error "slow consumer".
 func (c *client) send(frames []byte) {
 	if len(frames) == 0 {
 		return
@@ -236,7 +249,8 @@ func (c *client) send(frames []byte) {
 		return
 	}
 	if c.queued > c.given && c.queued-c.given+len(frames) > c.feed.cfg.MaxQueueBytes {
-		c.lastWords("slow consumer", "the connection's queue is full: read faster or subscribe to less; use from_sequence to resume", ws.ClosePolicy)
+		c.lastWords("slow consumer", "the connection's queue is full: read faster or subscribe to less; "+
+			"use from_sequence to resume", ws.ClosePolicy)
 		return
 	}
 	c.queue = append(c.queue, frames)
@@ -251,19 +265,22 @@ func (c *client) fail(message, reason string, code uint16) {
 	c.lastWords(message, reason, code)
 }
 
-// lastWords replaces what waits by an error message and a close frame.
+// lastWords replaces the queued frames with an error message and a close frame. The caller holds
+// c.mu.
 func (c *client) lastWords(message, reason string, code uint16) {
 	if c.closing || c.closed {
 		return
 	}
 	clear(c.queue)
-	c.queue, c.queued = append(c.queue[:0], ws.AppendClose(ws.AppendError(nil, message, reason), code, message)), 0
+	c.queue = append(c.queue[:0], ws.AppendClose(ws.AppendError(nil, message, reason), code, message))
+	c.queued = 0
 	c.closing, c.dropped = true, true
 	_ = c.raw.SetWriteDeadline(time.Now().Add(writeTimeout))
 	signal(c.wake)
 }
 
-// finish puts a close frame behind what waits.
+// finish queues the connection's last frames after those that are already waiting. They must end
+// with a close frame.
 func (c *client) finish(frame []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -276,7 +293,8 @@ func (c *client) finish(frame []byte) {
 	signal(c.wake)
 }
 
-// signal wakes the goroutine that waits at a channel with room for one.
+// signal wakes the goroutine that waits on wake, without blocking. The channel must have a capacity
+// of 1.
 func signal(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -284,7 +302,7 @@ func signal(wake chan<- struct{}) {
 	}
 }
 
-// expectMore lets the writer ask for what is subscribed to and has not begun.
+// expectMore makes the writer ask the market for the client's pending snapshots and replays.
 func (c *client) expectMore() {
 	c.mu.Lock()
 	c.missing = true
@@ -292,18 +310,22 @@ func (c *client) expectMore() {
 	signal(c.wake)
 }
 
-// give queues a piece that the writer asked for, when it had written everything before it.
+// give queues a part of a snapshot or a replay, which the writer has asked for. These bytes do not
+// count towards the queue's limit.
 func (c *client) give(frames []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(frames) == 0 || c.closing || c.closed {
 		return
 	}
-	c.queue, c.queued, c.given = append(c.queue, frames), c.queued+len(frames), len(frames)
+	c.queue = append(c.queue, frames)
+	c.queued += len(frames)
+	c.given = len(frames)
 	signal(c.wake)
 }
 
-// ping sends a ping when it is time. The feed's mutex is held.
+// ping sends a ping if pingEvery has passed since the last one. The caller holds the market's
+// mutex.
 func (c *client) ping(now time.Time) {
 	if now.Sub(c.pinged) >= pingEvery {
 		c.pinged = now
@@ -311,8 +333,8 @@ func (c *client) ping(now time.Time) {
 	}
 }
 
-// write is the writer: it takes all that waits, puts small pieces together into one write, and then
-// asks for what is missing.
+// write is the writer's loop. It takes all queued frames, and merges small ones into larger writes.
+// It then asks the market for the next part of any pending snapshot or replay.
 func (c *client) write() {
 	defer close(c.written)
 	var taken [][]byte
@@ -344,7 +366,8 @@ func (c *client) write() {
 	}
 }
 
-// queueState is what follows what was taken of a queue.
+// queueState tells the writer what to do after it has written the frames that it took: wait, ask
+// the market for more, or end.
 type queueState int
 
 const (
@@ -353,12 +376,12 @@ const (
 	queueOver
 )
 
-// take takes what waits, into the room of what was taken before.
+// take removes and returns all queued frames. It reuses the slice before as the new, empty queue.
 func (c *client) take(before [][]byte) (taken [][]byte, state queueState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	taken, c.queue = c.queue, before[:0]
-	c.dropped = false // last words come now, if any
+	c.dropped = false // any final error is among the frames just taken
 	switch {
 	case c.closed || c.closing:
 		state = queueOver
@@ -371,8 +394,9 @@ func (c *client) take(before [][]byte) (taken [][]byte, state queueState) {
 	return taken, state
 }
 
-// gather puts the first pieces together, as long as they fit one write; a large one is written as
-// it is.
+// gather returns the bytes for the next write. It copies as many leading pieces into buffer as fit
+// into writeBuffer. If the first piece cannot be merged with the second, it returns that piece
+// without copying. It also returns the buffer for reuse, and the remaining pieces.
 func gather(buffer []byte, pieces [][]byte) (piece, room []byte, rest [][]byte) {
 	if len(pieces) == 1 || len(pieces[0])+len(pieces[1]) > writeBuffer {
 		return pieces[0], buffer, pieces[1:]
@@ -385,7 +409,7 @@ func gather(buffer []byte, pieces [][]byte) (piece, room []byte, rest [][]byte) 
 	return buffer, buffer, pieces[n:]
 }
 
-// putResult is how a write went.
+// putResult is the outcome of a write to the client.
 type putResult int
 
 const (
@@ -394,8 +418,9 @@ const (
 	putCut
 )
 
-// put writes: putCut, the connection is over; putLastWords, what was taken and is not written is
-// not wanted any more. The deadline of last words is not moved.
+// put writes a piece to the socket. It returns putCut if the connection has ended. It returns
+// putLastWords if a final error was queued meanwhile, and the writer must then drop the frames that
+// it has taken. Once the connection is closing, put does not extend the write deadline.
 func (c *client) put(piece []byte) putResult {
 	c.mu.Lock()
 	switch {
@@ -418,13 +443,13 @@ func (c *client) put(piece []byte) putResult {
 	}
 	if err != nil {
 		c.closing = true
-		_ = c.raw.SetReadDeadline(time.Now()) // the reader ends it
+		_ = c.raw.SetReadDeadline(time.Now()) // makes the reader end the connection
 		return putCut
 	}
 	return putDone
 }
 
-// endWriting tells the client that nothing follows, and leaves it a moment to answer.
+// endWriting closes the sending half of the socket, and gives the client a short time to close.
 func (c *client) endWriting() {
 	if half, ok := innermost(c.raw).(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
@@ -432,7 +457,7 @@ func (c *client) endWriting() {
 	_ = c.raw.SetReadDeadline(time.Now().Add(goodbye))
 }
 
-// innermost gives the connection itself, for what its wrappers do not pass on.
+// innermost unwraps a connection, to reach methods such as CloseWrite that its wrappers lack.
 func innermost(c net.Conn) net.Conn {
 	for {
 		inner, ok := c.(interface{ UnsafeConn() net.Conn })

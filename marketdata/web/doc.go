@@ -1,17 +1,17 @@
 // Package web serves the market data over WebSocket and REST, in the format of Coinbase Exchange.
 // docs/ws.md describes every message. Package ws encodes them.
 //
-//	serve.go      New: the web server of a replica, from its feed and a few functions
-//	market.go     the market as clients see it; it reads the feed while there are clients
-//	subscribe.go  subscriptions: they begin with a snapshot or after a sequence number
-//	rewind.go     events that are no longer kept, made again from the feed
-//	end.go        the end of a session, and of the service
-//	client.go     one WebSocket connection, its queue and its writer
-//	places.go     which clients get a place, and which give way
-//	private.go    the hook for a channel with a login
+//	serve.go      New: creates a replica's web server from its feed and a few callbacks
+//	market.go     reads the feed while there are clients, and distributes the frames
+//	subscribe.go  subscriptions, which begin with a snapshot or after a sequence number
+//	rewind.go     rebuilds events that are no longer kept from the feed
+//	end.go        ends a feed session, or the whole service
+//	client.go     one WebSocket connection, with its queue, reader and writer
+//	places.go     the limit on WebSocket connections, and which client is closed at the limit
+//	private.go    the hook for a channel that needs a login
 //	rest.go       the REST requests
-//	books.go      whole books, made once for all who wait (shared_response.go)
-//	unread.go     bounds the memory of large answers that clients have not read
-//	port.go       the port that these share with the replica's own HTTP requests
-//	settings.go   settings and bounds
+//	books.go      whole order books, built once for all waiting requests (shared_response.go)
+//	unread.go     limits the memory of large answers that clients have not yet read
+//	port.go       the HTTP port, which market data shares with the replica's own routes
+//	settings.go   settings and limits
 package web

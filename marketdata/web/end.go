@@ -10,15 +10,18 @@ import (
 const (
 	sessionOver   = "the session of the feed is over"
 	subscribeAnew = "subscribe again for the next one, without from_sequence"
-	// resumePrivate is for subscribers of the private channel, whose sequence has no sessions.
+	// resumePrivate is added to the advice for subscribers of the private channel. That channel's
+	// sequence numbers continue across feed sessions.
 	resumePrivate = "; but resume the channel user with from_sequence, or you miss messages"
-	// endPatience is how long the end of a session waits for a client's snapshots and replays.
+	// endPatience is how long the end of a session waits for clients' snapshots and replays to
+	// finish.
 	endPatience = 5 * time.Second
 	endLook     = 5 * time.Millisecond
 )
 
-// endSession sends each client the rest of the session, and then its end. A client that has not
-// got all of it in time is told that instead.
+// endSession sends each client the rest of the feed session, and then the message that the session
+// is over. A client whose snapshots or replays do not finish in time gets the error too_old
+// instead.
 func (w *market) endSession() {
 	w.stopFollowing()
 	w.readToEnd()
@@ -28,8 +31,8 @@ func (w *market) endSession() {
 	w.close(ws.ErrTooOld.Error(), "the session ended before all of it was sent: "+subscribeAnew)
 }
 
-// readToEnd queues what the session's last messages did, also for the channels that send batches.
-// No subscription is taken after that.
+// readToEnd applies the session's last messages and queues their frames, including those of the
+// batched channels. Afterwards the market refuses all requests.
 func (w *market) readToEnd() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -51,8 +54,8 @@ func (w *market) readToEnd() {
 	}
 }
 
-// tellEnd puts the end of the session behind what waits for each client that lacks nothing else,
-// and tells whether all clients have it.
+// tellEnd queues the end of the session for each client that has no pending snapshot or replay. It
+// reports whether that covered all clients.
 func (w *market) tellEnd() (all bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -71,18 +74,19 @@ func (w *market) tellEnd() (all bool) {
 	return all
 }
 
-// close ends the service and says so to all clients.
-func (w *market) close(what, then string) {
+// close ends the service, and disconnects all WebSocket clients. They get an error with the
+// message, and with advice on what to do next.
+func (w *market) close(message, advice string) {
 	w.stopFollowing()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.broken == nil {
-		w.broken = errors.New(what + ": " + then)
+		w.broken = errors.New(message + ": " + advice)
 	}
-	w.failAll(what, then)
+	w.failAll(message, advice)
 }
 
-// stopFollowing ends run.
+// stopFollowing makes run return, and waits for that.
 func (w *market) stopFollowing() {
 	w.ending.Do(func() { close(w.stop) })
 	if w.started.Load() {

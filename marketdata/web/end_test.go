@@ -2,8 +2,9 @@ package web
 
 import "testing"
 
-// The session ends at once behind many trades. A subscriber that has read nothing yet gets all of
-// them and the last batches, and so does one whose replay is under way. Then they get the end.
+// The session ends right after many trades. A live subscriber that has read nothing yet must get
+// all trades and the last batches. A subscriber whose replay is in progress must get all trades
+// too. For both, the end of the session must come last.
 func TestTheEndOfASessionComesLast(t *testing.T) {
 	const trades = 2000
 	v := openWebVenue(t)

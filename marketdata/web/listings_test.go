@@ -31,7 +31,7 @@ func (v *venue) namesOf(feedSymbol string) ws.Names {
 	return ws.Names{Symbol: v.terms(feedSymbol).Name, Base: base, Quote: quote}
 }
 
-// list adds or changes an instrument, and without a tick removes it.
+// list adds or changes an instrument. If tick is 0, it removes the instrument.
 func (v *venue) list(name string, d book.Decimals, tick, lot int64) (number uint16) {
 	change := book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: name, Decimals: d, Tick: tick, Lot: lot}}
 	if tick == 0 {
@@ -90,7 +90,7 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	}
 	r.has("/products", `"id":"EUR%2DUSD-USD"`, `"id":"ES_%2227MAR26%22-USD"`, `"symbol":"ES-\"27MAR26\""`)
 	r.has("/products/ABC-USD", "!symbol", "!decimals", `"reference_price":"10.50"`)
-	r.has("/products/GBP%2FUSD-USD", `"id":"GBP%2FUSD-USD"`, "!symbol", "!reference") // as in earlier releases
+	r.has("/products/GBP%2FUSD-USD", `"id":"GBP%2FUSD-USD"`, "!symbol", "!reference") // this id must stay compatible
 	r.has("/currencies/BTC", `"max_precision":"0.00001"`)
 	r.has("/products/BTC-USD/book?level=2", `[["650000.01","1.49975",1]]`,
 		fmt.Sprintf(`"checksum":%d`, crc32.ChecksumIEEE([]byte("65000001149975"))))
@@ -126,7 +126,8 @@ func TestPricesStayTrueAcrossChanges(t *testing.T) {
 	r.news()
 	r.has("/products/NEW-USD/candles", `,650000.00,650000.00,650000.00,650000.00,0.00003]`)
 
-	// The feed alone tells all this, and so does a snapshot of its books.
+	// The feed alone must have all this information, and so must a snapshot of the books built from
+	// it.
 	books, restored, lines := depth.NewBuilder(), depth.NewBuilder(), ""
 	for i, message := range v.messages {
 		change, err := books.ApplyBytes(message)
@@ -150,7 +151,8 @@ func TestPricesStayTrueAcrossChanges(t *testing.T) {
 	}
 }
 
-// The status of many products is longer than a client's queue.
+// With many products, one status message is larger than a client's queue. The client must still
+// receive it.
 func TestStatusOfTenThousandProducts(t *testing.T) {
 	v := openWebVenue(t)
 	r := v.replica(func(s *Settings) { s.MaxQueueBytes = 1 << 20 })
@@ -177,7 +179,8 @@ func TestStatusOfTenThousandProducts(t *testing.T) {
 	}
 }
 
-// A file can list these symbols without a base and a quote. Clients rely on their product ids.
+// A configuration file can list these symbols without a base and a quote. Their product ids must
+// not change, because clients rely on them.
 func TestProductsNameTheCurrenciesThatTradesMove(t *testing.T) {
 	v := openWebVenue(t)
 	for _, symbol := range []string{"BRK-B", "ADA-BNB", "EUR/CHF", "ETH-BTC"} {

@@ -14,59 +14,63 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// market is the market as WebSocket and REST clients see it: made from this replica's copy of the
-// feed, by whoever follows the feed, never by the loop. As long as nobody asks for anything it does
-// not even read.
+// market keeps a ws.Market for the WebSocket and REST clients. It is built from this replica's copy
+// of the feed, never on the replica's loop. Without clients, it reads the feed only when it has
+// fallen very far behind.
 //
-//  1. The first question makes the market, from the feed's first message on.
-//  2. While there are WebSocket clients, run follows the feed; a question of REST reads up to what
-//     was decided when it came.
-//  3. After each slice of messages what was made for a product's channel, encoded once, goes into
-//     the queues of all who subscribed to it.
+//  1. The first request creates the ws.Market, which starts at the feed's first message.
+//  2. While there are WebSocket clients, run follows the feed. A REST request itself applies all
+//     messages that were published before it arrived.
+//  3. After each batch of messages, the new frames go into the queues of all subscribers. Each
+//     frame is encoded only once.
 //
-// mu guards all of it but the queues. Whoever holds it sees whole commands only.
+// mu guards the market and all subscriptions, but not the clients' queues. A goroutine that holds
+// mu never sees a partly applied command.
 type market struct {
 	Source
 	cfg    Settings
 	ending sync.Once
-	// Tests set these two shorter than the constants of the same meaning.
+	// These are normally the constants subscribeWithin and aheadPatience. Tests shorten them.
 	subscribeWithin, ahead time.Duration
 
 	mu       sync.Mutex
 	market   *ws.Market
-	config   ws.Config // of that
+	config   ws.Config // the configuration of the field market, reused for rewinds
 	reader   feed.Reader
 	reading  bulk.Work
 	broken   error
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
 	clients  map[*client]struct{}
-	// places has the clients, and standby the connections that came when it was full.
+	// places counts the admitted WebSocket clients. standby counts the connections that arrived
+	// while places was full. See places.go.
 	places, standby connlimit.Table
 	waiting         []waiting
 	beat            time.Time
 	batch           time.Time
-	batching        bool // somebody may have subscribed to level2_batch
-	// rewinding has all clients that rewind, and some that did. They read under rewindTurn.
+	batching        bool // true if level2_batch may have subscribers
+	// rewinding lists the clients with a rewind in progress, and maybe some whose rewind has ended
+	// (see rewind.go). rewindTurn lets only one rewind at a time do its long reads of the feed.
 	rewinding  []*client
 	rewindTurn sync.Mutex
 
-	wake    chan struct{} // a client came
+	wake    chan struct{} // wakes run when a client connects
 	stop    chan struct{}
 	stopped chan struct{}
-	started atomic.Bool // run was called
+	started atomic.Bool // true once run has been called
 }
 
-// product is who subscribed to a product: to which of its streams, each client once; and to
-// the other channels, most of which go by the clock.
+// product lists the subscribers of one product. streams groups the clients by their set of the
+// channels full, matches, level2 and ticker, so each client appears there at most once. timed has
+// the subscribers of the other channels, most of which are sent at intervals.
 type product struct {
 	streams map[ws.Set][]*client
 	timed   [ws.AllChannels][]*client
-	count   [ws.AllChannels]int // of all subscribers, by channel
-	batched uint64              // the sequence of the last batch of the ticker
+	count   [ws.AllChannels]int // number of subscribers, indexed by channel
+	batched uint64              // the ticker's sequence number at the last ticker batch
 }
 
-// waiting is a client that has seen more of a product than this replica has.
+// waiting is a resuming client whose sequence number this replica has not reached yet.
 type waiting struct {
 	client *client
 	entry  entry
@@ -86,19 +90,21 @@ func newMarket(from Source, cfg Settings) *market {
 	}
 }
 
-// errNotOpen: nothing was listed yet.
+// errNotOpen means that the feed has no message yet.
 var errNotOpen = errors.New("the market has not started on this replica yet: try again in a moment")
 
-// begin makes the market, if there is a feed to make it from. A feed without dates is dated by the
-// time of its last message.
+// begin creates the ws.Market if it does not exist yet. It fails if the feed is empty or lacks its
+// first message. If the store has no dates, begin derives them from the log's time at the last
+// message.
 func (w *market) begin() error {
 	if w.market != nil || w.broken != nil {
 		return w.broken
 	}
 	number, last := w.Decided()
 	switch first := w.Feed.FirstAvailable(); {
-	case first > 1: // its archive may get the rest
-		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
+	case first > 1: // not permanent: the archive may still get the missing messages
+		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: "+
+			"use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
 	case number == 0:
 		return errNotOpen
 	}
@@ -122,22 +128,23 @@ func (w *market) begin() error {
 	return nil
 }
 
-// fail ends the service: a market that has a fault must not be shown.
+// fail ends the service for good and disconnects all clients, because they must not see a market
+// that may be wrong.
 func (w *market) fail(err error) {
 	w.broken = err
 	w.Log.Error().Err(err).Msg("market data over WebSocket and REST has ended")
 	w.failAll("market data is not available", err.Error())
 }
 
-// failAll ends all connections with an error message.
+// failAll disconnects all WebSocket clients with an error message.
 func (w *market) failAll(message, reason string) {
 	for c := range w.clients {
 		c.fail(message, reason, ws.CloseGoingAway)
 	}
 }
 
-// pump reads a slice of the feed, and passes on what it did. It calls step for each message, and
-// tells whether there is more.
+// pump applies up to sliceMessages feed messages, and queues the resulting frames. It calls step
+// before each message, and reports whether more messages may be available. The caller holds mu.
 func (w *market) pump(step func()) (more bool, err error) {
 	defer w.survive(&err)
 	if err := w.begin(); err != nil {
@@ -147,7 +154,7 @@ func (w *market) pump(step func()) (more bool, err error) {
 	for range sliceMessages {
 		step()
 		if more, err = w.read(); err != nil {
-			// what the archive has and could not read is tried again
+			// If the archive has the message and only failed to read it, a later call tries again.
 			if !errors.Is(err, feed.ErrDropped) || w.Feed.FirstAvailable() > w.market.Next() {
 				w.fail(err)
 			}
@@ -161,7 +168,8 @@ func (w *market) pump(step func()) (more bool, err error) {
 	return more, nil
 }
 
-// survive ends the service where a fault in the program would end the replica. The mutex is held.
+// survive recovers from a panic, and ends the market data service instead of the whole replica. It
+// must be deferred while mu is held.
 func (w *market) survive(err *error) {
 	if p := recover(); p != nil {
 		logPanic(w.Log, "market data over WebSocket and REST", p)
@@ -170,8 +178,8 @@ func (w *market) survive(err *error) {
 	}
 }
 
-// read applies the next message, or ends the last command if there is none. more: there may be
-// another one.
+// read applies the next feed message. At the end of the feed's last complete batch, it first
+// settles the pending command. more is false if there was nothing to do.
 func (w *market) read() (more bool, err error) {
 	next := w.market.Next()
 	if next == w.Feed.Whole() && w.market.Done() < next {
@@ -186,7 +194,7 @@ func (w *market) read() (more bool, err error) {
 	return err == nil, err
 }
 
-// applyNext gives a market the reader's next message, with its date.
+// applyNext applies the reader's next message to m, with the date that the store has for it.
 func applyNext(m *ws.Market, store *feed.Store, r *feed.Reader) error {
 	message, err := r.Next()
 	if err != nil {
@@ -198,14 +206,16 @@ func applyNext(m *ws.Market, store *feed.Store, r *feed.Reader) error {
 	return m.Apply(message)
 }
 
-// passTime lets the market know how late it is in the log, which goes on without messages.
+// passTime advances the market's time to the log's time, which moves on even without feed messages.
+// It does so only if the market has applied all messages up to that time.
 func (w *market) passTime() {
 	if number, time := w.Decided(); w.market.Done() > number {
 		w.market.Pass(time)
 	}
 }
 
-// distribute puts what was made into the subscribers' queues.
+// distribute puts the new frames into the subscribers' queues. It also admits the waiting clients
+// whose sequence number has been reached.
 func (w *market) distribute() {
 	w.market.TakeMixed(func(p *ws.Product, mixed func(ws.Set) []byte) {
 		q := w.of(p)
@@ -222,11 +232,13 @@ func (w *market) distribute() {
 	}
 }
 
-// queuedProducts is how many products a status message may have to be queued at each change.
+// queuedProducts is the highest number of products for which a status message is queued at every
+// change.
 const queuedProducts = 256
 
-// sendStatus tells of a change. A long status, which may exceed a queue, waits like a snapshot
-// until the client has taken what came before. It then stands for all changes meanwhile.
+// sendStatus sends the status message to its subscribers after a change. With many products, the
+// message could overflow a client's queue. It is then sent like a snapshot, after the client has
+// read the earlier frames, and covers all changes up to that time.
 func (w *market) sendStatus() {
 	long := len(w.market.Products()) > queuedProducts
 	for c := range w.status {
@@ -249,8 +261,8 @@ func (w *market) of(p *ws.Product) *product {
 	return q
 }
 
-// current locks the market when everything that was decided before the call is in it. The caller
-// unlocks. After an error nothing is locked.
+// current applies all messages that were published before the call, and returns with mu locked. The
+// caller must unlock mu. If current returns an error, mu is not locked.
 func (w *market) current() error {
 	if err := w.OutOfDate(); err != nil {
 		return fmt.Errorf("%w: use another replica%s", err, w.elsewhere())
@@ -277,12 +289,13 @@ func (w *market) current() error {
 		case waited > readPatience:
 			return errors.New("the market is being loaded: try again in a moment")
 		case !more:
-			time.Sleep(time.Millisecond) // a batch that is being published
+			time.Sleep(time.Millisecond) // wait for a batch that is still being published
 		}
 	}
 }
 
-// run follows the feed as long as there are clients, and does what is due.
+// run follows the feed while there are WebSocket clients, and sends the timed messages. It returns
+// after stopFollowing.
 func (w *market) run() {
 	w.started.Store(true)
 	defer close(w.stopped)
@@ -309,7 +322,7 @@ func (w *market) run() {
 		if batching {
 			batch = batches
 		}
-		select { // what is due comes before more of the feed
+		select { // timed work has priority over reading the feed
 		case <-ticks:
 			w.due(time.Now())
 			continue
@@ -334,15 +347,16 @@ func (w *market) run() {
 	}
 }
 
-// always is ready.
+// always is a closed channel, so a receive from it never blocks.
 var always = func() chan struct{} {
 	c := make(chan struct{})
 	close(c)
 	return c
 }()
 
-// turn reads a slice if somebody waits for events, or if the store is about to drop what was not
-// read: when it is half full, and most of that is ahead.
+// turn applies one batch of messages if there are WebSocket clients, or if the market is far behind
+// the feed. It reports whether there are clients, whether more messages are available, and whether
+// level2_batch may have subscribers.
 func (w *market) turn() (following, more, batching bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -354,10 +368,13 @@ func (w *market) turn() (following, more, batching bool) {
 	return following, more && err == nil, w.batching
 }
 
-// longFeed is from how many messages on the market is kept near the feed's end, also if most of
-// them are in the archive: the first client would wait too long for it.
+// longFeed is the length of the feed, in messages, from which the market follows it even without
+// clients. Otherwise the first client would wait too long while the market catches up.
 const longFeed = 1 << 24
 
+// farBehind reports whether the market should read the feed even without clients. That is the case
+// if the store is half full or the feed is long, and more than half of the messages in memory are
+// unread. The store could otherwise drop messages that the market needs.
 func (w *market) farBehind() bool {
 	first, next := w.Feed.First(), w.Feed.Next()
 	if w.Feed.Fill() < 0.5 && next < longFeed {
@@ -366,7 +383,8 @@ func (w *market) farBehind() bool {
 	return w.market == nil || next-w.market.Next() > (next-first)/2
 }
 
-// due sends what goes by the clock.
+// due does the timed work: pings, heartbeats, ticker batches and the timeouts of waiting clients.
+// It disconnects all clients if the feed may be out of date.
 func (w *market) due(now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -405,7 +423,7 @@ func (w *market) sendTickerBatches() {
 	})
 }
 
-// sendBatches sends what came together for level2_batch.
+// sendBatches sends the pending update of the channel level2_batch for each product.
 func (w *market) sendBatches() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -423,7 +441,8 @@ func (w *market) sendBatch(p *ws.Product, q *product) {
 	sendToAll(q.timed[ws.Level2Batch], w.market.AppendBatch(nil, p))
 }
 
-// toAll makes one frame for each product that has subscribers of a channel.
+// toAll sends one frame for each product to its subscribers of channel c. It calls frame only for
+// products that have such subscribers.
 func (w *market) toAll(c ws.Channel, frame func(*ws.Product, *product) []byte) {
 	for p, q := range w.products {
 		if len(q.timed[c]) > 0 {

@@ -53,7 +53,7 @@ func TestWebSocketChannels(t *testing.T) {
 	c.expect("subscriptions", "ticker", "heartbeat")
 }
 
-// lastSequence is the sequence of the last event of ABC-USD.
+// lastSequence returns the sequence number of the last event of ABC-USD.
 func (v *venue) lastSequence() uint64 {
 	m := ws.NewMarket(ws.Config{})
 	for _, message := range v.messages {
@@ -67,9 +67,9 @@ func (v *venue) lastSequence() uint64 {
 	return m.Product("ABC-USD").Sequence()
 }
 
-// TestWebSocketGoesOnElsewhere: a client reads from one replica and is cut again and again, in the
-// middle of things; it goes on at the other one, which has not come so far yet. What it heard is
-// all there was, in order, and no number twice.
+// TestWebSocketGoesOnElsewhere disconnects a client repeatedly in the middle of the events. Each
+// time, the client resumes at the other replica, which is behind. The client must get every event
+// once and in order.
 func TestWebSocketGoesOnElsewhere(t *testing.T) {
 	v := openWebVenue(t)
 	v.trade(100)
@@ -84,7 +84,7 @@ func TestWebSocketGoesOnElsewhere(t *testing.T) {
 			t.Fatalf("session %q", m.Session)
 		}
 		v.trade(60)
-		r.news() // the other one is left behind
+		r.news() // the other replica falls behind
 		until := v.lastSequence()
 		if round < rounds-1 {
 			until -= uint64(17 * round % 40)
@@ -103,11 +103,11 @@ func TestWebSocketGoesOnElsewhere(t *testing.T) {
 	}
 }
 
-// TestWebSocketWaitsForWhatOthersSaw: a client that saw more than this replica has is kept until it
-// has it, and told if that does not come.
+// TestWebSocketWaitsForWhatOthersSaw resumes at a sequence number that the replica has not reached.
+// The client must wait until the replica reaches it, and must get an error if that takes too long.
 func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	v := openWebVenue(t)
-	v.order(book.Buy, 1, 1000) // sequences 1 and 2
+	v.order(book.Buy, 1, 1000) // sequence numbers 1 and 2
 	r := v.replica(nil)
 	c := r.dial()
 	c.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full","level2"],"from_sequence":4}`)
@@ -117,7 +117,7 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	v.order(book.Buy, 1, 1000)
 	r.news()
 	heard := map[string]uint64{}
-	for range 4 { // the update at 4 too, which the client may lack
+	for range 4 { // includes the update for sequence number 4, which the client may lack
 		m, err := c.receive()
 		if err != nil {
 			t.Fatal(err)
@@ -142,7 +142,8 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	}
 }
 
-// The client's writer never runs here, as on a machine that has no time for it.
+// This test never runs the client's writer, as could happen on an overloaded machine. The events
+// must still begin with the answer to the subscription.
 func TestEventsBeginWithTheAnswerToASubscription(t *testing.T) {
 	v := openWebVenue(t)
 	r := v.replica(nil)
@@ -162,9 +163,9 @@ func TestEventsBeginWithTheAnswerToASubscription(t *testing.T) {
 	}
 }
 
-// TestWebSocketSlowReader: a client that does not read is cut when its queue is full. What it then
-// finds has no hole: events in order, and behind them the reason and a close frame. Another client
-// is not held up.
+// TestWebSocketSlowReader checks that a client that does not read is disconnected when its queue is
+// full. It must then find events without a gap, followed by the reason and a close frame. Another
+// client must not be delayed.
 func TestWebSocketSlowReader(t *testing.T) {
 	v := openWebVenue(t)
 	r := v.replica(func(w *Settings) { w.MaxQueueBytes = 256 << 10 })
@@ -187,7 +188,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 	}
 	last := uint64(0)
 	for cut := false; !cut; {
-		v.trade(100) // far less than a queue, however late the quick client's turn comes
+		v.trade(100) // far less than a queue holds, so the quick client is safe even if it runs late
 		r.news()
 		for end := uint64(0); end < v.market.Trades(); {
 			m, err := quick.receive()
@@ -277,7 +278,7 @@ func TestWebSocketRules(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for range ws.MaxRequest/1024 + 8 { // its end is not even sent
+			for range ws.MaxRequest/1024 + 8 { // the message's end is never sent
 				if _, err := w.Write(make([]byte, 1024)); err != nil {
 					t.Fatal(err)
 				}
@@ -328,15 +329,15 @@ func TestWebSocketLimitOfConnections(t *testing.T) {
 	}
 }
 
-// TestPortHasTwoSides: the inner side takes long heads, the public one does not; a connection that
-// comes byte by byte is told apart all the same.
+// TestPortHasTwoSides checks that the inner side accepts long request headers, and that the public
+// side does not. A request that arrives byte by byte must still reach the correct side.
 func TestPortHasTwoSides(t *testing.T) {
 	r := openWebVenue(t).replica(nil)
 	long := strings.Repeat("x", 100_000)
 	if status, body, _ := r.get("/v1/state?long=" + long); status != 200 || body != "inner 100000" {
 		t.Errorf("inner: %d %s", status, body)
 	}
-	// It may end the connection before all of the head is sent.
+	// The server may close the connection before the whole header is sent.
 	if response, err := r.ask("/time?long=" + long); err == nil {
 		response.Body.Close()
 		if response.StatusCode == http.StatusOK {
@@ -359,8 +360,8 @@ func TestPortHasTwoSides(t *testing.T) {
 	}
 }
 
-// TestWebWithoutTheBeginning: a replica that has lost the feed's first messages says so instead of
-// showing half a book.
+// TestWebWithoutTheBeginning checks that a replica that has lost the feed's first messages returns
+// an error instead of an incomplete book.
 func TestWebWithoutTheBeginning(t *testing.T) {
 	v := openWebVenue(t)
 	store := feed.NewStore(0)

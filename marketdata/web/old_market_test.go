@@ -10,8 +10,9 @@ import (
 	"exchange/book"
 )
 
-// TestAnOldMarketIsNotShown: a replica without contact to a majority refuses questions and
-// subscriptions, and sends its WebSocket clients elsewhere, until it is back.
+// TestAnOldMarketIsNotShown checks a replica that has lost contact with the majority. Until contact
+// returns, it must refuse requests and subscriptions, and send its WebSocket clients to other
+// replicas.
 func TestAnOldMarketIsNotShown(t *testing.T) {
 	v := openWebVenue(t)
 	v.order(book.Buy, 1, 1000)

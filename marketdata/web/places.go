@@ -8,22 +8,23 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// A WebSocket client needs a place among web.max_connections. Readers of public data must not keep
-// a firm from its channel user, and only a client's first message shows whether it has a key. So a
-// client that finds no place is on standby for that message. With a right it takes the place of
-// another client, and otherwise it is refused.
+// The setting web.max_connections limits the number of admitted WebSocket clients. Readers of
+// public data must not lock a participant out of its private channel, but only a client's first
+// message shows whether it has an API key. So a client that arrives at the limit is put on standby
+// until its first message. If that message authenticates the client, it replaces another client.
+// Otherwise it is refused.
 
-// standbyTime is how long a client on standby may take for its first message.
+// standbyTime is how long a client on standby may take to send its first message.
 const standbyTime = time.Second
 
 var errBroken = errors.New("the replica is stopping, or cannot show the market: try another one")
 
-// noRoom is the last that a refused client gets.
+// noRoom returns the error message and the close frame for a refused client.
 func noRoom(why error) []byte {
 	return ws.AppendClose(ws.AppendError(nil, "no connection is possible now", why.Error()), ws.CloseGoingAway, "too many")
 }
 
-// add gives a new client a place or puts it on standby, or returns why it is refused.
+// add admits a new client or puts it on standby. It returns an error if the client is refused.
 func (w *market) add(c *client) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -47,14 +48,16 @@ func (w *market) add(c *client) error {
 	return nil
 }
 
-// place makes a connection a client. The mutex is held.
+// place admits a client, which disconnects another client if a limit is reached. holder is empty
+// for an anonymous client. The caller holds mu.
 func (w *market) place(c *client, holder string) {
-	c.slot, c.full = w.places.EnterAs(holder, addressOf(c.raw.RemoteAddr()), c.giveWay), nil
+	c.slot = w.places.EnterAs(holder, addressOf(c.raw.RemoteAddr()), c.giveWay)
+	c.full = nil
 	w.clients[c] = struct{}{}
 	signal(w.wake)
 }
 
-// identify is Connection.Identify.
+// identify implements Connection.Identify.
 func (w *market) identify(c *client, holder string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,10 +73,10 @@ func (w *market) identify(c *client, holder string) bool {
 	return true
 }
 
-// giveWayTime is how long a client whose place is taken has to read why.
+// giveWayTime is how long a replaced client has to receive the reason before its socket is closed.
 const giveWayTime = 20 * time.Millisecond
 
-// giveWay ends a connection whose place another client has taken.
+// giveWay disconnects a client to make room for another client.
 func (c *client) giveWay() {
 	c.fail("too many connections", "another client has taken this connection's place: continue at another replica "+
 		"with from_sequence", ws.CloseGoingAway)

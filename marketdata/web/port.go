@@ -20,61 +20,72 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Port is one port with two sides that must not be in each other's way: what replicas, commands and
-// whoever watches over them ask (paths below /v1/, and /metrics; few connections, long heads) and
-// what everybody asks of the market. The first request of a connection tells which side it is.
+// Port is an HTTP port with two sides, which have separate limits so that neither can block the
+// other. The first request of a connection decides its side:
 //
-// A full side refuses nobody. It closes another connection, and first one that has shown no right
-// (Identify). So idle, slow and refused clients cannot keep out those who have a right.
+//   - The inner side serves /v1/ and /metrics to replicas, operators and monitoring. It allows few
+//     connections, but long request headers.
+//   - The public side serves all other paths.
 //
-// Health checks belong to neither side, and are answered when both are full. A load balancer whose
-// check is refused takes the replica for dead, and ends the sessions of order entry too.
+// When a side is full, it closes an existing connection to admit a new one, preferably one that has
+// not authenticated (see Identify). So idle, slow and rejected clients cannot lock out
+// authenticated clients.
+//
+// Health checks belong to neither side, and are answered even when both sides are full. If a check
+// failed, a load balancer would consider the replica dead, and would also end its order entry
+// sessions.
 type Port struct {
 	listener net.Listener
 	inner    *fasthttp.Server
 	public   *fasthttp.Server
 	health   *fasthttp.Server
-	// The connections that have not said yet what they want, and those of each side. WebSocket
-	// connections have a table of their own once they are made.
+	// silent counts the connections whose side is not known yet. inside and asking count those of
+	// the inner and the public side. WebSocket connections are counted elsewhere after their
+	// upgrade.
 	silent, inside, asking connlimit.Table
 	unread                 *unread
 }
 
 const (
-	// MaxBody bounds the body of a request on the public side. An order has some 200 bytes.
+	// MaxBody is the maximum size of a request's body on the public side, in bytes. An order has
+	// about 200 bytes.
 	MaxBody = 1 << 10
-	// BodyTooLarge is the message of the answer to a longer one.
+	// BodyTooLarge is the error message for a body that is longer than MaxBody.
 	BodyTooLarge = "request body too large: at most 1024 bytes"
 )
 
 const (
-	// httpMaxConnections and httpMaxPublic are the usual bounds of the inner and the public side.
+	// httpMaxConnections and httpMaxPublic are the default connection limits of the inner and the
+	// public side.
 	httpMaxConnections = 256
 	httpMaxPublic      = 1024
-	chunked            = -1        // as the length of a body
-	httpReadBuffer     = 256 << 10 // a state's query names every session
+	chunked            = -1        // fasthttp's content length for a chunked body
+	httpReadBuffer     = 256 << 10 // large, because the query of a state transfer names every session
 	httpReadTimeout    = 5 * time.Second
 	httpIdleTimeout    = 30 * time.Second
-	// portHead is how much of a request is read to tell the sides apart: the method and the
-	// beginning of the path.
+	// portHead is the maximum number of bytes that are read to choose a side. It covers the method
+	// and the start of the path.
 	portHead  = 16
 	innerPath = "/v1/"
-	// MetricsPath is the path of the figures for whoever watches over replicas.
+	// MetricsPath is the path of the metrics for monitoring.
 	MetricsPath = "/metrics"
-	// HealthPath and ReadyPath are the paths of health checks. Neither is longer than MetricsPath.
+	// HealthPath and ReadyPath are the paths of health checks. They must not be longer than
+	// MetricsPath, because the port reads only that much of a path to recognise it.
 	HealthPath = "/healthz"
 	ReadyPath  = "/readyz"
-	// portWriteTimeout is how long a client may take nothing of an answer, portPiece how much is
-	// written within it: a long answer may take longer.
+	// portWriteTimeout is how long a client may take to read each portPiece bytes of an answer. So
+	// a long answer may take longer in total.
 	portWriteTimeout = 10 * time.Second
 	portPiece        = 64 << 10
-	// lingerBytes bounds what is read and dropped of a request that was refused.
+	// lingerBytes is the maximum number of bytes of a refused request that are read and discarded
+	// before the connection is closed.
 	lingerBytes = 16 << 20
 )
 
-// OpenPort makes a port's two sides around one handler. A handler that panics ends its request.
+// OpenPort returns a port whose two sides both call handle. A panic in the handler ends only that
+// request.
 //
-// WebSocket connections are bounded by who serves them; their number is not needed here.
+// The third parameter is unused, because the Server limits WebSocket connections itself.
 func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog.Logger) *Port {
 	p := &Port{listener: l, unread: newUnread(unreadAtMost)}
 	p.Bound(0, 0)
@@ -89,23 +100,24 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 				handle(c)
 				p.unread.bound(c)
 				if n := c.Request.Header.ContentLength(); n > MaxBody || n == chunked {
-					closeGently(c) // the rest of the body may be unread
+					closeGently(c) // the rest of the body may still be unread
 				}
 			}, Name: "exchange", ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
 			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: MaxBody,
-			SecureErrorLogMessage: true, // quoting garbage for errors that nobody reads is costly
+			SecureErrorLogMessage: true, // saves the cost of quoting bad input in errors that are never logged
 		}
 	}
 	p.inner, p.public = side(httpReadBuffer), side(readBuffer)
 	p.public.ErrorHandler = refuseUnreadable
-	// The handler reads an inner request's body when it has checked who asks.
+	// Stream the body of an inner request, so that the handler reads it only after it has checked
+	// the client.
 	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
-	p.health = side(readBuffer) // bounded by p.silent, see begin
+	p.health = side(readBuffer) // p.silent limits these connections; see Port.begin
 	p.health.DisableKeepalive = true
 	return p
 }
 
-// refuseUnreadable answers a request that could not be read.
+// refuseUnreadable answers a request that fasthttp could not read or parse.
 func refuseUnreadable(c *fasthttp.RequestCtx, err error) {
 	_, longHead := errors.AsType[*fasthttp.ErrSmallBuffer](err)
 	switch late, _ := errors.AsType[*net.OpError](err); {
@@ -121,7 +133,8 @@ func refuseUnreadable(c *fasthttp.RequestCtx, err error) {
 	}
 }
 
-// closeGently ends the connection after the answer, which the client gets even if it still sends.
+// closeGently closes the connection after the answer. The connection first discards further input,
+// so that the client gets the answer even if it is still sending.
 func closeGently(c *fasthttp.RequestCtx) {
 	if conn, ok := c.Conn().(*portConn); ok {
 		conn.lingers.Store(true)
@@ -129,36 +142,39 @@ func closeGently(c *fasthttp.RequestCtx) {
 	c.SetConnectionClose()
 }
 
-// TakeBodies lets every request have a long body, which the handler reads; before Serve. It is for
-// a port behind a login, at which a browser sends requests of both sides over one connection.
+// TakeBodies lets requests on the public side have long bodies too, which the handler must read. It
+// is for a port that needs a login, where a browser sends requests for both sides over one
+// connection. Call it before Serve.
 func (p *Port) TakeBodies() {
 	p.public.StreamRequestBody, p.public.DisablePreParseMultipartForm = true, true
 }
 
-// BoundSilent bounds the connections that have not said yet what they want; before Serve.
+// BoundSilent limits the number of connections whose side is not known yet. Call it before Serve.
 func (p *Port) BoundSilent(most int) { p.silent.Most = most }
 
-// Bound sets the most connections of the public and of the inner side; before Serve. 0 means 1,024
-// and 256. As many as on the public side may not have said yet what they want.
+// Bound sets the connection limits of the public and the inner side. The value 0 selects the
+// defaults of 1,024 and 256. The public limit also applies, separately, to connections whose side
+// is not known yet. Call Bound before Serve.
 func (p *Port) Bound(public, inner int) {
 	p.asking.Most, p.inside.Most = cmp.Or(public, httpMaxPublic), cmp.Or(inner, httpMaxConnections)
 	p.silent.Most = p.asking.Most
 }
 
-// Identify says that a request has proven a right, and whose. Its connection then keeps its place
-// when others come.
+// Identify records that a request has authenticated as holder. A full side prefers to close
+// anonymous connections, by the rules in package connlimit.
 func Identify(c *fasthttp.RequestCtx, holder string) {
 	if conn, ok := c.Conn().(*portConn); ok {
 		conn.slot.Identify(holder)
 	}
 }
 
-// guarded answers 500 when a handler panics, and closes the connection.
+// guarded wraps a handler. If the handler panics, the wrapper answers with status 500 and closes
+// the connection.
 func guarded(handle fasthttp.RequestHandler, log zerolog.Logger) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
 		defer func() {
 			if p := recover(); p != nil {
-				logPanic(log, "an HTTP request", p) // its path may have a secret
+				logPanic(log, "an HTTP request", p) // do not log the path, which may contain a secret
 				c.Error("internal error: see the replica's log", fasthttp.StatusInternalServerError)
 				c.SetConnectionClose()
 			}
@@ -167,30 +183,30 @@ func guarded(handle fasthttp.RequestHandler, log zerolog.Logger) fasthttp.Reques
 	}
 }
 
-// logPanic writes down what went wrong where, for whoever mends it.
+// logPanic logs a recovered panic with its stack trace.
 func logPanic(log zerolog.Logger, where string, p any) {
 	log.Error().Str("where", where).Str("panic", fmt.Sprint(p)).Bytes("stack",
 		debug.Stack()).Msg("internal error: this request has failed, and the replica continues")
 }
 
-// RefuseMethod answers a method that a path does not have.
+// RefuseMethod answers with status 405. allow lists the methods that the path supports.
 func RefuseMethod(c *fasthttp.RequestCtx, allow, message string) {
 	refuse(c, fasthttp.StatusMethodNotAllowed, message)
 	c.Response.Header.Set(fasthttp.HeaderAllow, allow)
 }
 
-// IsInner tells of a path, or of its beginning as long as MetricsPath, whether it is the inner
-// side's.
+// IsInner reports whether a path belongs to the inner side. It needs only the first
+// len(MetricsPath) bytes of the path.
 func IsInner(path []byte) bool {
 	return bytes.HasPrefix(path, []byte(innerPath)) || bytes.HasPrefix(path, []byte(MetricsPath))
 }
 
-// isHealthCheck is IsInner for the paths of health checks.
+// isHealthCheck reports whether a path begins with HealthPath or ReadyPath.
 func isHealthCheck(path []byte) bool {
 	return bytes.HasPrefix(path, []byte(HealthPath)) || bytes.HasPrefix(path, []byte(ReadyPath))
 }
 
-// Serve takes connections until Close.
+// Serve accepts connections until Close.
 func (p *Port) Serve() {
 	for {
 		c, err := p.listener.Accept()
@@ -198,28 +214,29 @@ func (p *Port) Serve() {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			time.Sleep(10 * time.Millisecond) // no descriptors, perhaps
+			time.Sleep(10 * time.Millisecond) // the process may be out of file descriptors
 			continue
 		}
 		go p.begin(&portConn{Conn: c})
 	}
 }
 
-// Close takes no more connections.
+// Close closes the listener. Existing connections stay open.
 func (p *Port) Close() { _ = p.listener.Close() }
 
-// Addr is where the port listens.
+// Addr returns the address on which the port listens.
 func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 
-// begin gives the connection to its side, which its first request tells.
+// begin reads the start of a connection's first request, chooses the side, and serves the
+// connection until it ends.
 func (p *Port) begin(c *portConn) {
 	from, cut := addressOf(c.RemoteAddr()), func() { _ = c.cut() }
 	c.slot = p.silent.Enter(from, cut)
 	head, err := c.begin()
 	_, path, _ := bytes.Cut(head, []byte{' '})
 	if isHealthCheck(path) {
-		// The connection gets one answer, and counts as silent until then. So checks that stall
-		// are closed to make room for a new one.
+		// A health check gets one answer, and stays in p.silent until then. So a check that stalls
+		// can be closed to make room for a new connection.
 		defer c.slot.Leave()
 		_ = p.health.ServeConn(c)
 		return
@@ -242,7 +259,7 @@ func (p *Port) begin(c *portConn) {
 	_ = side.ServeConn(c)
 }
 
-// begin reads the beginning of the first request.
+// begin reads enough of the first request to choose a side. Read returns these bytes again later.
 func (c *portConn) begin() (head []byte, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(httpReadTimeout))
 	head = make([]byte, 0, portHead)
@@ -257,43 +274,50 @@ func (c *portConn) begin() (head []byte, err error) {
 	return head, c.SetReadDeadline(time.Time{})
 }
 
-// refuse answers the first request, whatever it is, and closes the connection.
+// refuse answers the first request with status 503 without parsing it, and closes the connection.
 func (c *portConn) refuse(why string) {
 	c.lingers.Store(true)
 	defer c.Close()
 	body, _ := json.Marshal(map[string]string{"message": why})
-	_, _ = fmt.Fprintf(c, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nContent-Length: %d\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s", len(body), body)
+	_, _ = fmt.Fprintf(c, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\n"+
+		"Content-Length: %d\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s", len(body), body)
 }
 
-// Close first reads on, if the connection lingers. Closed with something unread, it would be reset,
-// and the last answer lost.
+// Close closes the connection. If lingers is set, it first reads and discards the client's input
+// for a short time. Closing a socket with unread input would reset the connection, and the client
+// could lose the last answer.
 func (c *portConn) Close() error {
-	if half, ok := innermost(c.Conn).(interface{ CloseWrite() error }); ok && c.lingers.Swap(false) && half.CloseWrite() == nil {
+	half, ok := innermost(c.Conn).(interface{ CloseWrite() error })
+	if ok && c.lingers.Swap(false) && half.CloseWrite() == nil {
 		_ = c.SetReadDeadline(time.Now().Add(goodbye))
 		_, _ = io.CopyN(io.Discard, c.Conn, lingerBytes)
 	}
 	return c.Conn.Close()
 }
 
-// decided tells whether the head tells the side.
+// decided reports whether head has enough of the request line to choose a side.
 func decided(head []byte) bool {
 	at := bytes.IndexByte(head, ' ')
 	return len(head) == portHead || at >= 0 && len(head)-at-1 >= len(MetricsPath) || bytes.IndexByte(head, '\n') >= 0
 }
 
-// portConn is a connection of which a part was read already.
+// portConn is a connection of a Port. head has the bytes that were read to choose its side, which
+// Read returns first.
 type portConn struct {
 	net.Conn
 	head []byte
 	slot *connlimit.Slot
-	// timed: who writes sets the deadlines, as WebSocket does.
+	// timed is true once the caller sets its own write deadlines, as a WebSocket connection does.
 	timed   atomic.Bool
 	lingers atomic.Bool // see Close
-	// when a large answer has to be read, ns since the Unix epoch; 0: there is none
+	// until is the deadline for writing the current large answer, in nanoseconds since the Unix
+	// epoch. It is 0 if no large answer is being written.
 	until atomic.Int64
 }
 
-// Write gives the client portWriteTimeout for each piece.
+// Write writes b in pieces, each with a timeout of portWriteTimeout. A large answer is also paced
+// by package bulk, and has an overall deadline. Once the caller has set its own deadline, Write
+// does none of this.
 func (c *portConn) Write(b []byte) (n int, err error) {
 	if c.timed.Load() {
 		return c.Conn.Write(b)
@@ -316,7 +340,7 @@ func (c *portConn) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// SetWriteDeadline is called by those who keep the time themselves.
+// SetWriteDeadline sets the deadline, and turns off the automatic deadlines of Write.
 func (c *portConn) SetWriteDeadline(t time.Time) error {
 	c.timed.Store(true)
 	return c.Conn.SetWriteDeadline(t)
@@ -331,7 +355,8 @@ func (c *portConn) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// cut closes the connection without a word, which over TLS might wait for the client.
+// cut closes the socket at once. It skips the TLS close notification, which could block on the
+// client.
 func (c *portConn) cut() error {
 	if secure, ok := c.Conn.(*tls.Conn); ok {
 		return secure.NetConn().Close()
@@ -339,7 +364,7 @@ func (c *portConn) cut() error {
 	return c.Conn.Close()
 }
 
-// TLSState tells of the TLS that a request came over; nil: none.
+// TLSState returns the TLS state of the request's connection, or nil if it does not use TLS.
 func TLSState(c *fasthttp.RequestCtx) *tls.ConnectionState {
 	if conn, ok := c.Conn().(*portConn); ok {
 		if secure, ok := conn.Conn.(*tls.Conn); ok {
@@ -350,15 +375,15 @@ func TLSState(c *fasthttp.RequestCtx) *tls.ConnectionState {
 	return nil
 }
 
-// UnsafeConn is the connection itself.
+// UnsafeConn returns the wrapped connection.
 func (c *portConn) UnsafeConn() net.Conn { return c.Conn }
 
-// quiet swallows fasthttp's own lines about broken connections.
+// quiet is a logger that discards fasthttp's messages about broken connections.
 type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
 
-// portConnOf finds the port's connection in the wrapper of a WebSocket; nil: there is none.
+// portConnOf returns the portConn inside a wrapped WebSocket connection, or nil if there is none.
 func portConnOf(c net.Conn) *portConn {
 	for {
 		if conn, ok := c.(*portConn); ok {

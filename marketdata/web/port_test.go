@@ -13,8 +13,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// TestHTTPMethods: what RFC 9110 asks of every server: HEAD is GET without the content, a method
-// that is not there is refused with those that are, and answers have their date.
+// TestHTTPMethods checks three rules of RFC 9110. HEAD is answered like GET without the body. An
+// unsupported method is refused with the list of allowed methods. Answers have a Date header.
 func TestHTTPMethods(t *testing.T) {
 	r := openWebVenue(t).replica(nil)
 	ask := func(method, path string) *http.Response {
@@ -39,7 +39,7 @@ func TestHTTPMethods(t *testing.T) {
 			t.Errorf("%s: GET %d %v, HEAD %d %v", path, get.StatusCode, get.Header, head.StatusCode, head.Header)
 		}
 		for _, method := range []string{"POST", "PUT", "DELETE", "PATCH"} {
-			if a := ask(method, path); path == "/nothing" { // clients would repeat it after 405
+			if a := ask(method, path); path == "/nothing" { // 404 and not 405, after which clients would retry
 				if a.StatusCode != http.StatusNotFound {
 					t.Errorf("%s %s: %d", method, path, a.StatusCode)
 				}
@@ -48,7 +48,7 @@ func TestHTTPMethods(t *testing.T) {
 			}
 		}
 	}
-	for _, path := range []string{"/products", "/time"} { // as Java's HttpClient asks
+	for _, path := range []string{"/products", "/time"} { // Java's HttpClient sends these headers
 		q, _ := http.NewRequest("GET", "http://"+r.address+path, nil)
 		q.Header = http.Header{"Connection": {"Upgrade, HTTP2-Settings"}, "Upgrade": {"h2c"}, "Http2-Settings": {"AAEAAEAAAAIAAAAB"}}
 		a, err := http.DefaultClient.Do(q)
@@ -65,7 +65,8 @@ func TestHTTPMethods(t *testing.T) {
 	}
 }
 
-// TestAPanicEndsOneRequest: the next one is answered, on both sides of the port.
+// TestAPanicEndsOneRequest checks that both sides of the port still answer after a handler has
+// panicked.
 func TestAPanicEndsOneRequest(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -98,8 +99,8 @@ func TestAPanicEndsOneRequest(t *testing.T) {
 	}
 }
 
-// TestAFaultInTheMarketEndsItsServiceOnly: the market is not shown any more, and whoever asks is
-// told.
+// TestAFaultInTheMarketEndsItsServiceOnly checks that a panic in the market ends only the market
+// data service, and that clients get an error.
 func TestAFaultInTheMarketEndsItsServiceOnly(t *testing.T) {
 	r := openWebVenue(t).replica(nil)
 	c := r.dial()
@@ -116,7 +117,7 @@ func TestAFaultInTheMarketEndsItsServiceOnly(t *testing.T) {
 	}
 }
 
-// deadlines notes what is written with which time.
+// deadlines is a connection that counts its write deadlines, and records the size of each write.
 type deadlines struct {
 	net.Conn
 	set   int
@@ -132,8 +133,8 @@ func (d *deadlines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestWritesHaveTheirTime: each piece of an answer has a time of its own, so that a long answer to
-// a slow client is not cut, and a client that takes nothing is.
+// TestWritesHaveTheirTime checks that each piece of an answer gets its own deadline. So a slow
+// client can read a long answer, but a client that reads nothing is disconnected.
 func TestWritesHaveTheirTime(t *testing.T) {
 	var d deadlines
 	c := &portConn{Conn: &d}
@@ -147,7 +148,7 @@ func TestWritesHaveTheirTime(t *testing.T) {
 	}
 }
 
-// guest is a connection that comes from some address.
+// guest is a connection with a chosen remote address.
 type guest struct {
 	net.Conn
 	from string
@@ -155,8 +156,8 @@ type guest struct {
 
 func (g *guest) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(g.from), Port: 1} }
 
-// Idle and refused connections give way on both sides of the port, also if all clients have a
-// proxy's address. A connection that has shown a right stays.
+// On both sides of the port, idle and rejected connections are closed to make room, even if all
+// clients have a proxy's address. An authenticated connection must stay open.
 func TestIdleConnectionsGiveWay(t *testing.T) {
 	const most = 8
 	for _, path := range []string{"/v1/status", "/orders"} {
@@ -200,8 +201,8 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 	}
 }
 
-// A load balancer ends all sessions at a replica whose health checks fail, so no number of other
-// connections may be in their way.
+// A load balancer ends all sessions at a replica whose health checks fail. So health checks must be
+// answered however many other connections are open.
 func TestHealthChecksAreAnsweredAtAFullPort(t *testing.T) {
 	port := OpenPort(nil, func(c *fasthttp.RequestCtx) { c.SetBodyString("good") }, 0, zerolog.Nop())
 	clients := 0
@@ -228,7 +229,7 @@ func TestHealthChecksAreAnsweredAtAFullPort(t *testing.T) {
 			ask(path)
 		}
 	}
-	for range 2 * httpMaxPublic { // checks that stall
+	for range 2 * httpMaxPublic { // open health checks that never finish their request
 		_, _ = connect().Write([]byte("GET /readyz HTTP/1.1\r\n"))
 	}
 	for _, path := range []string{HealthPath, ReadyPath, ReadyPath + "?role=leader"} {

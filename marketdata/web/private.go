@@ -7,28 +7,31 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// PrivateChannel is a channel that needs a login, on one WebSocket connection. Source.Private makes
-// it. The connection's reader calls the methods, one at a time.
+// PrivateChannel is a channel that needs a login. Source.Private creates one for each WebSocket
+// connection. The connection's reader calls its methods, one at a time.
 type PrivateChannel interface {
-	// Request gets each message of the client first. It returns what is left of it for the public
-	// channels (nil: nothing), and whether the client is subscribed to the private channel now.
+	// Request gets each of the client's messages before the public channels do. It returns the part
+	// of the message that is meant for the public channels, or nil if there is none. It also
+	// reports whether the client is now subscribed to the private channel.
 	Request(message []byte) (rest []byte, subscribed bool)
 	// Close is called when the connection has ended.
 	Close()
 }
 
-// Connection is what a PrivateChannel has of its connection. Any goroutine may use it, except
-// Identify.
+// Connection is a PrivateChannel's handle on its WebSocket connection. Any goroutine may call its
+// methods, except Identify.
 type Connection struct{ c *client }
 
-// roomPause is how long Send waits before it looks at a long queue again.
+// roomPause is how long Send sleeps before it checks again for room in the queue.
 const roomPause = 2 * time.Millisecond
 
-// Send queues frames, and first waits while much is queued; false: the connection is ending.
+// Send queues frames for the client. If they would fill more than half of the queue, it first waits
+// for the queue to drain. It returns false if the connection is ending.
 func (p Connection) Send(frames []byte) bool {
 	for c := p.c; ; time.Sleep(roomPause) {
 		c.mu.Lock()
-		over, room := c.closing || c.closed, c.queued <= c.given || c.queued+len(frames) <= c.feed.cfg.MaxQueueBytes/2
+		over := c.closing || c.closed
+		room := c.queued <= c.given || c.queued+len(frames) <= c.feed.cfg.MaxQueueBytes/2
 		c.mu.Unlock()
 		if over || room {
 			c.send(frames)
@@ -40,16 +43,16 @@ func (p Connection) Send(frames []byte) bool {
 // Fail ends the connection with an error message.
 func (p Connection) Fail(message, reason string) { p.c.fail(message, reason, ws.ClosePolicy) }
 
-// Go runs a function in a goroutine. If it panics, the connection ends and the replica goes on.
+// Go runs f in a new goroutine. If f panics, only this connection ends, and the replica continues.
 func (p Connection) Go(f func()) { go p.c.survive(f) }
 
-// Private tells whether the connection has TLS, or comes over loopback.
+// Private reports whether the connection uses TLS or comes from a loopback address.
 func (p Connection) Private() bool {
 	_, secure := innermost(p.c.raw).(*tls.Conn)
 	return secure || addressOf(p.c.raw.RemoteAddr()).IsLoopback()
 }
 
-// Identify says that the client has proven a right, and whose. It then has a place even if
-// web.max_connections is reached; false: the server is closing. Only PrivateChannel.Request may
-// call it.
+// Identify records that the client has authenticated as holder. The client is then admitted even if
+// web.max_connections is reached. Identify returns false if the client cannot be admitted because
+// the service has ended. Only PrivateChannel.Request may call it.
 func (p Connection) Identify(holder string) bool { return p.c.feed.identify(p.c, holder) }

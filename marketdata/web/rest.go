@@ -17,10 +17,10 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Server answers the public questions about the market, in the shape of Coinbase Exchange:
+// Server answers public requests for market data, in the format of Coinbase Exchange:
 //
-//	GET /ws                                    the WebSocket feed (so does any other path, asked with Upgrade)
-//	GET /products[/ID]                         what is traded
+//	GET /ws                                    the WebSocket feed; any other path can be upgraded too
+//	GET /products[/ID]                         the listed products
 //	GET /products/spark-lines                  the newest candles of all products
 //	GET /products/ID/book?level=1|2|3          best prices, all prices, all orders
 //	GET /products/ID/trades[?limit=&before=&after=]
@@ -28,14 +28,14 @@ import (
 //	GET /products/ID/candles?granularity=60|300|900|3600|21600|86400[&start=&end=]
 //	GET /currencies[/ID], /time
 //
-// An error is {"message":…}, as there.
+// The body of an error is {"message":…}, as at Coinbase.
 type Server struct {
 	feed     *market
 	books    largeBooks
 	upgrader websocket.FastHTTPUpgrader
 }
 
-// Clients is how many there are over WebSocket.
+// Clients returns the number of admitted WebSocket clients.
 func (s *Server) Clients() int {
 	s.feed.mu.Lock()
 	defer s.feed.mu.Unlock()
@@ -51,8 +51,8 @@ func newServer(feed *market) *Server {
 	return s
 }
 
-// mayRead tells whether the page that asks may read the answer: a program (no Origin), a page of
-// this host, or one that the configuration names.
+// mayRead reports whether the request's origin may read market data. It allows requests without an
+// Origin header, pages from this host, and the configured origins.
 func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 	origin := string(c.Request.Header.Peek("Origin"))
 	if origin == "" || slices.Contains(s.feed.cfg.Origins, "*") || slices.Contains(s.feed.cfg.Origins, origin) {
@@ -67,10 +67,11 @@ func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 
 // Handle answers a request.
 func (s *Server) Handle(c *fasthttp.RequestCtx) {
-	if !c.IsGet() && !c.IsHead() && !slices.Contains([]string{"", "ws", "time", "products", "currencies"}, segments(c)[0]) {
-		refuse(c, fasthttp.StatusNotFound, notOffered) // clients repeat a request after 405
+	otherMethod := !c.IsGet() && !c.IsHead()
+	if otherMethod && !slices.Contains([]string{"", "ws", "time", "products", "currencies"}, segments(c)[0]) {
+		refuse(c, fasthttp.StatusNotFound, notOffered) // not 405, after which clients would retry
 		return
-	} else if !c.IsGet() && !c.IsHead() {
+	} else if otherMethod {
 		RefuseMethod(c, "GET, HEAD", "only GET and HEAD are answered here")
 		return
 	}
@@ -81,7 +82,7 @@ func (s *Server) Handle(c *fasthttp.RequestCtx) {
 		}
 	}
 	path := strings.Trim(string(c.Path()), "/")
-	// Programs that would rather speak HTTP/2 ask for an upgrade too: they get the answer as it is.
+	// A request for an upgrade to HTTP/2 is not a WebSocket upgrade, and gets the normal answer.
 	if upgrade := websocket.FastHTTPIsWebSocketUpgrade(c); path == "ws" && !upgrade {
 		refuse(c, fasthttp.StatusUpgradeRequired, "this is a WebSocket: connect to it with ws://")
 		c.Response.Header.Set("Upgrade", "websocket")
@@ -109,11 +110,12 @@ func (s *Server) Handle(c *fasthttp.RequestCtx) {
 	}
 }
 
-// notOffered answers a request for a route that there is not.
+// notOffered is the error message for an unknown route.
 const notOffered = "not found: this route is not offered. There are /products, /products/ID/book, trades, ticker, " +
 	"candles and stats, /currencies, /time and /ws; /v1/status of the replica. /openapi.json lists all"
 
-// segments are the parts of a path. An escaped slash does not divide it: it is of a name.
+// segments splits the request's path at its slashes. An escaped slash (%2F) is part of a name, and
+// does not split the path.
 func segments(c *fasthttp.RequestCtx) []string {
 	asked := string(c.URI().PathOriginal())
 	if !strings.Contains(strings.ToUpper(asked), "%2F") {
@@ -128,8 +130,9 @@ func segments(c *fasthttp.RequestCtx) []string {
 	return parts
 }
 
-// named finds a product by a part of a path. Its id may have %XX for what cannot stand there.
-// Clients escape that once more, as they should, or send the id as it is.
+// named returns the product for a segment of a path, or nil. A product id may itself contain %XX
+// escapes. Clients should escape those again, but some send the id unchanged. A pair such as
+// EUR/USD is also found by its symbol.
 func named(m *ws.Market, name string) *ws.Product {
 	if p := m.Product(name); p != nil {
 		return p
@@ -137,37 +140,37 @@ func named(m *ws.Market, name string) *ws.Product {
 	return cmp.Or(m.Product(url.PathEscape(name)), m.Product(strings.Replace(name, "/", "-", 1)))
 }
 
-// socket makes a WebSocket connection of the request.
+// socket upgrades the request to a WebSocket connection.
 func (s *Server) socket(c *fasthttp.RequestCtx) {
 	if s.feed.cfg.MaxConnections == 0 {
 		refuse(c, fasthttp.StatusServiceUnavailable, "WebSocket is not served here: web.max_connections is 0")
 		return
 	}
-	// what is wrong with the handshake it has answered itself
+	// If the handshake is invalid, Upgrade has already sent the error response.
 	_ = s.upgrader.Upgrade(c, s.feed.serveWebSocket)
 }
 
-// unavailable answers that a request cannot be served now.
+// unavailable answers with status 503, and asks the client to retry after a second.
 func unavailable(c *fasthttp.RequestCtx, why error) {
 	refuse(c, fasthttp.StatusServiceUnavailable, why.Error())
 	c.Response.Header.Set(fasthttp.HeaderRetryAfter, "1")
 }
 
-// refuse answers with an error.
+// refuse answers with the given status and a JSON error message.
 func refuse(c *fasthttp.RequestCtx, status int, message string) {
 	c.Response.ResetBody()
 	c.SetStatusCode(status)
 	c.SetContentType("application/json")
-	_ = json.NewEncoder(c).Encode(map[string]string{"message": message}) // neither can fail
+	_ = json.NewEncoder(c).Encode(map[string]string{"message": message}) // neither encoding nor writing can fail
 }
 
-// give answers with JSON.
+// give sets a JSON body as the answer, without copying it.
 func give(c *fasthttp.RequestCtx, body []byte) {
 	c.SetContentType("application/json")
 	c.Response.SetBodyRaw(body)
 }
 
-// market answers a question about products or currencies. The feed is locked.
+// market answers a request below /products or /currencies. The caller holds the market's mutex.
 func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 	m := s.feed.market
 	switch {
@@ -177,7 +180,7 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 	case parts[0] == "currencies":
 		text := m.AppendCurrency(nil, parts[1])
 		if text == nil {
-			text = m.AppendCurrency(nil, url.PathEscape(parts[1])) // see named
+			text = m.AppendCurrency(nil, url.PathEscape(parts[1])) // the client may have sent the id unescaped
 		}
 		if text != nil {
 			give(c, text)
@@ -218,11 +221,12 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 	}
 }
 
-// trades pages as Coinbase does: cb-before names the newest trade of the answer, cb-after the
-// oldest; after=ID asks for older ones, before=ID for newer ones.
+// trades answers a request for /products/ID/trades, with Coinbase's paging. The header cb-before
+// has the id of the newest trade in the answer, and cb-after that of the oldest. The parameter
+// after=ID asks for older trades, and before=ID asks for newer trades.
 //
-// No answer is silently partial. The last page before the dropped trades has the header
-// Trades-Missing, and a page that could only have dropped trades is an error.
+// The client always learns if trades are missing. The last page before the dropped trades has the
+// header Trades-Missing, and a request for a page of only dropped trades gets an error.
 func (s *Server) trades(c *fasthttp.RequestCtx, p *ws.Product) {
 	limit, ok := number(c, "limit", ws.TradesKept, 1, ws.TradesKept)
 	older, okOlder := number(c, "after", 0, 0, math.MaxInt64)
@@ -265,7 +269,8 @@ func (s *Server) candles(c *fasthttp.RequestCtx, p *ws.Product) {
 	}
 }
 
-// number reads a parameter; false: it is wrong, which was answered.
+// number parses an integer query parameter in the range from lo to hi. It returns absent if the
+// parameter is missing. If the value is invalid, it answers with status 400 and returns false.
 func number(c *fasthttp.RequestCtx, name string, absent, lo, hi int64) (int64, bool) {
 	text := c.QueryArgs().Peek(name)
 	if len(text) == 0 {
@@ -279,7 +284,9 @@ func number(c *fasthttp.RequestCtx, name string, absent, lo, hi int64) (int64, b
 	return n, true
 }
 
-// moment reads a time: RFC 3339, or seconds since the Unix epoch.
+// moment parses a query parameter with a time, and returns seconds since the Unix epoch. It accepts
+// RFC 3339, a date, or a number of seconds. If the value is invalid, it answers with status 400 and
+// returns false.
 func moment(c *fasthttp.RequestCtx, name string, absent int64) (int64, bool) {
 	text := string(c.QueryArgs().Peek(name))
 	if text == "" {
@@ -288,7 +295,7 @@ func moment(c *fasthttp.RequestCtx, name string, absent int64) (int64, bool) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n, true
 	}
-	text = strings.Replace(text, " ", "+", 1) // the sign of a zone that was not escaped
+	text = strings.Replace(text, " ", "+", 1) // an unescaped + in the zone offset arrives as a space
 	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02"} {
 		if t, err := time.Parse(layout, text); err == nil {
 			return t.Unix(), true

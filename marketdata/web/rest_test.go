@@ -11,8 +11,8 @@ import (
 	"exchange/book"
 )
 
-// ask sends one request over a connection of its own: a connection keeps the side of its first
-// request.
+// ask sends one request over a new connection, because a connection stays on the side of the port
+// that its first request chose.
 func (r *replica) ask(path string) (*http.Response, error) {
 	fresh := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	return fresh.Get("http://" + r.address + path)
@@ -64,9 +64,9 @@ func TestRESTAnswers(t *testing.T) {
 		{"/currencies", 200, `[{"id":"ABC"`},
 		{"/currencies/USD", 200, `{"id":"USD"`},
 		{"/currencies/EUR", 404, `{"message":"no such currency`},
-		{"/products/Z%2F5%25-USD/book?level=2", 200, `"bids":[],"asks":[]}`}, // the id as it is
+		{"/products/Z%2F5%25-USD/book?level=2", 200, `"bids":[],"asks":[]}`}, // the id is not escaped again
 		{"/products/Z%2F5%25-USD", 200, `{"id":"Z%2F5%25-USD"`},
-		{"/products/Z%252F5%2525-USD/ticker", 200, `"trade_id":0`}, // escaped once more
+		{"/products/Z%252F5%2525-USD/ticker", 200, `"trade_id":0`}, // the id is escaped again
 		{"/currencies/Z%2F5%25", 200, `{"id":"Z%2F5%25"`},
 		{"/products/Z/5%25-USD/book", 404, `{"message":"not found`},
 		{"/products/NO-USD/book", 404, `{"message":"no such product`},
@@ -88,7 +88,7 @@ func TestRESTAnswers(t *testing.T) {
 	if _, _, header := r.get("/products/ABC-USD/trades"); header.Get("cb-before") != "1" || header.Get("cb-after") != "1" {
 		t.Errorf("pages: %v", header)
 	}
-	// What was decided before a question is in its answer.
+	// An answer must include all commands that were committed before the request.
 	for i := range int64(50) {
 		v.order(book.Buy, 1, 900+i)
 		r.news()

@@ -9,7 +9,7 @@ import (
 	"exchange/book"
 )
 
-// levels is a book by price as a client of level2 keeps it.
+// levels is a level2 client's book. It maps a side and a price to a size.
 type levels map[[2]string]string
 
 func (b levels) take(t testing.TB, m message) {
@@ -38,10 +38,10 @@ func (b levels) take(t testing.TB, m message) {
 	}
 }
 
-// TestWebSocketCutAnywhere: a client of several channels is cut again and again, mostly while it is
-// still given what it missed, and goes on at the other replica behind the highest sequence that it
-// saw. The replicas keep no more than 4 KiB for a client, and none is cut for that: it reads as
-// fast as it can. It gets every event once, and has the right book.
+// TestWebSocketCutAnywhere disconnects a client of several channels repeatedly, mostly during a
+// replay. Each time, the client resumes at the other replica after its highest sequence number. The
+// replays must not overflow the queues, which hold only 4 KiB. The client must get every event
+// once, and end with the correct book.
 func TestWebSocketCutAnywhere(t *testing.T) {
 	v := openWebVenue(t)
 	small := func(w *Settings) { w.MaxQueueBytes = 4 << 10 }
@@ -79,7 +79,7 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 			}
 			seen = max(seen, m.Sequence)
 		}
-		if round == rounds-1 { // the last event came; its update is behind it
+		if round == rounds-1 { // the last event's level2 update is still to come
 			for {
 				if m := c.expect("l2update")[0]; m.Sequence == end {
 					byPrice.take(t, m)
@@ -96,7 +96,8 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 	if !maps.Equal(byPrice, right) || len(right) == 0 {
 		t.Errorf("the book is %v, right is %v", byPrice, right)
 	}
-	// Who subscribes to level2 again gets a new snapshot, and who names a number goes on there.
+	// A second subscription to level2 gives a new snapshot. A second subscription with
+	// from_sequence restarts the events there.
 	late.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["level2"]}`)
 	late.expect("subscriptions", "snapshot")
 	for _, missed := range []uint64{2, 1, 2} {
@@ -110,8 +111,8 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 	}
 }
 
-// TestWebSocketLongAnswer: the snapshots that a subscription begins with are many times what may
-// wait for a client. One that reads them is not cut.
+// TestWebSocketLongAnswer subscribes to snapshots that are many times larger than the client's
+// queue. A client that reads them must not be disconnected.
 func TestWebSocketLongAnswer(t *testing.T) {
 	v := openWebVenue(t)
 	for i := range 2000 {
@@ -133,8 +134,9 @@ func TestWebSocketLongAnswer(t *testing.T) {
 	}
 }
 
-// TestWebSocketLevel2Batch: a snapshot, then one update for what several commands did, each behind
-// the one before; also for a client that comes in between.
+// TestWebSocketLevel2Batch checks that a client gets a snapshot, and then updates that each cover
+// several commands and follow each other without a gap. That must also hold for a client that
+// subscribes later.
 func TestWebSocketLevel2Batch(t *testing.T) {
 	v := openWebVenue(t)
 	v.order(book.Buy, 5, 1000)

@@ -10,31 +10,35 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// rewind serves a resume whose events the market no longer keeps. Events follow from the feed, so
-// the client's writer makes them again, in a market of its own, from the feed's first message on.
-// When that market has come as far as the shared one, the client becomes a subscriber there.
+// rewind serves a resume whose events the shared market no longer keeps. The events follow from the
+// feed, so the client's writer rebuilds them in a private ws.Market, starting at the feed's first
+// message. When the private market has caught up with the shared market, the client becomes a
+// normal subscriber.
 type rewind struct {
 	market *ws.Market
 	reader feed.Reader
-	unsent bool // the market has events for the client, and must not read on
+	unsent bool // true if events remain to be sent; the market must not read on until then
 	err    error
 }
 
 const (
-	// maxRewinds bounds the clients that rewind at a time: each has a copy of all books.
+	// maxRewinds limits the number of clients that rewind at once, because each needs a copy of all
+	// order books.
 	maxRewinds = 4
-	// rewindMessages are read at a time. rewindRecords holds their events and those of a command
-	// that began before them: a message makes four at most.
+	// rewindMessages is the number of feed messages that a rewind reads in one step. rewindRecords
+	// is enough for the events of those messages and of a command that began before them, because a
+	// message causes at most four events.
 	rewindMessages = 4096
 	rewindRecords  = 4 * (rewindMessages + ws.CommandMessages)
 )
 
-// rewinds tells whether the client has a rewind under way. The market's mutex is held.
+// rewinds reports whether the client has a rewind in progress. The caller holds the market's mutex.
 func (c *client) rewinds() bool {
 	return slices.ContainsFunc(c.entering, func(e entry) bool { return e.rewind != nil })
 }
 
-// newRewind gives the client one of the places for rewinds. The mutex is held.
+// newRewind creates a rewind for the client. It fails if the feed's beginning is missing, or if a
+// limit on rewinds is reached. The caller holds mu.
 func (w *market) newRewind(c *client) (*rewind, error) {
 	w.rewinding = slices.DeleteFunc(w.rewinding, func(other *client) bool { return other == c || !other.rewinds() })
 	sameAddress := func(other *client) bool { return addressOf(other.raw.RemoteAddr()) == addressOf(c.raw.RemoteAddr()) }
@@ -50,8 +54,9 @@ func (w *market) newRewind(c *client) (*rewind, error) {
 	return &rewind{market: ws.NewMarket(cfg), reader: w.Feed.NewArchiveReader(1)}, nil
 }
 
-// advanceRewind reads on for the client's first entry, if that rewinds, without the market's mutex.
-// All rewinds together take at most half of a processor.
+// advanceRewind reads the next feed messages for the client's first entry, if that entry has a
+// rewind. It reads without holding mu. It then sleeps as long as it has read, so that all rewinds
+// together use at most half a processor.
 func (w *market) advanceRewind(c *client) {
 	w.mu.Lock()
 	if len(c.entering) == 0 || c.entering[0].rewind == nil || c.entering[0].rewind.unsent {
@@ -70,7 +75,8 @@ func (w *market) advanceRewind(c *client) {
 	}
 }
 
-// read applies some of the messages before a number, at which a command begins.
+// read applies up to rewindMessages messages below the feed number until, which must be the start
+// of a command.
 func (r *rewind) read(store *feed.Store, until uint64) {
 	for end := min(until, r.market.Next()+rewindMessages); r.err == nil && r.market.Next() < end; {
 		r.err = applyNext(r.market, store, &r.reader)
@@ -80,19 +86,20 @@ func (r *rewind) read(store *feed.Store, until uint64) {
 	}
 }
 
-// rewound makes the next piece of an entry that rewinds; done: the shared market goes on from
-// there. The mutex is held.
+// rewound returns the next part of the replay for an entry with a rewind. done is true if the
+// rewind has caught up with the shared market. The caller holds mu.
 func (w *market) rewound(e *entry) (frames []byte, done bool, err error) {
 	r, until := e.rewind, w.market.Done()
 	frames, err = r.appendEvents(nil, e)
 	if err == nil && !r.unsent && until-r.market.Next() <= rewindMessages {
-		r.read(w.Feed, until) // the rest, while the shared market stands still
+		r.read(w.Feed, until) // read the rest now, while mu keeps the shared market still
 		frames, err = r.appendEvents(frames, e)
 	}
 	return frames, !r.unsent && r.market.Done() == until, err
 }
 
-// appendEvents appends the next frames behind the entry's sequence number, once that is reached.
+// appendEvents appends the next frames after the entry's sequence number. It appends nothing until
+// the private market has reached that sequence number.
 func (r *rewind) appendEvents(frames []byte, e *entry) ([]byte, error) {
 	if r.err != nil {
 		return nil, fmt.Errorf("message %d of the feed: %w", r.market.Next(), r.err)

@@ -14,13 +14,13 @@ func resumeAt(r *replica, channels string, after uint64) *wsClient {
 	return c
 }
 
-// A replica that keeps eight events sends the same bytes as one that keeps all, while the market
-// goes on, and also after the client has caught up.
+// A replica that keeps only eight events must send the same bytes as a replica that keeps all
+// events. That must hold while trading continues, and after the client has caught up.
 func TestResumeBeyondKeptEvents(t *testing.T) {
 	v := openWebVenue(t)
 	v.order(book.Buy, 5, 900)
 	v.trade(rewindMessages - len(v.messages))
-	edge := v.lastSequence() // where a rewind pauses
+	edge := v.lastSequence() // the last event of a rewind's first step
 	v.trade(rewindMessages + 100)
 	all, few := v.replica(nil), v.replica(func(s *Settings) { s.KeptEvents = 8 })
 	for _, after := range []uint64{0, edge - 4, edge - 2, edge - 1, v.lastSequence() - 20} {

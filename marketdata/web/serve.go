@@ -10,37 +10,40 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Source is what a replica gives to the web side.
+// Source holds the data and the callbacks that a replica provides to its web server.
 type Source struct {
-	// Feed is the replica's copy of the feed, Session its name.
+	// Feed is the replica's copy of the feed, and Session is the id of that feed session.
 	Feed    *feed.Store
 	Session string
-	// NeedsSession refuses a resume that names no session, because a lost site, or a demo before
-	// its reset, has used the same sequence numbers for other events.
+	// NeedsSession makes the server refuse a resume that names no session. Set it if the same
+	// sequence numbers were used for other events, by a lost site or by a demo before its reset.
 	NeedsSession bool
-	// Earlier has the trades and candles of the sessions before; nil: there are none.
+	// Earlier has the trades and candles of earlier sessions. It is nil if there are none.
 	Earlier *ws.EarlierFigures
-	// Cancels, Tick, Names, ReferencePrice, Instrument and MaxQty are those of ws.Config.
+	// Cancels, Tick, Names, ReferencePrice, Instrument and MaxQty are passed on to ws.Config, which
+	// describes them.
 	Cancels        *ws.TradeCancels
 	Tick           func(symbol string) int64
 	Names          func(symbol string) ws.Names
 	ReferencePrice func(symbol string) int64
 	Instrument     func(symbol string) book.InstrumentSpec
 	MaxQty         func(symbol string) int64
-	// Decided gives the number of a message of the feed, and how late it was in the log when that
-	// was the last one, ns since the Unix epoch; 0: there is none yet.
+	// Decided returns a recently committed feed number, and a time of the log at which that message
+	// was the feed's newest. The time is in nanoseconds since the Unix epoch. The feed number is 0
+	// if the market has not started.
 	Decided func() (number uint64, time int64)
-	// OutOfDate tells why the feed may lack what is decided by now, nil if it does not. Nil: it
-	// never does.
+	// OutOfDate returns an error if the feed may lack committed messages. The error says why. If
+	// OutOfDate is nil, the feed always counts as up to date.
 	OutOfDate func() error
-	// Elsewhere names the other replicas' addresses for clients: " (A, B)".
+	// Elsewhere lists the other replicas' addresses for error messages, in the form " (A, B)".
 	Elsewhere string
-	// Others, if not nil, gives Elsewhere in a cluster whose members change.
+	// Others, if not nil, is called instead of using Elsewhere. It suits a cluster whose members
+	// can change.
 	Others func() string
-	// Origins, if not nil, gives more origins than those of the Settings.
+	// Origins, if not nil, returns further allowed origins, in addition to Settings.Origins.
 	Origins func() []string
 	Log     zerolog.Logger
-	// Private makes a channel with a login for each WebSocket connection; nil: there is none.
+	// Private, if not nil, creates the private channel of each WebSocket connection.
 	Private func(Connection) PrivateChannel
 }
 
@@ -51,30 +54,34 @@ func (s *Source) elsewhere() string {
 	return s.Elsewhere
 }
 
-// New makes the web side of a replica: Run it, and give Handle the requests.
+// New returns a replica's web server for market data. The caller must start Run in a goroutine, and
+// pass requests to Handle.
 func New(from Source, cfg Settings) *Server {
 	return newServer(newMarket(from, cfg))
 }
 
-// Run follows the feed while there are WebSocket clients, until Close.
+// Run follows the feed while there are WebSocket clients. It returns when the server is closed.
 func (s *Server) Run() { s.feed.run() }
 
-// Close ends the service and says so to all clients.
+// Close ends the service. It disconnects all WebSocket clients, and tells them to continue at
+// another replica.
 func (s *Server) Close() {
 	s.feed.close("the replica is stopping", "continue at another replica with from_sequence")
 }
 
-// EndSession is Close when the feed's session is over and the replica goes on with the next one.
-// Clients get all of the session first. Nothing may be appended to the feed any more.
+// EndSession closes the server at the end of its feed session, when the replica continues with the
+// next session. Clients first get the session's remaining messages. The caller must not append to
+// the feed afterwards.
 func (s *Server) EndSession() { s.feed.endSession() }
 
-// Abandon is Close when the replica goes on with a later session and lacks the end of this one.
+// Abandon closes the server when the replica continues with a later session, but lacks the last
+// messages of this session.
 func (s *Server) Abandon() {
 	s.feed.close("this replica lacks the end of the session", subscribeAnew)
 }
 
-// Serve serves a market on a listener of its own, as a replica does on its port http, until the
-// function returned is called.
+// Serve serves market data on the listener, as a replica does on its port http. It returns at once,
+// with a function that stops the server.
 func Serve(l net.Listener, from Source, cfg Settings) (stop func()) {
 	s := New(from, cfg)
 	port := OpenPort(l, s.Handle, cfg.MaxConnections, from.Log)

@@ -25,7 +25,7 @@ type Settings struct {
 	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. At the limit, a new connection closes an idle one, preferably one without an API key. Default: 1024."`
 }
 
-// DefaultSettings is what Config has without a file.
+// DefaultSettings returns the settings that apply if the configuration file sets none.
 func DefaultSettings() Settings {
 	return Settings{
 		Quote: "USD", MaxConnections: 4096, MaxPerAddress: 2048, MaxQueueBytes: 4 << 20, MaxSubscriptions: 1024,
@@ -34,7 +34,7 @@ func DefaultSettings() Settings {
 	}
 }
 
-// Check says what is wrong, and where.
+// Check validates the settings. An error names the invalid key.
 func (w *Settings) Check() error {
 	for _, b := range []struct {
 		key       string
@@ -63,41 +63,44 @@ func (w *Settings) Check() error {
 }
 
 const (
-	// subscribeWithin is how long a new WebSocket client may take to subscribe to something.
+	// subscribeWithin is how long a new WebSocket client may take to send its first subscription.
 	subscribeWithin = 5 * time.Second
-	// pingEvery is how often a client is pinged, clientSilence how long it may send nothing at all,
-	// no pong either.
+	// pingEvery is the interval between pings to a client. clientSilence is how long a client may
+	// send nothing, not even a pong, before it is disconnected.
 	pingEvery     = 30 * time.Second
 	clientSilence = 90 * time.Second
-	// writeTimeout is how long a write may wait for a client that takes nothing, goodbye how long
-	// one that was told the end may take to go.
+	// writeTimeout is how long a write to a WebSocket client may block.
 	writeTimeout = 10 * time.Second
-	goodbye      = 3 * time.Second
-	// tickEvery is how often it is looked at what is due: heartbeats every heartbeatEvery, batches
-	// of the ticker every tickerBatchEvery, pings, deadlines.
+	// goodbye is how long a client has to read the last message and close, before the server closes
+	// the socket.
+	goodbye = 3 * time.Second
+	// tickEvery is how often the server checks for timed work: heartbeats (every heartbeatEvery),
+	// ticker batches (every tickerBatchEvery), pings and timeouts.
 	tickEvery        = 250 * time.Millisecond
 	heartbeatEvery   = time.Second
 	tickerBatchEvery = 5 * time.Second
-	// level2BatchEvery is how long changes of a book are gathered for the channel level2_batch.
+	// level2BatchEvery is the interval between updates of the channel level2_batch.
 	level2BatchEvery = 50 * time.Millisecond
-	// sliceMessages is how many messages of the feed are read before others may look at the market.
+	// sliceMessages is the maximum number of feed messages that are applied in one hold of the
+	// market's mutex, so that requests can run in between.
 	sliceMessages = 512
-	// replayBytes is how much of what was missed is given to a client at a time.
+	// replayBytes is about how many bytes of a replay are queued for a client at a time.
 	replayBytes = 256 << 10
-	// writeBuffer is how much of what waits for a client is put into one write.
+	// writeBuffer is the maximum number of bytes that are merged into one write to a client.
 	writeBuffer = 64 << 10
-	// socketBuffer is what the system keeps of what was written to one client.
+	// socketBuffer is the size of the kernel's send buffer for a WebSocket connection.
 	socketBuffer = 256 << 10
-	// aheadPatience is how long a client that has seen more than this replica is kept waiting for
-	// it.
+	// aheadPatience is how long a resuming client waits for this replica to reach its sequence
+	// number.
 	aheadPatience = 5 * time.Second
-	// readPatience is how long a question waits until all that was decided before it is in the
-	// market.
+	// readPatience is how long a request waits for the market to apply all messages that were
+	// published before the request.
 	readPatience = 8 * time.Second
-	// readPaced is for how much of that the feed is read as bulk work.
+	// readPaced is how long a request may read the feed at the slow pace of package bulk. After
+	// that it reads at full speed.
 	readPaced = 4 * time.Second
-	// beginPatience is how long it waits for the market to begin.
+	// beginPatience is how long a request waits for the market to start.
 	beginPatience = time.Second
-	// readBuffer is the longest head of a request.
+	// readBuffer is the maximum size of a public request's header, in bytes.
 	readBuffer = 8 << 10
 )

@@ -7,36 +7,39 @@ import (
 	"time"
 )
 
-// Shared is an answer that costs much: it is made once for all who wait for it, one at a time, and
-// only for a part of the time. Nobody gets one that was begun before he asked, since it may lack
-// what he knows.
+// Shared computes an expensive answer once for all callers that are waiting for it. Only one
+// computation runs at a time, with pauses in between. A caller never gets an answer whose
+// computation began before its call, because that answer could lack changes that the caller already
+// knows of.
 type Shared[A any] struct {
-	// Make makes the answer.
+	// Make computes the answer.
 	Make func() (A, error)
-	// Rest is how many times as long as Make took the next one has to wait, unless there was an
-	// error.
+	// Rest sets the pause after each computation, as a multiple of the time that Make took. There
+	// is no pause after an error.
 	Rest int
 
 	mu      sync.Mutex
-	next    *made[A] // for those who ask now; not begun yet
+	next    *made[A] // the next computation, which new callers join; it has not started
 	running bool
 }
 
-// made is an answer for several who ask.
+// made is the result of one computation, which several callers share.
 type made[A any] struct {
 	done   chan struct{}
 	answer A
 	err    error
-	fault  string // a panic of Make, which all who asked get
+	fault  string // text of a panic in Make, which Ask raises again in each caller
 }
 
-// restAtMost bounds the wait for the next answer, restFrom is how long Make has to take for one.
+// restAtMost is the longest pause after a computation. A computation that takes less than restFrom
+// has no pause.
 const (
 	restAtMost = 2 * time.Second
 	restFrom   = time.Millisecond
 )
 
-// Ask waits for an answer. It belongs to others too and must not be changed.
+// Ask waits for the next answer, and returns it. Other callers get the same answer, so the caller
+// must not change it.
 func (s *Shared[A]) Ask() (A, error) {
 	s.mu.Lock()
 	if s.next == nil {
@@ -55,7 +58,7 @@ func (s *Shared[A]) Ask() (A, error) {
 	return mine.answer, mine.err
 }
 
-// run makes answers as long as somebody waits for one.
+// run computes answers until no caller is waiting.
 func (s *Shared[A]) run() {
 	for {
 		s.mu.Lock()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// An answer belongs to all who asked before it was begun, and to nobody who asked later.
+// An answer goes to all callers that asked before its computation began, and to no later caller.
 func TestSharedAnswer(t *testing.T) {
 	begun, end := make(chan int), make(chan struct{})
 	calls := 0
@@ -51,7 +51,7 @@ func TestSharedAnswer(t *testing.T) {
 	}
 }
 
-// Many who ask at once get few answers made, never two at a time.
+// Many concurrent callers must cause only a few computations, which never overlap.
 func TestSharedAnswersAreMadeOneByOne(t *testing.T) {
 	var running, calls atomic.Int32
 	s := Shared[int]{Rest: 2, Make: func() (int, error) {
@@ -78,7 +78,7 @@ func TestSharedAnswersAreMadeOneByOne(t *testing.T) {
 	}
 }
 
-// A fault of the program is the fault of those who asked, where it is caught.
+// A panic in Make must be raised again in the caller of Ask, which can recover from it.
 func TestSharedPanic(t *testing.T) {
 	s := Shared[int]{Make: func() (int, error) { panic("a fault") }}
 	defer func() {

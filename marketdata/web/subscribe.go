@@ -10,10 +10,23 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// refusal is what a client's message led to: an error to tell, or nothing.
+// A subscription starts in these steps:
+//
+//  1. subscribe checks the whole request, and makes one entry for each product. It answers with the
+//     list of the client's subscriptions.
+//  2. If the client resumes at a sequence number that this replica has not reached, the entry waits
+//     in market.waiting. Otherwise it goes into client.entering.
+//  3. The client's writer calls more, which queues the entry's snapshot or replay part by part.
+//  4. After the last part, join adds the client to the product's subscribers, under the same hold
+//     of the mutex. So no event is lost or repeated.
+//
+// An entry for full or matches that needs no book snapshot and no replay joins in step 1.
+
+// refusal is the error that a client gets for a refused request.
 type refusal struct{ message, reason string }
 
-// request does what a client asks for: all of it, or nothing and an error message.
+// request executes a subscribe or unsubscribe request. If it returns a refusal, no part of the
+// request has taken effect.
 func (w *market) request(c *client, q *ws.Request) (bad *refusal) {
 	if err := w.current(); err != nil {
 		return &refusal{"no subscription is possible now", err.Error()}
@@ -36,7 +49,7 @@ func (w *market) request(c *client, q *ws.Request) (bad *refusal) {
 	return nil
 }
 
-// subscription is one product of one channel; of status no product.
+// subscription is a channel with a product. For the channel status, product is nil.
 type subscription struct {
 	channel ws.Channel
 	product *ws.Product
@@ -48,28 +61,32 @@ func (c *client) subscribed() (all []subscription) {
 	return all
 }
 
-// entry is what a client has subscribed to of one product and not begun with: its writer asks for
-// it when it has written what was there before, so that the answer to a subscription, however long,
-// comes as fast as the client takes it. Channels of one product begin at one moment; none of them
-// goes ahead of events that are yet to be replayed.
+// entry is a client's pending subscription to some channels of one product. The client's writer
+// asks for the entry's snapshot or replay only after it has written the earlier frames. So even a
+// long answer is sent at the speed at which the client reads.
+//
+// All channels of an entry go live at the same moment, so that no channel overtakes events that
+// still have to be replayed.
 type entry struct {
-	product  *ws.Product // nil: of status
+	product  *ws.Product // nil for the channel status
 	channels ws.Set
-	resume   bool // behind the sequence number after
+	resume   bool // true if the client resumes; the field after has its last sequence number
 	after    uint64
-	cursor   *ws.Cursor // over what was missed
-	rewind   *rewind    // whose market the cursor reads; nil: the shared one
+	cursor   *ws.Cursor // position in the replay of the missed events, or nil
+	rewind   *rewind    // if not nil, cursor reads this rewind's market and not the shared market
 }
 
-// withEvents are the channels that have every event, resumable those that can go on behind a
-// number, onDemand those for which the market makes something only while somebody wants it.
+// withEvents is the set of channels that send single events. resumable is the set of channels that
+// can resume after a sequence number. onDemand is the set of channels for which the market makes
+// frames only while they have subscribers.
 const (
 	withEvents = ws.Set(1<<ws.Full | 1<<ws.Matches)
 	resumable  = withEvents | 1<<ws.Level2
 	onDemand   = ws.Streams | 1<<ws.Level2Batch | 1<<ws.Auction
 )
 
-// subscribe checks everything first.
+// subscribe executes a subscribe request. It checks the whole request before it changes any
+// subscription.
 func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	entries, bad := w.wanted(c, q)
 	if bad != nil {
@@ -105,7 +122,7 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 		case waits[i]:
 			w.waiting = append(w.waiting, waiting{c, e, time.Now().Add(w.ahead)})
 		case c.beginsAtOnce(&e):
-			frames, _, _ := w.enter(c, &e) // only a resume can fail, or come in pieces
+			frames, _, _ := w.enter(c, &e) // only a resume can fail or need several calls
 			begun = append(begun, frames...)
 			w.join(c, &e)
 		default:
@@ -117,17 +134,19 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	return nil
 }
 
-// beginsAtOnce tells whether an entry has to begin with the answer to the subscription: it has
-// events, and neither a snapshot nor a replay says where they begin. A client that has the answer,
-// and then asks REST for the book, relies on getting every event behind that book.
+// beginsAtOnce reports whether an entry must go live together with the answer to its subscription.
+// That is necessary if the entry has events, but no snapshot or replay that marks where they begin.
+// A client that gets the answer and then requests the book over REST must receive every event after
+// that book.
 func (c *client) beginsAtOnce(e *entry) bool {
 	return !e.resume && e.channels&withEvents != 0 && !e.channels.Has(ws.Level2) && !e.channels.Has(ws.Level2Batch) &&
 		!slices.ContainsFunc(c.entering, func(earlier entry) bool { return earlier.product == e.product })
 }
 
-// wanted lists what a request begins, by product. A client that subscribes to level2 again wants a
-// new snapshot, one that names a sequence number wants to go on from there; other channels that it
-// has go on as they are.
+// wanted returns one entry for each product, with the channels that the request starts. It leaves
+// out channels that the client already has, with two exceptions. Subscribing again to level2 or
+// level2_batch gives a new snapshot, and a resume restarts the resumable channels at its sequence
+// number.
 func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal) {
 	var unknown []string
 	count := c.subscriptions.Count()
@@ -172,8 +191,9 @@ func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal
 	return entries, nil
 }
 
-// prepare finds out how an entry can go on behind its number; waits: when this replica has come so
-// far. Channels that show the latest value have nothing to go on from.
+// prepare checks that an entry can resume after its sequence number, and creates its cursor or
+// rewind if it needs one. waits is true if this replica has not yet reached that sequence number.
+// Channels that only show the latest value need no preparation.
 func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	var err error
 	switch {
@@ -201,8 +221,8 @@ func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	return false, nil
 }
 
-// more gives a client the next piece of what it subscribed to; at an entry's end the client is a
-// subscriber.
+// more queues the next part of the snapshot or replay for the client's first entry. After the last
+// part, the client becomes a live subscriber. The client's writer calls it.
 func (w *market) more(c *client) {
 	w.advanceRewind(c)
 	w.mu.Lock()
@@ -226,10 +246,11 @@ func (w *market) more(c *client) {
 	}
 }
 
-// enter makes the next piece of an entry; done: the channels go on from there.
+// enter returns the next part of an entry's snapshot or replay. done is true if the live frames can
+// follow this part.
 func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error) {
 	m, p, rest := w.market, e.product, e.channels
-	if e.resume && e.cursor == nil && e.rewind == nil && p != nil { // events may have come since the request
+	if e.resume && e.cursor == nil && e.rewind == nil && p != nil { // new events may have come since the request
 		if _, bad := w.prepare(c, e); bad != nil {
 			return nil, false, errors.New(bad.reason)
 		}
@@ -254,7 +275,7 @@ func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error
 		frames = append(frames, m.Snapshot(p)...)
 	}
 	if rest.Has(ws.Level2Batch) {
-		w.sendBatch(p, w.of(p)) // the next one follows the snapshot, for all
+		w.sendBatch(p, w.of(p)) // flush the batch, so that the next batch starts at this snapshot
 		frames = append(frames, m.Snapshot(p)...)
 	}
 	for _, channel := range []ws.Channel{ws.Ticker, ws.TickerBatch} {
@@ -266,12 +287,12 @@ func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error
 		frames = m.AppendAuction(frames, p)
 	}
 	if rest.Has(ws.Status) {
-		frames = m.Status() // its entry has no other channel
+		frames = m.Status() // an entry for status has no other channel
 	}
 	return frames, err == nil, err
 }
 
-// join makes a client a subscriber: it gets what comes from now on.
+// join makes the client a live subscriber of the entry's channels.
 func (w *market) join(c *client, e *entry) {
 	if e.product == nil {
 		w.status[c] = struct{}{}
@@ -295,7 +316,7 @@ func (w *market) join(c *client, e *entry) {
 	c.streams[e.product] |= e.channels & ws.Streams
 }
 
-// move puts a client from those that get some streams to those that get others.
+// move moves a client from one group of q.streams to another. The empty set means no group.
 func (q *product) move(c *client, from, to ws.Set) {
 	if from == to {
 		return
@@ -311,7 +332,7 @@ func (q *product) move(c *client, from, to ws.Set) {
 	}
 }
 
-// without takes a client out of a list, whose order does not matter.
+// without removes a client from a list, and may reorder the list.
 func without(all []*client, c *client) []*client {
 	i := slices.Index(all, c)
 	if i < 0 {
@@ -322,7 +343,7 @@ func without(all []*client, c *client) []*client {
 	return all[:last]
 }
 
-// leave ends a subscription, wherever it stands.
+// leave ends a subscription, whether it is live, pending or waiting.
 func (w *market) leave(c *client, s subscription) {
 	if !c.subscriptions.Remove(s.channel, s.product) {
 		return
@@ -330,7 +351,7 @@ func (w *market) leave(c *client, s subscription) {
 	if s.channel == ws.Status {
 		delete(w.status, c)
 	}
-	gone := func(e *entry) (empty, had bool) { // not begun yet
+	gone := func(e *entry) (empty, had bool) { // removes the channel from an entry that is not live yet
 		if e.product != s.product || !e.channels.Has(s.channel) {
 			return false, false
 		}
@@ -379,7 +400,8 @@ func (w *market) leave(c *client, s subscription) {
 	}
 }
 
-// admitWaiting lets those go on whose number was reached, and gives up on the others in time.
+// admitWaiting starts the waiting entries whose sequence number has been reached. If an entry has
+// waited too long or cannot resume, it ends those subscriptions, and sends the client an error.
 func (w *market) admitWaiting(now time.Time) {
 	all := w.waiting
 	w.waiting = nil
@@ -395,7 +417,8 @@ func (w *market) admitWaiting(now time.Time) {
 			continue
 		case bad == nil:
 			p := k.entry.product
-			bad = &refusal{ws.ErrNotYet.Error(), fmt.Sprintf("%s is at sequence %d here, not at %d, and did not get there in %v: is it of this session?", p.ID, p.Sequence(), k.entry.after, w.ahead)}
+			bad = &refusal{ws.ErrNotYet.Error(), fmt.Sprintf("%s is at sequence %d here, not at %d, "+
+				"and did not get there in %v: is it of this session?", p.ID, p.Sequence(), k.entry.after, w.ahead)}
 		}
 		for channel := range ws.Channel(ws.AllChannels) {
 			if k.entry.channels.Has(channel) {
@@ -407,7 +430,7 @@ func (w *market) admitWaiting(now time.Time) {
 	}
 }
 
-// remove ends all that a client had.
+// remove ends all subscriptions of a client, and frees its connection slot.
 func (w *market) remove(c *client) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"exchange/book"
 )
 
-// TestRESTHasAllThatWasDecided: however many messages were not read yet when a question comes, the
-// last command is in the answer.
+// TestRESTHasAllThatWasDecided checks that an answer includes the last committed command, however
+// many feed messages were unread when the request arrived.
 func TestRESTHasAllThatWasDecided(t *testing.T) {
 	v := openWebVenue(t)
 	r := v.replica(nil)
@@ -26,9 +26,9 @@ func TestRESTHasAllThatWasDecided(t *testing.T) {
 	}
 }
 
-// TestAQuietWeekendIsTheSameOnEveryReplica: a trade on a Friday, then only time passes. One replica
-// is asked on the way, the other on Monday only, and a third one took the feed over. All date the
-// trade alike and say that nothing was traded in the last 24 hours.
+// TestAQuietWeekendIsTheSameOnEveryReplica makes a trade on a Friday, and then lets the weekend
+// pass. One replica is first asked on Friday, another on Monday, and a third starts on Monday. All
+// must give the trade the same date, and report no volume for the last 24 hours.
 func TestAQuietWeekendIsTheSameOnEveryReplica(t *testing.T) {
 	v := openWebVenue(t)
 	v.time = time.Date(2026, 3, 13, 20, 59, 0, 0, time.UTC).UnixNano()
@@ -56,8 +56,8 @@ func TestAQuietWeekendIsTheSameOnEveryReplica(t *testing.T) {
 			t.Errorf("%s on Monday: %s", path, want)
 		}
 	}
-	// On Monday at an hour later than Friday's, the first order comes: it is Monday's on all of
-	// them.
+	// Monday's first orders have a later time of day than Friday's. All replicas must still date
+	// them on Monday.
 	v.time += int64(time.Hour)
 	v.trade(2)
 	for _, r := range []*replica{early, late, third} {

@@ -11,8 +11,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// unread bounds the memory for large answers that clients have not read yet: of all together, and
-// of one address. One answer is always possible, however large it is.
+// unread limits the memory of large answers that clients have not yet read, both in total and for
+// each client address. If no other answer is waiting, an answer of any size is allowed.
 type unread struct {
 	most int64
 
@@ -22,21 +22,22 @@ type unread struct {
 }
 
 const (
-	// largeAnswer is from how many bytes on an answer counts. Smaller ones are in the sockets'
-	// buffers, mostly.
+	// largeAnswer is the size in bytes from which an answer counts towards the limits. Smaller
+	// answers mostly fit into the socket's buffer.
 	largeAnswer = 64 << 10
-	// unreadAtMost is how much may wait for readers, and unreadShare which part of that for one
-	// address.
+	// unreadAtMost is the limit in bytes for all unread answers. One address may use 1/unreadShare
+	// of it.
 	unreadAtMost = 128 << 20
 	unreadShare  = 4
-	// slowestReader is how many bytes a second a client has to take of a large answer at least,
-	// beside portWriteTimeout for its beginning.
+	// slowestReader is the lowest rate, in bytes per second, at which a client may read a large
+	// answer. The client gets portWriteTimeout as extra time.
 	slowestReader = 256 << 10
 )
 
 func newUnread(most int64) *unread { return &unread{most: most, of: map[netip.Addr]int64{}} }
 
-// add counts an answer, or gives the reason why there is no room for it.
+// add reserves memory for an answer to the given address. It returns an error if that would exceed
+// a limit.
 func (u *unread) add(to netip.Addr, size int64) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -64,7 +65,8 @@ func (u *unread) remove(to netip.Addr, size int64) {
 	}
 }
 
-// bound counts a large answer until it is written, or its client is cut.
+// bound counts a large answer towards the limits until it is written or its connection ends. If a
+// limit would be exceeded, it replaces the answer with status 503.
 func (u *unread) bound(c *fasthttp.RequestCtx) {
 	if c.Response.IsBodyStream() || c.Hijacked() {
 		return
@@ -74,7 +76,8 @@ func (u *unread) bound(c *fasthttp.RequestCtx) {
 		return
 	}
 	to, size := addressOf(c.RemoteAddr()), int64(len(body))
-	// otherwise the room would stay with the connection
+	// Take the buffer away from the response. Otherwise the connection would keep that memory for
+	// its next answer.
 	if own := c.Response.SwapBody(nil); len(own) > 0 {
 		body = own
 	}
@@ -95,20 +98,22 @@ func (u *unread) bound(c *fasthttp.RequestCtx) {
 	}}, len(body))
 }
 
-// answerReader is an answer on its way.
+// answerReader is the body of a large answer while it is being written.
 type answerReader struct {
 	*bytes.Reader
 	written func()
 	once    sync.Once
 }
 
-// Close is called when the answer is written, or cannot be.
+// Close releases the answer's reserved memory. fasthttp calls it when the answer is written, or
+// when writing has failed.
 func (r *answerReader) Close() error {
 	r.once.Do(r.written)
 	return nil
 }
 
-// addressOf is a client's address without its port; IPv4 in IPv6 is IPv4.
+// addressOf returns a client's IP address without its port. It converts an IPv4-mapped IPv6 address
+// to IPv4.
 func addressOf(a net.Addr) netip.Addr {
 	if tcp, ok := a.(*net.TCPAddr); ok {
 		at, _ := netip.AddrFromSlice(tcp.IP)

@@ -14,7 +14,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// openAnswers serves large answers, of which so many bytes may wait for readers.
+// openAnswers opens a port that gives the same answer to every request. most is its limit in bytes
+// for unread answers.
 func openAnswers(t *testing.T, answer []byte, most int64) *Port {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -39,10 +40,10 @@ func askWithoutReading(t *testing.T, port *Port) *net.TCPConn {
 	return c.(*net.TCPConn)
 }
 
-// Clients that do not read their answers take a bounded part of the memory, whoever comes next is
-// told why there is no answer, and there is one again when they are gone.
+// Clients that do not read their answers may use only a limited amount of memory. Further requests
+// get an error until those clients have disconnected.
 func TestClientsThatDoNotRead(t *testing.T) {
-	answer := bytes.Repeat([]byte("0123456789abcdef"), 1<<20) // more than sockets keep
+	answer := bytes.Repeat([]byte("0123456789abcdef"), 1<<20) // more than the socket buffers hold
 	port := openAnswers(t, answer, 3*int64(len(answer)))
 	size := func() int64 {
 		port.unread.mu.Lock()
@@ -95,8 +96,8 @@ func TestUnreadBounds(t *testing.T) {
 	}
 }
 
-// A thousand connections that say nothing keep nobody out, and one address does not take all
-// places.
+// A new client must be served despite a thousand connections that send nothing, and despite idle
+// connections that fill the public side.
 func TestSilentConnections(t *testing.T) {
 	port := openAnswers(t, []byte("answer"), 0)
 	dial := func() net.Conn {

@@ -18,29 +18,30 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// venue is a state machine whose feed any number of replicas have.
+// venue is a market whose feed is copied to any number of test replicas.
 type venue struct {
-	// specOf is the Source's Instrument; nil: replicas know only ticks, names and reference prices.
+	// specOf becomes Source.Instrument. If it is nil, the replicas know only tick sizes, names and
+	// reference prices.
 	specOf func(feedSymbol string) book.InstrumentSpec
 
 	t        testing.TB
 	market   *book.Market
 	messages [][]byte
-	times    []int64 // of the messages
+	times    []int64 // the time of each message
 	infos    []itch.InstrumentInfo
 	time     int64
 	names    int
-	listed   sync.Map // listing.Terms by feed symbol, of those that a record has listed
+	listed   sync.Map // listing.Terms by feed symbol, for instruments listed by a change record
 }
 
-// replica is the part of a replica that serves the market: a copy of the feed, as far as it was
-// given, and the port.
+// replica is the part of a replica that serves market data: a port, and a copy of the feed that may
+// lag behind the venue.
 type replica struct {
 	venue   *venue
 	store   *feed.Store
 	feed    *market
 	address string
-	time    atomic.Int64 // of the last command it has
+	time    atomic.Int64 // time of the last command that the replica has
 }
 
 func openWebVenue(t testing.TB) *venue {
@@ -80,14 +81,14 @@ func (v *venue) order(side book.Side, qty, price int64) {
 	v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, Instrument: 1, ClientID: marketName(fmt.Sprint("o", v.names)), Side: side, Qty: qty, Price: price})
 }
 
-// trade makes n orders of which every second one trades with the one before.
+// trade enters n orders. Every second order trades with the previous order.
 func (v *venue) trade(n int) {
 	for i := range n {
 		v.order(book.Side(i&1), 1+int64(i/2%7), 1000)
 	}
 }
 
-// replica opens one with a port of its own.
+// replica starts a replica with its own port. change, if not nil, adjusts its settings.
 func (v *venue) replica(change func(*Settings)) *replica {
 	r := &replica{venue: v, store: feed.NewStore(1 << 30)}
 	cfg := DefaultSettings()
@@ -120,7 +121,7 @@ func (v *venue) replica(change func(*Settings)) *replica {
 	return r
 }
 
-// catchUp gives the replica the feed up to so many messages.
+// catchUp copies the venue's feed to the replica, up to the given number of messages.
 func (r *replica) catchUp(messages int) {
 	r.time.Store(r.venue.time)
 	for n := r.store.Next(); int(n) <= messages; n++ {
@@ -131,7 +132,7 @@ func (r *replica) catchUp(messages int) {
 
 func (r *replica) news() { r.catchUp(len(r.venue.messages)) }
 
-// wsClient is a client.
+// wsClient is a WebSocket client for tests.
 type wsClient struct {
 	t    testing.TB
 	conn *websocket.Conn
@@ -160,7 +161,7 @@ type message struct {
 	text                           string
 }
 
-// receive gives the next message; an error, if the connection ended.
+// receive returns the next message, or an error if the connection has ended.
 func (c *wsClient) receive() (m message, err error) {
 	_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	_, text, err := c.conn.ReadMessage()
@@ -174,7 +175,7 @@ func (c *wsClient) receive() (m message, err error) {
 	return m, nil
 }
 
-// expect receives messages of these types in this order.
+// expect receives one message for each of the given types, and fails if a type differs.
 func (c *wsClient) expect(types ...string) (all []message) {
 	c.t.Helper()
 	for _, want := range types {

@@ -7,15 +7,16 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// AppendBook appends a book as the JSON object that /products/ID/book gives. Level 1: the best
-// price of each side; 2: all prices; both with the number of orders. Level 3: all orders, those of
-// one price in their order.
+// AppendBook appends the JSON answer to /products/ID/book. Level 1 has the best price of each side,
+// and level 2 has all prices, both with the number of orders. Level 3 has all orders, in order of
+// priority.
 func (m *Market) AppendBook(dst []byte, p *Product, level int) []byte {
 	return m.CopyBook(dst, p, level)(func() {})
 }
 
-// CopyBook is AppendBook in two parts. The second one, which it returns, does not read the market.
-// That calls step for each order.
+// CopyBook is AppendBook in two steps. CopyBook copies what it needs from the market, and returns a
+// function that finishes the JSON without reading the market. For level 3, that function calls step
+// for each order, so that the caller can pace the work.
 func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) []byte {
 	o := openObject(dst)
 	o.number("sequence", p.sequence)
@@ -58,9 +59,9 @@ func appendOrders(dst []byte, orders []depth.Order, f format, step func()) []byt
 	})
 }
 
-// AppendTrades appends the last trades as a JSON array, newest first, limit at most. With older and
-// newer not 0, only those whose ids are below older and above newer. It gives the ids of the first
-// and the last of them, 0 if there is none.
+// AppendTrades appends up to limit trades as a JSON array, newest first, without cancelled trades.
+// It includes only trade ids above newer and, unless older is 0, below older. It also returns the
+// ids of the first and last trade in the array, which are 0 if the array is empty.
 func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer uint64) (out []byte, first, last uint64) {
 	dst = append(dst, '[')
 	n := 0
@@ -105,8 +106,8 @@ func (p *Product) TradesKeptFrom() uint64 {
 	return oldest
 }
 
-// AppendTickerAnswer appends the JSON object that /products/ID/ticker gives. Before the first trade
-// it has no price.
+// AppendTickerAnswer appends the JSON answer to /products/ID/ticker. The price is null before the
+// first trade.
 func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
 	bid, _ := p.book.BestBid()
 	ask, _ := p.book.BestAsk()
@@ -125,8 +126,8 @@ func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
 	return o.close()
 }
 
-// AppendStats appends the JSON object that /products/ID/stats gives: the last 24 hours, to the
-// minute, and the volume of 30 days, to the day.
+// AppendStats appends the JSON answer to /products/ID/stats. It covers the last 24 hours in whole
+// minutes, and the volume of the last 30 days in whole days.
 func (m *Market) AppendStats(dst []byte, p *Product) []byte {
 	day := p.history.day(m.time)
 	o := openObject(dst)
@@ -139,9 +140,9 @@ func (m *Market) AppendStats(dst []byte, p *Product) []byte {
 	return o.close()
 }
 
-// AppendCandles appends the JSON array that /products/ID/candles gives: [time, low, high, open,
-// close, volume] of each, newest first, the numbers as numbers. Start and end are seconds since the
-// Unix epoch.
+// AppendCandles appends the JSON answer to /products/ID/candles, newest candle first. Each candle
+// is an array of JSON numbers: [time, low, high, open, close, volume]. start and end are in seconds
+// since the Unix epoch.
 func (m *Market) AppendCandles(dst []byte, p *Product, granularity, start, end int64) []byte {
 	return appendArray(dst, p.Candles(nil, granularity, start, end), func(dst []byte, c Candle) []byte {
 		dst = append(strconv.AppendInt(append(dst, '['), c.Start, 10), ',')
@@ -152,7 +153,7 @@ func (m *Market) AppendCandles(dst []byte, p *Product, granularity, start, end i
 	})
 }
 
-// AppendTime appends the JSON object that /time gives for a time, ns since the Unix epoch.
+// AppendTime appends the JSON answer to /time. now is in nanoseconds since the Unix epoch.
 func AppendTime(dst []byte, now int64) []byte {
 	o := openObject(dst)
 	o.time("iso", new(clock), now)

@@ -6,21 +6,22 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// auctionNews is what a product has for the channel Auction.
+// auctionNews is a product's state for the channel Auction.
 type auctionNews struct {
 	wanted bool
 	frames []byte
-	// changed tells that the command has changed the phase or the call, and cross is its Cross
-	// Trade, or nil.
+	// changed is true if the current command has changed the phase, the indicative price or the
+	// price band, or has ended an auction. cross is the command's Cross Trade, or nil.
 	changed bool
 	cross   *depth.Change
 }
 
-// AuctionFrames gives the frames of the channel Auction, within a call of Market.TakeMixed. They
-// follow those of the streams.
+// AuctionFrames returns the product's new frames for the channel Auction. Call it only from the
+// callback of Market.TakeMixed, and send these frames after those of the other channels.
 func (p *Product) AuctionFrames() []byte { return p.auction.frames }
 
-// phaseChanged notes a new trading state of a product, or for nil a system event.
+// phaseChanged records that a product's phase may have changed. p is nil for a System Event, which
+// affects all products.
 func (m *Market) phaseChanged(p *Product) {
 	if p != nil {
 		p.auction.changed = true
@@ -34,7 +35,8 @@ func (m *Market) phaseChanged(p *Product) {
 	}
 }
 
-// phaseName is a product's phase as clients get it. Outside market hours all products are closed.
+// phaseName returns a product's phase as clients see it. Outside market hours all products are
+// closed.
 func (m *Market) phaseName(p *Product) string {
 	phase, halted := p.book.Phase()
 	switch {
@@ -51,11 +53,11 @@ func (m *Market) inCall(p *Product) bool {
 	return phase.IsCall() && m.builder.Day() == 'Q'
 }
 
-// AppendAuction appends the frame of the channel Auction: the product's phase, and in a call what
-// would trade.
+// AppendAuction appends a frame of the channel Auction. It has the product's phase and, in a call
+// phase, the indicative price and volume.
 func (m *Market) AppendAuction(dst []byte, p *Product) []byte {
 	o := m.openEvent(dst, "auction", p, m.time, p.sequence)
-	o.time("timestamp", &m.clock, m.time) // Coinbase's key in this channel
+	o.time("timestamp", &m.clock, m.time) // Coinbase uses this key in this channel
 	m.auctionFields(&o, p)
 	return o.closeMessage()
 }
@@ -79,15 +81,15 @@ func (m *Market) auctionFields(o *object, p *Product) {
 	if state == "complete" {
 		return
 	}
-	canOpen, surplus := "no", "none"
+	canOpen, imbalanceSide := "no", "none"
 	if in.Paired > 0 {
 		canOpen = "yes"
 	}
 	if in.Imbalance > 0 {
-		surplus = sideName(in.Side)
+		imbalanceSide = sideName(in.Side)
 	}
 	o.text("can_open", canOpen)
-	o.text("imbalance_side", surplus)
+	o.text("imbalance_side", imbalanceSide)
 	o.size("imbalance_size", in.Imbalance, p.format)
 	bid, _ := p.book.BestBid()
 	ask, _ := p.book.BestAsk()

@@ -1,13 +1,14 @@
 package ws
 
-// levelBatch is what changed in a book since a sequence number, for Level2Batch.
+// levelBatch collects the price levels that have changed since a sequence number, for the channel
+// Level2Batch.
 type levelBatch struct {
 	wanted   bool
 	sequence uint64
 	touched  []priceLevel
 }
 
-// tidyBatch is how many levels are gathered before those that are named twice are put together.
+// tidyBatch is the number of collected price levels above which duplicates are removed.
 const tidyBatch = 4096
 
 func (b *levelBatch) add(touched []priceLevel) {
@@ -20,8 +21,8 @@ func (b *levelBatch) add(touched []priceLevel) {
 	b.touched = append(b.touched, touched...)
 }
 
-// AppendBatch appends one update for all commands since the last call, or since batches are wanted;
-// nothing if there was none.
+// AppendBatch appends one level2 update that covers all commands since the last call, or since Want
+// enabled Level2Batch. It appends nothing if the product had no event in that time.
 func (m *Market) AppendBatch(dst []byte, p *Product) []byte {
 	b := &p.batch
 	if !b.wanted || b.sequence == p.level2 {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// watcher is a client of full, matches, level2 and ticker of one product. It knows one number: the
-// highest sequence that it saw, in whichever message.
+// watcher is a client of the channels full, matches, level2 and ticker for one product. To resume,
+// it remembers only the highest sequence number that it has seen in any message.
 type watcher struct {
 	seen    uint64
 	byOrder orders
@@ -30,7 +30,7 @@ func (w *watcher) take(t testing.TB, c Channel, m message) {
 	w.seen = max(w.seen, m.Sequence)
 }
 
-// streamOf tells the channel of a message among full, level2 and ticker.
+// streamOf returns the channel of a message: Level2, Ticker or Full.
 func streamOf(m message) Channel {
 	switch m.Type {
 	case "l2update":
@@ -41,10 +41,9 @@ func streamOf(m message) Channel {
 	return Full
 }
 
-// TestCutAtEveryMessage: a client of several streams is cut behind each message that there is, goes
-// on behind the highest sequence that it saw, at a replica that nobody watched, is cut there too,
-// and goes on once more. It then has the book by order and the book by price, without a hole in
-// either.
+// TestCutAtEveryMessage disconnects a client of several channels after many different messages. The
+// client resumes after its highest sequence number, at a replica that had no subscribers, and is
+// disconnected there repeatedly. In the end its order book and its price levels must be complete.
 func TestCutAtEveryMessage(t *testing.T) {
 	v := openVenue()
 	watched, other := v.newMarket(1<<14), v.newMarket(1<<14)
@@ -58,7 +57,7 @@ func TestCutAtEveryMessage(t *testing.T) {
 	}
 	var sent []message
 	for range 120 {
-		for range 1 + random.IntN(8) { // so many commands are read at a time
+		for range 1 + random.IntN(8) { // the market reads several commands at once
 			v.apply(f.next())
 		}
 		v.pump(t, watched)
@@ -79,7 +78,8 @@ func TestCutAtEveryMessage(t *testing.T) {
 	if len(sent) < 400 || end.seen != p.Sequence() {
 		t.Fatalf("%d messages up to %d of %d", len(sent), end.seen, p.Sequence())
 	}
-	// resume goes on until so many messages came; it tells whether that was all.
+	// resume continues the client until it has received the given number of messages. It reports
+	// whether the client has reached the end.
 	resume := func(w *watcher, messages int) (all bool) {
 		if w.seen == p.Sequence() {
 			update, err := other.CatchUp(nil, p, w.seen)
@@ -114,7 +114,7 @@ func TestCutAtEveryMessage(t *testing.T) {
 		return true
 	}
 	for cut := range len(sent) + 1 {
-		if cut > 100 && cut%13 != 0 { // the early ones, and some of each kind
+		if cut > 100 && cut%13 != 0 { // test every early cut, and every 13th later cut
 			continue
 		}
 		w := newWatcher()
@@ -129,8 +129,8 @@ func TestCutAtEveryMessage(t *testing.T) {
 	}
 }
 
-// TestReplayIsWhatWasSent: what a client of several streams gets behind the end of a command is,
-// byte for byte, what the others had.
+// TestReplayIsWhatWasSent resumes several channels at the end of a command. The replayed frames
+// must equal the live frames, byte for byte.
 func TestReplayIsWhatWasSent(t *testing.T) {
 	v := openVenue()
 	m := v.newMarket(1 << 14)
@@ -168,7 +168,7 @@ func TestReplayIsWhatWasSent(t *testing.T) {
 		for _, c := range all[i:] {
 			want = append(want, c.frames...)
 		}
-		// Before it comes the update of the command that the number belongs to, once more.
+		// The replay first repeats the update of the command that caused the client's last event.
 		if n := len(got) - len(want); all[i-1].end > 0 && (n <= 0 || len(contents(t, got[:n])) != 1 || string(got[n:]) != string(want)) {
 			t.Fatalf("behind %d: %d bytes, %d were sent", all[i-1].end, len(got), len(want))
 		}

@@ -11,25 +11,27 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// The feed's Broken Trade has only a match number. It does not tell the size of a fill within an
-// auction, nor what the trade's candle is without it. So a trade is cancelled in two steps:
+// A Broken Trade message in the feed has only a match number. It does not give the size of a fill
+// within an auction, or the candle without the cancelled trade. So a trade is cancelled in two
+// steps:
 //
-//  1. Figures, which sees the event and logs all trades, works out the result and adds it to the
-//     session's TradeCancels. That happens before the message is published.
-//  2. A Market that reads the message finds the result there, and applies it as Figures did.
+//  1. Figures sees the book's event and has a log of the trades. It computes the result of the
+//     cancel, and adds it to the session's TradeCancels before the message is published.
+//  2. When a Market reads the message, it looks the result up and applies it, as Figures did.
 
-// tradeCancel is the result of a trade cancel.
+// tradeCancel is the effect of one trade cancel on an instrument's trades and candles.
 type tradeCancel struct {
 	locate      uint16
 	match, size uint64
-	// trade is the published trade with the size that is left of it: 0, unless it is an auction.
+	// trade is the published trade with its remaining size. That size is 0 unless the trade is an
+	// auction that has other fills.
 	trade Trade
-	// minute is the trade's candle afterwards.
+	// minute is the trade's one-minute candle after the cancel.
 	minute Candle
 }
 
-// TradeCancels are the results of a session's trade cancels, whose number the book bounds. Any
-// goroutine may use them.
+// TradeCancels holds the results of a feed session's trade cancels. The book limits the number of
+// cancels, so the list is bounded. Any goroutine may use it.
 type TradeCancels struct{ list atomic.Pointer[[]tradeCancel] }
 
 func (c *TradeCancels) all() []tradeCancel {
@@ -41,7 +43,8 @@ func (c *TradeCancels) all() []tradeCancel {
 
 func (c *TradeCancels) set(all []tradeCancel) { c.list.Store(&all) }
 
-// Cancels gives those of the present session, also the ones that are yet to come.
+// Cancels returns the current session's TradeCancels. Later cancels of the session are added to the
+// same value.
 func (f *Figures) Cancels() *TradeCancels {
 	if f.cancels == nil {
 		f.cancels = new(TradeCancels)
@@ -49,29 +52,34 @@ func (f *Figures) Cancels() *TradeCancels {
 	return f.cancels
 }
 
-// Succeed lets the figures take the place of older ones of the same session. Whoever has the
-// Cancels of those gets the new ones.
+// Succeed makes f replace older, which holds the figures of the same session. A Market that has
+// older's TradeCancels sees the cancels of f from then on.
 func (f *Figures) Succeed(older *Figures) {
 	older.Cancels().set(f.cancels.all())
 	f.cancels = older.cancels
 }
 
-// LogTrades begins to keep what trade cancels need, in this session and all that follow. Without
-// it a cancel corrects prices only as far as an instrument's last TradesKept trades reach.
+// LogTrades starts the log of trades that trade cancels need, for this session and all later
+// sessions. Without the log, a cancel can correct the prices of a candle only from the instrument's
+// last TradesKept trades.
 func (f *Figures) LogTrades() {
 	if f.log == nil {
 		f.log = &tradeLog{writer: rowWriter{rows: make(rows, 0, 16*pieceTrades)}}
 	}
 }
 
-// LogsTrades tells whether LogTrades was called, or ReadCancels.
+// LogsTrades reports whether trades are logged, which is the case after LogTrades or ReadCancels.
 func (f *Figures) LogsTrades() bool { return f.log != nil }
 
-// cancel takes a TradeCancelled.
+// cancel computes the result of a TradeCancelled event, applies it to the instrument's history, and
+// adds it to the session's TradeCancels.
 func (f *Figures) cancel(locate uint16, e *book.Event, info *itch.InstrumentInfo) {
-	h, log, before := f.own(locate), cmp.Or(f.log, new(tradeLog)), f.cancels.all()
+	h := f.own(locate)
+	log := cmp.Or(f.log, new(tradeLog))
+	before := f.cancels.all()
 	c := tradeCancel{locate: locate, match: e.Match, size: uint64(e.LastQty * info.Lot),
-		trade: Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Maker: 'B', Time: log.minuteOf(e.Match) * nanosPerSecond}}
+		trade: Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Maker: 'B',
+			Time: log.minuteOf(e.Match) * nanosPerSecond}}
 	left := map[uint64]uint64{}
 	for i := range before {
 		if before[i].locate == locate {
@@ -94,8 +102,9 @@ func (f *Figures) cancel(locate uint16, e *book.Event, info *itch.InstrumentInfo
 	f.Cancels().set(append(before, c))
 }
 
-// cancelOf gives the result of a Broken Trade. A market without Config.Cancels knows only the
-// trades in the ring, and no fill of an auction.
+// cancelOf returns the result of the trade cancel with the given match number. If Config.Cancels
+// lacks it, cancelOf computes it from the product's recent trades, which do not include the single
+// fills of an auction.
 func (m *Market) cancelOf(p *Product, match uint64) tradeCancel {
 	all := m.cfg.Cancels.all()
 	if i := slices.IndexFunc(all, func(c tradeCancel) bool { return c.match == match }); i >= 0 {
@@ -111,8 +120,9 @@ func (m *Market) cancelOf(p *Product, match uint64) tradeCancel {
 	return c
 }
 
-// workOut finds the published trade of a cancel among trades, which come oldest first, and makes
-// its candle again. If trades lacks a part of that minute, only the candle's volume is corrected.
+// workOut fills in c.trade and c.minute. It finds the cancelled trade in trades, which must come
+// oldest first, and recomputes the candle of its minute. If trades lacks a part of that minute, it
+// corrects only the candle's volume.
 func (h *history) workOut(c *tradeCancel, trades iter.Seq[Trade]) {
 	var minute Candle
 	found := false
@@ -124,7 +134,8 @@ func (h *history) workOut(c *tradeCancel, trades iter.Seq[Trade]) {
 			minute = Candle{Start: t.minute()}
 		}
 		if !found && t.ID >= c.match {
-			// An auction's id follows the match numbers of its fills.
+			// A fill of an auction is published as part of the auction's trade, whose id comes
+			// after the match numbers of all its fills.
 			if t.ID != c.match && !(t.Auction && t.Price == c.trade.Price) {
 				break
 			}
@@ -140,7 +151,9 @@ func (h *history) workOut(c *tradeCancel, trades iter.Seq[Trade]) {
 	}
 }
 
-// without gives the candle less a size. That is remade, if remade has all the other trades.
+// without returns the candle after a trade of the given size is cancelled. remade is the candle as
+// recomputed from the known trades. It is used only if its volume shows that it has all remaining
+// trades. Otherwise only the volume is reduced.
 func (c Candle) without(size uint64, remade Candle) Candle {
 	c.Volume -= min(size, c.Volume)
 	if remade.Start == c.Start && remade.Volume == c.Volume {
@@ -149,7 +162,7 @@ func (c Candle) without(size uint64, remade Candle) Candle {
 	return c
 }
 
-// cancel applies the result of a trade cancel to the present session's trades and candles.
+// cancel applies the result of a trade cancel to the current session's trades and candles.
 func (h *history) cancel(c *tradeCancel) {
 	if i := slices.IndexFunc(h.trades, func(t Trade) bool { return t.ID == c.trade.ID }); i >= 0 {
 		h.trades[i].Size = c.trade.Size
@@ -173,8 +186,8 @@ func (h *history) cancel(c *tradeCancel) {
 	}
 }
 
-// flushMinute moves the open minute into the series before its end. Later trades of it are joined
-// with it there.
+// flushMinute moves the open minute's candle into the series before the minute has ended. Later
+// trades of that minute are merged into the same candle of the series.
 func (h *history) flushMinute() {
 	h.closeMinute()
 	h.open = Candle{}
@@ -184,7 +197,7 @@ func (s series) find(start int64) (at int, there bool) {
 	return slices.BinarySearchFunc(s, start, func(c Candle, start int64) int { return cmp.Compare(c.Start, start) })
 }
 
-// sum puts the candles of so many seconds together.
+// sum merges the candles that begin in the range [start, start+seconds) into one candle.
 func (s series) sum(start, seconds int64) Candle {
 	sum := Candle{Start: start}
 	for at, _ := s.find(start); at < len(s) && s[at].Start < start+seconds; at++ {
@@ -193,9 +206,12 @@ func (s series) sum(start, seconds int64) Candle {
 	return sum
 }
 
-// WriteCancels writes what Figures.WriteTo leaves out, if LogsTrades. Each of these is rows behind
-// their length: three rows for each cancel; the minute and the first id of each piece of the log;
-// and then the trades of each piece.
+// WriteCancels writes the trade cancels and the trade log, which Figures.WriteTo leaves out. Call
+// it only if LogsTrades is true. It writes these lists of rows, each preceded by its length:
+//
+//  1. the cancels, with three rows for each cancel;
+//  2. the pieces of the log, with the minute and the first trade id of each piece;
+//  3. for each piece, a list of its trades.
 func (f *Figures) WriteCancels(w io.Writer) error {
 	var cancels, pieces rowWriter
 	for _, c := range f.cancels.all() {
@@ -220,7 +236,7 @@ func (f *Figures) WriteCancels(w io.Writer) error {
 	return err
 }
 
-// ReadCancels reads what WriteCancels wrote, and gives what follows it in b.
+// ReadCancels reads what WriteCancels wrote, and returns the remaining bytes of b.
 func (f *Figures) ReadCancels(b []byte) (rest []byte, err error) {
 	var lists [2][]row
 	for i := range lists {

@@ -10,7 +10,7 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// reloaded gives the figures as a replica has them after a restart.
+// reloaded writes the figures and reads them back, as a replica does across a restart.
 func reloaded(t *testing.T, f *Figures) *Figures {
 	t.Helper()
 	copied := f.Clone()
@@ -29,8 +29,9 @@ func reloaded(t *testing.T, f *Figures) *Figures {
 	return loaded
 }
 
-// With calls, cancels and corrections of trades of any age, and restarts in between, consumers have
-// the engine's book, and trades and candles are those of the engine's trades that are left.
+// This test runs call phases, trade cancels and corrections of trades of any age, with restarts in
+// between. Clients must end with the engine's book, and the trades and candles must match the
+// engine's remaining trades.
 func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 	v, random := openVenue(), rand.New(rand.NewPCG(2, 13))
 	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour})
@@ -137,7 +138,8 @@ func wantCandles(t *testing.T, h *history, trades []Trade) {
 	}
 }
 
-// Of a trade that the log has dropped, the volume is taken back, and the prices stay.
+// If the log has already dropped a cancelled trade, the candle's volume is corrected, but its
+// prices stay.
 func TestACancelBeyondTheLog(t *testing.T) {
 	f, start := new(Figures), opening.UnixNano()
 	f.LogTrades()

@@ -6,55 +6,58 @@ import (
 )
 
 const (
-	// CandleMinutes is how many minutes with trades of each product are kept, longCandles
-	// how many candles of each longer granularity.
+	// CandleMinutes is the number of one-minute candles that each product keeps. longCandles is the
+	// number for each longer granularity. A period without trades has no candle.
 	CandleMinutes = 4096
 	longCandles   = 1024
 	granularities = 6
-	// TradesKept is how many trades of each product are kept.
+	// TradesKept is the number of recent trades that each product keeps.
 	TradesKept = 1000
-	// CandlesGiven is how many candles one answer has at most.
+	// CandlesGiven is the maximum number of candles in one answer.
 	CandlesGiven = 300
 	minutesOfDay = 24 * 60
 )
 
-// Granularities are the lengths of candles in seconds that can be asked for: a minute to a day.
+// Granularities lists the candle lengths that clients can request, in seconds.
 var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 
 // Trade is one execution, or a whole auction.
 type Trade struct {
 	ID       uint64
-	Sequence uint64 // of its match in the product; 0 if the trade is of an earlier session
-	Price    uint32 // in the units of the feed, as Size
+	Sequence uint64 // sequence number of its match event, or 0 for a trade of an earlier session
+	Price    uint32 // in the feed's units, like Size
 	Size     uint64
-	Maker    byte  // side of the resting order, B or S
-	Time     int64 // ns since the Unix epoch
-	// Auction: ID is the match number of the Cross Trade, and Maker is B.
+	Maker    byte  // side of the resting order: 'B' or 'S'
+	Time     int64 // nanoseconds since the Unix epoch
+	// Auction is true if the trade is a whole auction. ID is then the match number of the Cross
+	// Trade, and Maker is 'B'.
 	Auction bool
-	// first is the id of the trade in whose place a correction counts for the last price; else 0.
+	// first is 0 unless the trade is a correction. It is then the id of the original trade, whose
+	// position decides whether the correction sets the last price.
 	first uint64
 }
 
 func (t *Trade) place() uint64 { return cmp.Or(t.first, t.ID) }
 
-// makerWord is Maker as it is stored. first follows it, which older programs do not read.
+// makerWord returns the stored form of Maker and first. Maker is in the low byte, which is the only
+// part that older releases read.
 func (t *Trade) makerWord() int64 { return int64(t.first<<8) | int64(t.Maker) }
 
-// minute is the start of the trade's minute, seconds since the Unix epoch.
+// minute returns the start of the trade's minute, in seconds since the Unix epoch.
 func (t *Trade) minute() int64 { return t.Time / nanosPerMinute * 60 }
 
 func (t *Trade) candle() *Candle {
 	return &Candle{Low: t.Price, High: t.Price, Open: t.Price, Close: t.Price, Volume: t.Size}
 }
 
-// Candle is what traded in a stretch of time.
+// Candle summarises the trades of one period.
 type Candle struct {
 	Start                  int64 // seconds since the Unix epoch
 	Low, High, Open, Close uint32
 	Volume                 uint64
 }
 
-// add takes a later stretch in.
+// add merges the later candle d into c. c keeps its Start.
 func (c *Candle) add(d *Candle) {
 	if d.Volume == 0 {
 		return
@@ -68,9 +71,9 @@ func (c *Candle) add(d *Candle) {
 	c.Low, c.High, c.Close, c.Volume = min(c.Low, d.Low), max(c.High, d.High), d.Close, c.Volume+d.Volume
 }
 
-// Candles appends the candles of so many seconds, one of Granularities, that begin in [start, end],
-// newest first, CandlesGiven at most. Stretches without a trade have none. The newest may still
-// grow: it is complete when the market's time has reached its end.
+// Candles appends up to CandlesGiven candles that begin in the range [start, end], newest first.
+// granularity must be one of Granularities. A period without trades has no candle. The newest
+// candle can change until the market's time reaches the end of its period.
 func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle {
 	i := slices.Index(Granularities, granularity)
 	if i < 0 {
@@ -87,10 +90,12 @@ func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle 
 		if c.Start < start || len(dst) == full {
 			break
 		}
-		// The newest trade may be the correction of an older one. Candles can lie after it if the
-		// market's time was set back.
+		// The candle of the newest trade must close at the last price. That is not the newest
+		// trade's price if it corrects an older trade. Later candles exist only if the market's
+		// time was set back, and stay unchanged.
 		if last != 0 && c.Start <= newest.minute() {
-			c.Close, c.Low, c.High, last = last, min(c.Low, last), max(c.High, last), 0
+			c.Close, c.Low, c.High = last, min(c.Low, last), max(c.High, last)
+			last = 0
 		}
 		if c.Start <= end {
 			dst = append(dst, c)

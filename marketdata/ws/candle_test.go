@@ -8,8 +8,9 @@ import (
 	"exchange/book"
 )
 
-// TestEveryCandleIsWhole: 40 days with a trade of 1 in each minute, of which the minutes are long
-// gone. A candle that is given has all trades of its time.
+// TestEveryCandleIsWhole makes one trade of size 1 in each minute of 40 days, so that most
+// one-minute candles are dropped. Every candle that is returned must still include all trades of
+// its period.
 func TestEveryCandleIsWhole(t *testing.T) {
 	const days = 40
 	p := &Product{}
@@ -37,9 +38,9 @@ func TestEveryCandleIsWhole(t *testing.T) {
 	}
 }
 
-// TestAQuietWeek: two replicas read one feed with a trade on Monday and an order on Friday. One
-// read it on the way, the other at the end; both date everything alike, and both know by the log's
-// time that the trade is more than 24 hours old, before anything else happens.
+// TestAQuietWeek lets two replicas read a feed with a trade on Monday and an order on Friday. One
+// replica reads it as it grows, and the other reads it at the end. Both must give the messages the
+// same dates. The log's time alone must make the trade leave the 24-hour statistics.
 func TestAQuietWeek(t *testing.T) {
 	v := openVenue()
 	for side, price := range map[book.Side]int64{book.Buy: 1000, book.Sell: 1000} {

@@ -13,7 +13,7 @@ import (
 	"exchange/book"
 )
 
-// message is what a consumer reads of any message.
+// message has the fields that a test client decodes from any JSON message.
 type message struct {
 	Type, Time, Side, Price, Reason string
 	ProductID                       string `json:"product_id"`
@@ -37,15 +37,15 @@ func read(t testing.TB, text []byte) (m message) {
 	return m
 }
 
-// levels is a consumer's book by price: it knows the messages of level2 and nothing else.
+// levels is a client's book of price levels, built only from the channel level2.
 type levels struct {
 	sequence uint64
 	sides    map[string]map[string]string
-	again    bool // the next update may be one that is known
+	again    bool // true if the next update may repeat the last one
 }
 
-// resumed is told when the client goes on behind a number: the update of that command comes once
-// more.
+// resumed tells the book that the client resumes after a sequence number. The update of that
+// event's command may then come again.
 func (l *levels) resumed(behind uint64) { l.sequence, l.again = behind, true }
 
 func (l *levels) take(t testing.TB, m message) {
@@ -80,7 +80,7 @@ func (l *levels) take(t testing.TB, m message) {
 	}
 }
 
-// sorted gives a side's prices, the best first.
+// sorted returns a side's prices, best first.
 func (l *levels) sorted(side string) (prices []string) {
 	for p := range l.sides[side] {
 		prices = append(prices, p)
@@ -104,7 +104,7 @@ func (l *levels) checksum() uint64 {
 	return uint64(crc32.ChecksumIEEE([]byte(text.String())))
 }
 
-// orders is a consumer's book order by order, from the channel full.
+// orders is a client's book of orders, built from the channel full.
 type orders struct {
 	sequence uint64
 	queue    []resting
@@ -175,7 +175,7 @@ func (o *orders) take(t testing.TB, m message) {
 	}
 }
 
-// side gives the orders as they would trade.
+// side returns a side's orders in order of priority.
 func (o *orders) side(side string) (all []resting) {
 	for _, r := range o.queue {
 		if r.side == side {
@@ -193,9 +193,9 @@ func (o *orders) side(side string) (all []resting) {
 	return all
 }
 
-// TestConsumersHaveTheEnginesBook: random orders of all kinds through the state machine; one
-// consumer knows the channel full and one level2 only. Their books are the engine's: order by order
-// in the order of trading, and price by price.
+// TestConsumersHaveTheEnginesBook runs random orders of all kinds through the engine. One client
+// reads only the channel full, and another reads only level2. Their books must match the engine's,
+// in the priority of the orders and in the price levels.
 func TestConsumersHaveTheEnginesBook(t *testing.T) {
 	for seed := range uint64(4) {
 		v := openVenue()
@@ -289,10 +289,10 @@ func agree(t *testing.T, v *venue, m *Market, byOrder map[string]*orders, byPric
 	}
 }
 
-// TestAnyReplicaGoesOn: two replicas are fed the same messages, one at once and watched, the other
-// in pieces of its own, one of them in the middle of a command, and not watched. Behind any number
-// that is kept the second one gives the same bytes as the first one gave, and a book of level2 that
-// is told of everything at once is right.
+// TestAnyReplicaGoesOn gives two replicas the same feed. The first has subscribers and reads each
+// command at once. The second has none, and reads in random portions that may end within a command.
+// A replay from the second replica must equal the first replica's live frames, and CatchUp must
+// bring a level2 book up to date.
 func TestAnyReplicaGoesOn(t *testing.T) {
 	v := openVenue()
 	first, second := v.newMarket(1<<14), v.newMarket(1<<14)
@@ -388,7 +388,8 @@ func TestAnyReplicaGoesOn(t *testing.T) {
 	}
 }
 
-// TestDays: midnight passes, and a replica that begins late finds the day of the first message.
+// TestDays checks the dates of messages across midnight, and that a replica that starts late finds
+// the date of the first message.
 func TestDays(t *testing.T) {
 	v := openVenue()
 	for day := range int64(3) {
@@ -413,7 +414,8 @@ func TestDays(t *testing.T) {
 	}
 }
 
-// FuzzRequest: whatever a client sends is understood within the bounds or refused with a reason.
+// FuzzRequest checks that any input either parses to a request within the limits, or is rejected
+// with a reason.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []string{
 		`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["level2","heartbeat",{"name":"ticker","product_ids":["XYZ-USD"]}]}`,

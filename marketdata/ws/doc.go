@@ -1,38 +1,45 @@
-// Package ws turns the feed into the messages of the Coinbase Exchange feed, JSON over WebSocket,
-// and into the answers of the REST requests that belong to it.
+// Package ws translates the ITCH feed into JSON in the format of Coinbase Exchange. It makes both
+// the WebSocket messages and the answers to REST requests for market data.
 //
-//	market.go    Market: applies the feed's messages, command by command
-//	translate.go the effect of a command as events of the channel full
-//	record.go    a ring of the last events
-//	resume.go    a client continues at a sequence number after a lost connection
-//	product.go   Product: one instrument's names, numbers and streams
-//	level2.go    snapshots, updates and checksums of a book by price
-//	batch.go     updates of a book for several commands together
-//	past.go      an earlier state of a book, for updates that are sent again
-//	event.go     the events as JSON
-//	auction.go   a product's phase and the indication of its call as JSON
-//	status.go    products and currencies as JSON
-//	candle.go    Candle and Trade
-//	history.go   one instrument's trades and candles, and its totals of 24 hours and 30 days
-//	figures.go   Figures: all instruments' histories, carried from session to session
-//	cancel.go    a cancelled trade is taken out of a history
-//	trade_log.go the session's trades, from which a candle is made again
-//	packed.go    histories as bytes
-//	answer.go    the answers of REST: book, trades, ticker, stats, candles
-//	spark_lines.go  the newest candles of all products
-//	request.go   the clients' messages
-//	frame.go     text frames of RFC 6455
-//	json.go      objects and arrays
-//	text.go      prices, times and ids as text
+//	market.go       Market: applies the feed's messages, command by command
+//	translate.go    turns a command's feed messages into events of the channel full
+//	record.go       the ring buffer of recent events
+//	resume.go       lets a client continue at a sequence number after a lost connection
+//	product.go      Product: one instrument's names, sequence numbers and pending frames
+//	level2.go       snapshots, updates and checksums of the price levels
+//	batch.go        one update of the price levels for several commands
+//	past.go         an earlier state of the price levels, for updates that are sent again
+//	event.go        events, tickers and heartbeats as JSON
+//	auction.go      a product's phase and indicative price as JSON
+//	status.go       products and currencies as JSON
+//	candle.go       Candle and Trade
+//	history.go      one instrument's trades and candles, and its totals for 24 hours and 30 days
+//	figures.go      Figures: the histories of all instruments, kept across feed sessions
+//	cancel.go       removes a cancelled trade from a history
+//	trade_log.go    the session's trades, for recomputing a candle after a trade cancel
+//	packed.go       the compact encoding of a history
+//	answer.go       REST answers: book, trades, ticker, stats, candles
+//	spark_lines.go  REST answer with the newest candles of all products
+//	request.go      parses clients' requests, and keeps their subscriptions
+//	frame.go        WebSocket frames (RFC 6455)
+//	json.go         writes JSON objects and arrays
+//	text.go         prices, times and ids as text
 //
-// Everything depends only on the feed and the Figures, and so on the replicated log: the same
-// message number gives the same sequence numbers and the same bytes on every replica. A client that
-// has sequence n of a product continues at n+1 on any replica.
+// All output depends only on the feed and the Figures, and so on the replicated log. The same feed
+// number gives the same sequence numbers and the same bytes on every replica. A client that has
+// received sequence number n of a product can continue with n+1 at any replica.
 //
-// Terms: a product is an instrument, size is the number of shares, and an order's id is its
-// reference number on the feed. A command stands for all feed messages that one command of the log
-// caused. They have the same tracking number and time, and are sent to clients together: one level2
-// update, one ticker.
+// This package uses these terms:
+//
+//   - A product is an instrument, and a size is a quantity.
+//   - An event is a message of the channel full. A sequence number counts the events of one
+//     product.
+//   - A command is the group of feed messages that one command of the log caused. They have the
+//     same tracking number and time. Clients get one level2 update and one ticker for the whole
+//     group.
+//   - A stream is a channel whose messages are made as each command is applied: full, matches,
+//     level2 or ticker.
+//   - A frame is a message that is encoded for WebSocket.
 //
 // The package has no clock, socket or goroutine. Only one goroutine at a time may use a Market or
 // a Figures.

@@ -4,7 +4,7 @@ import "cmp"
 
 var eventTypes = [...]string{received: "received", opened: "open", filled: "done", canceled: "done", changed: "change"}
 
-// appendEvent appends the frame of an event of full.
+// appendEvent appends the frame for one event of the channel full.
 func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	switch r.kind {
 	case matched:
@@ -42,7 +42,7 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	return o.closeMessage()
 }
 
-// appendMatch appends the frame of a match.
+// appendMatch appends the frame for a match event. messageType is "match" or "last_match".
 func (m *Market) appendMatch(dst []byte, messageType string, p *Product, r *record) []byte {
 	o := m.openEvent(dst, messageType, p, r.time, r.sequence)
 	o.number("trade_id", r.trade)
@@ -79,21 +79,22 @@ func (m *Market) openEvent(dst []byte, messageType string, p *Product, time int6
 	return o
 }
 
-// AppendLastMatch appends the frame that begins the channel matches: the product's last match that
-// is not cancelled, if it is still kept.
+// AppendLastMatch appends the first frame of the channel matches, with the product's last match
+// that is not cancelled. It appends nothing if that event is no longer kept.
 func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	r := m.ring.at(p.lastMatch)
 	if r == nil {
 		return dst
 	}
 	last := *r
-	last.size = p.trade.Size // an auction may have lost fills
+	last.size = p.trade.Size // smaller than the event's size if fills of an auction were cancelled
 	return m.appendMatch(dst, "last_match", p, &last)
 }
 
-// AppendTicker appends the frame of a product's last trade, the best levels and the last 24 hours,
-// for the channels Ticker and TickerBatch. A product without a trade has none. If all its trades
-// were cancelled in this session, the price is null.
+// AppendTicker appends a frame for the channel Ticker or TickerBatch. It has the last trade, the
+// best bid and ask, and the statistics of the last 24 hours. AppendTicker appends nothing if the
+// product has no trade, unless all its trades were cancelled in this session. In that case the
+// price is null.
 func (m *Market) AppendTicker(dst []byte, p *Product) []byte {
 	if p.trade.ID == 0 && p.trade.Sequence == 0 {
 		return dst
@@ -112,13 +113,14 @@ func (m *Market) AppendTicker(dst []byte, p *Product) []byte {
 	o.size("best_bid_size", bid.Shares, p.format)
 	o.price("best_ask", ask.Price, p.format)
 	o.size("best_ask_size", ask.Shares, p.format)
-	o.text("side", sideName(opposite(t.Maker))) // a ticker tells the side of the order that came in
+	o.text("side", sideName(opposite(t.Maker))) // a ticker has the side of the incoming order
 	o.number("trade_id", t.ID)
 	o.size("last_size", t.Size, p.format)
 	return o.closeMessage()
 }
 
-// AppendHeartbeat appends the frame of a product's numbers.
+// AppendHeartbeat appends a heartbeat frame, with the product's current sequence number and last
+// trade id.
 func (m *Market) AppendHeartbeat(dst []byte, p *Product) []byte {
 	o := m.openEvent(dst, "heartbeat", p, m.time, p.sequence)
 	o.number("last_trade_id", p.trade.ID)

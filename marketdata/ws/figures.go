@@ -11,28 +11,31 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// Figures are all instruments' last trades and candles. A Market makes those of its own session
-// from the feed, but only while it has clients, and the feed of an earlier session is gone. So a
-// replica also counts every trade in a Figures, keeps that with its state, and gives each session's
-// Market what came before it (Config.Earlier). The zero value has no trades.
+// Figures holds the recent trades and the candles of all instruments. The zero value has no trades.
+//
+// A Market computes this data for its own session from the feed, but it cannot read the feeds of
+// earlier sessions, and it runs only while there are clients. So a replica also adds every trade to
+// a Figures, and saves that with its state. Each session's Market gets the data of the earlier
+// sessions through Config.Earlier.
 type Figures struct {
 	earlier *EarlierFigures
-	present []*history // by locate; nil: no trade in this session. They have no earlier layer.
-	// generation rises with each Clone. A history of another generation is shared.
+	present []*history // this session's trades only, indexed by locate code; nil if there are none
+	// generation rises with each Clone. A history with a different generation may be shared with a
+	// clone, and must be copied before it is changed.
 	generation uint64
-	// log and cancels are of the present session (cancel.go). Either may be nil.
+	// log and cancels belong to the current session (see cancel.go). Either may be nil.
 	log     *tradeLog
 	cancels *TradeCancels
 }
 
-// EarlierFigures are the figures up to the end of a session. They never change, and any goroutine
-// may use them. Nil has no trades.
+// EarlierFigures holds the trades and candles of the sessions that have ended. It never changes,
+// and any goroutine may use it. A nil value has no trades.
 type EarlierFigures struct {
-	packed func() []*packedHistory // by locate; the first call makes them
+	packed func() []*packedHistory // returns the histories by locate code; the first call computes them
 }
 
-// Pack does the work that Figures.NextSession has left, and frees the ended session's memory. The
-// first use of the figures would do it too.
+// Pack compresses the trades and candles of the session that Figures.NextSession has ended, and
+// frees their old memory. If Pack is not called, the first use of the figures does this work.
 func (e *EarlierFigures) Pack() { e.all() }
 
 func (e *EarlierFigures) all() []*packedHistory {
@@ -44,7 +47,7 @@ func (e *EarlierFigures) all() []*packedHistory {
 
 func (e *EarlierFigures) of(locate uint16) *packedHistory { return element(e.all(), int(locate)) }
 
-// element is all[i], or nil beyond the end.
+// element returns all[i], or nil if i is out of range.
 func element[T any](all []*T, i int) *T {
 	if i >= len(all) {
 		return nil
@@ -52,8 +55,9 @@ func element[T any](all []*T, i int) *T {
 	return all[i]
 }
 
-// Add takes events[i], which is on the feed. It counts a trade or an auction, and takes a cancelled
-// trade back. events has all events of its command.
+// Add updates the figures for events[i], which must be an event that appears on the feed. It adds a
+// trade or an auction, removes a cancelled trade, and ignores other events. events must contain all
+// events of the same command.
 func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	e := &events[i]
 	locate := cmp.Or(info.Locate, e.Instrument)
@@ -64,7 +68,9 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 		t.Maker = publishedSide(events, i, f.own(locate))
 	case e.Kind == book.Filled && e.Code == book.Correction:
 		if all := f.cancels.all(); len(all) > 0 {
-			t.Maker, t.first = all[len(all)-1].trade.Maker, f.own(locate).placeOf(&all[len(all)-1])
+			cancel := &all[len(all)-1]
+			t.Maker = cancel.trade.Maker
+			t.first = f.own(locate).placeOf(cancel)
 		}
 	case e.Kind == book.Uncrossed && e.Indication().Volume > 0:
 		auction := e.Indication()
@@ -81,7 +87,8 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	}
 }
 
-// own gives an instrument's history to be changed.
+// own returns an instrument's history for writing. It first creates the history, or copies it if a
+// clone may share it.
 func (f *Figures) own(locate uint16) *history {
 	for len(f.present) <= int(locate) {
 		f.present = append(f.present, nil)
@@ -99,15 +106,15 @@ func (f *Figures) own(locate uint16) *history {
 	return h
 }
 
-// publishedSide is the resting side of the trade events[i] as clients are told it. The feed keeps
-// the side of a hidden order secret, so this is what Market.makerOf concludes from the command's
-// other messages. h has the instrument's trades before this one.
+// publishedSide returns the resting side that clients see for the trade events[i]. The feed does
+// not reveal the side of a hidden order. For such an order, publishedSide must return the side that
+// Market.makerOf infers from the command's other messages. h has the instrument's earlier trades.
 func publishedSide(events []book.Event, i int, h *history) byte {
 	trade := &events[i]
 	if trade.Feed != itch.Trade {
 		return sideLetter(trade.Side)
 	}
-	var bought, sold bool // an order of that side has entered the book since the trade before
+	var bought, sold bool // true if a buy or sell order has entered the book since the previous trade
 	for j := i - 1; j >= 0 && events[j].Index == trade.Index; j-- {
 		e := &events[j]
 		if e.Instrument != trade.Instrument {
@@ -121,7 +128,7 @@ func publishedSide(events []book.Event, i int, h *history) byte {
 		}
 		if (e.Feed == itch.OrderExecuted || e.Feed == itch.Trade) && h.count > 0 {
 			if maker := h.trades[(h.count-1)%TradesKept].Maker; maker == 'B' && !sold || maker == 'S' && !bought {
-				return maker // the incoming order goes on
+				return maker // the same incoming order as in the previous trade
 			}
 			break
 		}
@@ -145,10 +152,11 @@ func sideLetter(s book.Side) byte {
 	return 'S'
 }
 
-// Earlier gives the figures of the sessions before the present one.
+// Earlier returns the figures of the sessions before the current session.
 func (f *Figures) Earlier() *EarlierFigures { return f.earlier }
 
-// NextSession ends the present session. It takes no time: see EarlierFigures.Pack.
+// NextSession ends the current session. It is fast, because it leaves the compression of the
+// session's data to EarlierFigures.Pack.
 func (f *Figures) NextSession() {
 	earlier, ended := f.earlier, f.present
 	f.present, f.cancels = nil, nil
@@ -160,7 +168,7 @@ func (f *Figures) NextSession() {
 		copy(all, earlier.all())
 		for locate, h := range ended {
 			if h != nil {
-				whole := *h // a clone may be reading h
+				whole := *h // copy h, because a clone may be reading it
 				whole.earlier = all[locate]
 				all[locate] = whole.pack()
 			}
@@ -169,8 +177,8 @@ func (f *Figures) NextSession() {
 	})}
 }
 
-// Clone gives the figures as they are now, for another goroutine, which must not add to them. It
-// copies one pointer for each instrument; the next trade of an instrument copies its history.
+// Clone returns a read-only copy of the figures for another goroutine. The copy shares each
+// instrument's history, which f copies before it next changes that history.
 func (f *Figures) Clone() *Figures {
 	f.generation++
 	c := &Figures{earlier: f.earlier, present: slices.Clone(f.present), log: f.log.clone()}
@@ -178,7 +186,7 @@ func (f *Figures) Clone() *Figures {
 	return c
 }
 
-// Figures gives the market's trades and candles. The market is not to be used afterwards.
+// Figures returns the market's trades and candles. The market must not be used afterwards.
 func (m *Market) Figures() *Figures {
 	f := &Figures{earlier: m.cfg.Earlier, present: make([]*history, len(m.products))}
 	for _, p := range m.all {
@@ -189,11 +197,12 @@ func (m *Market) Figures() *Figures {
 	return f
 }
 
-// writeAtOnce is how many bytes of figures are gathered for one write.
+// writeAtOnce is the number of bytes that are buffered before a write.
 const writeAtOnce = 64 << 10
 
-// WriteTo writes the figures: a little-endian u32 count of locates, and for each of them from 0 on
-// the packed history of the earlier sessions, and that of the present one.
+// WriteTo writes the figures. The format is the count of locate codes as a little-endian u32, and
+// then two packed histories for each locate code from 0 on. The first covers the earlier sessions,
+// and the second covers the current session.
 func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 	earlier := f.earlier.all()
 	locates := max(len(earlier), len(f.present), 1)
@@ -208,7 +217,8 @@ func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 			continue
 		}
 		n, err := w.Write(b)
-		written, b = written+int64(n), b[:0]
+		written += int64(n)
+		b = b[:0]
 		if err != nil {
 			return written, err
 		}
@@ -216,7 +226,7 @@ func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 	return written, nil
 }
 
-// ReadFigures reads what Figures.WriteTo wrote, and gives what follows it in b.
+// ReadFigures reads what Figures.WriteTo wrote, and returns the remaining bytes of b.
 func ReadFigures(b []byte) (f *Figures, rest []byte, err error) {
 	if len(b) < 4 || binary.LittleEndian.Uint32(b) > 1<<16 {
 		return nil, nil, errFiguresCut

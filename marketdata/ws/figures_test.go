@@ -20,8 +20,8 @@ func encoded(t *testing.T, f *Figures) []byte {
 	return b.Bytes()
 }
 
-// Trades counted from events are those that a market reads from the feed, also the sides of hidden
-// orders, which the feed does not tell.
+// The trades that Figures computes from events must equal those that a Market reads from the feed.
+// That includes the sides of hidden orders, which the feed does not reveal.
 func TestFiguresOfEventsEqualThoseOfTheFeed(t *testing.T) {
 	hidden := 0
 	for seed := range uint64(30) {
@@ -50,7 +50,8 @@ func addTrade(f *Figures, t Trade) {
 		LastPrice: int64(t.Price), LastQty: int64(t.Size), Time: t.Time}}, 0, itch.InstrumentInfo{Tick: 1, Lot: 1})
 }
 
-// candleOf sums up the trades from a second on, without a history.
+// candleOf computes one candle directly from the trades at or after the second from, without using
+// a history.
 func candleOf(trades []Trade, from int64) Candle {
 	c := Candle{Low: math.MaxUint32}
 	for _, t := range trades {
@@ -65,8 +66,8 @@ func candleOf(trades []Trade, from int64) Candle {
 	return c
 }
 
-// Sessions end and states are loaded at any moment, also within a minute. After each of those the
-// figures are those of a plain list of all trades.
+// This test ends sessions and reloads the figures at random moments, also within a minute. Each
+// time, the figures must match those computed from a plain list of all trades.
 func TestFiguresSpanSessions(t *testing.T) {
 	random, f, now := rand.New(rand.NewPCG(1, 2)), new(Figures), opening.UnixNano()
 	var all []Trade
@@ -159,7 +160,7 @@ func TestCountingATradeAllocatesNothing(t *testing.T) {
 			f.Add(events, 0, info)
 		}
 	}
-	if n := testing.AllocsPerRun(1, count); n != 0 { // after one run that fills the ring
+	if n := testing.AllocsPerRun(1, count); n != 0 { // its warm-up run fills the ring
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -3,16 +3,16 @@ package ws
 import "encoding/binary"
 
 const (
-	// textFrame is the first byte of an unfragmented text frame, closeFrame and pingFrame of those.
+	// These are the first bytes of unfragmented frames: the FIN bit and the opcode.
 	textFrame, closeFrame, pingFrame, pongFrame = 0x81, 0x88, 0x89, 0x8a
-	// frameHeader is the room kept for a header while the length is not known: that of a frame of
-	// 126 to 65,535 bytes, as most are.
+	// frameHeader is the space reserved for a frame's header before the payload's length is known.
+	// It is the header size for payloads of 126 to 65,535 bytes, which are the most common.
 	frameHeader = 4
-	// maxControl is the longest content of a control frame.
+	// maxControl is the maximum payload of a control frame, in bytes.
 	maxControl = 125
 )
 
-// Close codes of RFC 6455 that a server gives.
+// These are the close codes of RFC 6455 that the server sends.
 const (
 	CloseNormal    = 1000
 	CloseGoingAway = 1001
@@ -22,14 +22,14 @@ const (
 	CloseInternal  = 1011
 )
 
-// openFrame begins a text frame; closeText ends it. What is appended between the two is its
-// content.
+// openFrame begins a text frame, and returns its offset in dst. The caller appends the payload, and
+// then calls closeText.
 func openFrame(dst []byte) (out []byte, start int) {
 	return append(dst, textFrame, 126, 0, 0), len(dst)
 }
 
-// closeText writes the header of the frame that began at start: the shortest form, as the protocol
-// demands.
+// closeText writes the length into the header of the frame at offset start. RFC 6455 requires the
+// shortest encoding of the length, so the payload may have to be moved.
 func closeText(dst []byte, start int) []byte {
 	n := len(dst) - start - frameHeader
 	switch {
@@ -54,7 +54,7 @@ func AppendText(dst, content []byte) []byte {
 	return closeText(append(dst, content...), start)
 }
 
-// AppendClose appends a close frame. What does not fit of the reason is cut.
+// AppendClose appends a close frame. It truncates a reason that does not fit.
 func AppendClose(dst []byte, code uint16, reason string) []byte {
 	reason = reason[:min(len(reason), maxControl-2)]
 	dst = append(dst, closeFrame, byte(2+len(reason)))
@@ -64,7 +64,7 @@ func AppendClose(dst []byte, code uint16, reason string) []byte {
 // AppendPing appends a ping without content.
 func AppendPing(dst []byte) []byte { return append(dst, pingFrame, 0) }
 
-// AppendPong appends the answer to a ping, at most 125 bytes of its content.
+// AppendPong appends the answer to a ping. It repeats up to 125 bytes of the ping's content.
 func AppendPong(dst []byte, content string) []byte {
 	content = content[:min(len(content), maxControl)]
 	return append(append(dst, pongFrame, byte(len(content))), content...)

@@ -6,31 +6,36 @@ import (
 	"slices"
 )
 
-// history is an instrument's trades: the last of them one by one, and candles of each granularity,
-// each made of all the trades in its time. It has three layers, which queries read newest first:
-// the minute of the last trade, the rest of the present session, and the earlier sessions. A trade
-// changes only the first layer and the ring of trades. After the market's time was set back, the
-// layers overlap in time, and may have candles that lie in the future.
+// history holds an instrument's recent trades, and its candles for each granularity. The candles
+// are in three layers, which queries merge, newest first:
+//
+//  1. open is the candle for the minute of the last trade.
+//  2. candles has the rest of the current session.
+//  3. earlier has the earlier sessions.
+//
+// Within a minute, a trade changes only open and the ring of trades. If the market's time was set
+// back, the layers can overlap in time, and can have candles in the future.
 type history struct {
-	open    Candle                // the minute of the last trade, which is in no series yet
-	trades  []Trade               // a ring of TradesKept; a cancelled one stays, with Size 0
-	count   uint64                // of the trades that were put into the ring
-	candles [granularities]series // of the present session
-	earlier *packedHistory        // nil: there were no trades
+	open    Candle                // candle of the last trade's minute; not yet added to candles
+	trades  []Trade               // ring of TradesKept trades; a cancelled trade stays, with Size 0
+	count   uint64                // number of trades ever added to the ring
+	candles [granularities]series // the current session's candles, indexed like Granularities
+	earlier *packedHistory        // nil if earlier sessions had no trades
 
 	totals totals
-	// generation is that of the Figures which may change the history; see Figures.Clone.
+	// generation identifies the Figures that may change this history in place. See Figures.Clone.
 	generation uint64
 }
 
-// totals are the sums of a history without its open minute, as of the minute that ends at until.
+// totals caches the sums for 24 hours and 30 days, without the open minute. They are valid for the
+// minute that ends at until.
 type totals struct {
-	until int64 // seconds since the Unix epoch; 0: they have to be made
+	until int64 // seconds since the Unix epoch, or 0 if the sums must be recomputed
 	day   Candle
 	month uint64
 }
 
-// series is the candles of one granularity, in the order of their times.
+// series holds the candles of one granularity, oldest first.
 type series []Candle
 
 const (
@@ -38,7 +43,7 @@ const (
 	daysOfMonth   = 30
 )
 
-// candlesKept is how many candles are kept of Granularities[i].
+// candlesKept returns the number of candles that are kept for Granularities[i].
 func candlesKept(i int) int {
 	if i == 0 {
 		return CandleMinutes
@@ -64,7 +69,7 @@ func (h *history) addToRing(t Trade) {
 	h.count++
 }
 
-// closeMinute moves the open minute into the series.
+// closeMinute adds the open minute's candle to the series of every granularity.
 func (h *history) closeMinute() {
 	if h.open.Volume == 0 {
 		return
@@ -75,8 +80,9 @@ func (h *history) closeMinute() {
 	h.totals.until = 0
 }
 
-// add takes a minute in. When the series is a quarter longer than it has to be, its oldest candles
-// go: whole candles, so that those that stay are right.
+// add merges a one-minute candle into the series. When the series has grown to a quarter more than
+// keep, add drops the oldest candles. It drops only whole candles, so the remaining candles stay
+// correct.
 func (s *series) add(minute *Candle, granularity int64, keep int) {
 	start := minute.Start / granularity * granularity
 	at, there := len(*s)-1, true
@@ -93,7 +99,7 @@ func (s *series) add(minute *Candle, granularity int64, keep int) {
 	(*s)[at].add(minute)
 }
 
-// clone gives a history that shares nothing that changes.
+// clone returns a copy that shares no mutable data with h.
 func (h *history) clone() *history {
 	c := *h
 	c.trades = slices.Clone(h.trades)
@@ -103,13 +109,13 @@ func (h *history) clone() *history {
 	return &c
 }
 
-// ringTrades yields the present session's last trades, oldest first.
+// ringTrades yields the current session's recent trades, oldest first.
 func (h *history) ringTrades(yield func(Trade) bool) {
 	for n := h.count - uint64(len(h.trades)); n < h.count && yield(h.trades[n%TradesKept]); n++ {
 	}
 }
 
-// oldestInRing is the id of the first of ringTrades, or 0.
+// oldestInRing returns the id of the oldest trade in the ring, or 0 if the ring is empty.
 func (h *history) oldestInRing() uint64 {
 	for t := range h.ringTrades {
 		return t.ID
@@ -117,8 +123,8 @@ func (h *history) oldestInRing() uint64 {
 	return 0
 }
 
-// lastTrade is the newest trade that is not cancelled, or zero. A correction counts at the time of
-// the trade that it corrects.
+// lastTrade returns the newest trade that is not cancelled, or the zero Trade. A correction counts
+// at the position of the trade that it corrects.
 func (h *history) lastTrade() (last Trade) {
 	for t := range h.newestTrades {
 		if t.Size != 0 && (last.ID == 0 || t.place() > last.place()) {
@@ -131,9 +137,9 @@ func (h *history) lastTrade() (last Trade) {
 	return last
 }
 
-// placeOf returns Trade.first for the correction that follows a cancel.
+// placeOf returns the value of Trade.first for the correction that follows the cancel c.
 func (h *history) placeOf(c *tradeCancel) uint64 {
-	if c.trade.Auction && c.match+1 == c.trade.ID { // its last fill gives an auction its last price
+	if c.trade.Auction && c.match+1 == c.trade.ID { // a correction of an auction's last fill replaces its price
 		return c.trade.ID
 	}
 	for t := range h.ringTrades {
@@ -144,7 +150,7 @@ func (h *history) placeOf(c *tradeCancel) uint64 {
 	return c.match
 }
 
-// newestTrades yields the last TradesKept trades, newest first, also the cancelled ones.
+// newestTrades yields the last TradesKept trades, newest first, including cancelled trades.
 func (h *history) newestTrades(yield func(Trade) bool) {
 	for i := range uint64(len(h.trades)) {
 		if !yield(h.trades[(h.count-1-i)%TradesKept]) {
@@ -160,8 +166,9 @@ func (h *history) newestTrades(yield func(Trade) bool) {
 	}
 }
 
-// newestCandles yields the candles that are kept of Granularities[i], newest first. A candle whose
-// time lies in several layers is put together. open is the open minute, or zero to leave that out.
+// newestCandles yields the kept candles of Granularities[i], newest first. It merges candles of the
+// same period from different layers. open is the open minute's candle, or the zero Candle to leave
+// that minute out.
 func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 	return func(yield func(Candle) bool) {
 		newer, left := Candle{}, candlesKept(i)
@@ -190,14 +197,15 @@ func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 	}
 }
 
-// presentCandles are the present session's candles of one granularity that are yet to be read.
+// presentCandles is a cursor over the current session's candles of one granularity. It holds the
+// candles that have not been read yet.
 type presentCandles struct {
 	open   Candle
 	closed series
 }
 
-// takeFrom gives take the candles that begin at start or later, newest first. It returns false as
-// soon as take does.
+// takeFrom removes the candles that begin at or after start, and passes them to take, newest first.
+// It stops and returns false if take returns false.
 func (p *presentCandles) takeFrom(start int64, take func(Candle) bool) (more bool) {
 	for more = true; more; {
 		last := len(p.closed) - 1
@@ -215,7 +223,7 @@ func (p *presentCandles) takeFrom(start int64, take func(Candle) bool) (more boo
 	return false
 }
 
-// day sums up the 24 hours to a time, to the minute.
+// day returns one candle for the 24 hours up to now, in whole minutes.
 func (h *history) day(now int64) Candle {
 	sum := h.totalsAt(now).day
 	if h.open.Start >= dayBegins(now) && h.open.Start < h.totals.until {
@@ -224,7 +232,7 @@ func (h *history) day(now int64) Candle {
 	return sum
 }
 
-// month is the volume of the 30 days to a time, to the day.
+// month returns the volume of the 30 days up to now, in whole days.
 func (h *history) month(now int64) uint64 {
 	volume := h.totalsAt(now).month
 	if h.open.Start >= monthBegins(now) && h.open.Start < h.totals.until {
@@ -233,11 +241,13 @@ func (h *history) month(now int64) uint64 {
 	return volume
 }
 
-// dayBegins and monthBegins give the first second of the 24 hours and of the 30 days to a time.
+// dayBegins returns the first second of the 24 hours up to now, and monthBegins that of the 30
+// days. now is in nanoseconds since the Unix epoch.
 func dayBegins(now int64) int64   { return (now/nanosPerMinute+1)*60 - secondsPerDay }
 func monthBegins(now int64) int64 { return (now/nanosPerDay + 1 - daysOfMonth) * secondsPerDay }
 
-// totalsAt makes the totals once in a minute, and again when a minute is closed.
+// totalsAt returns the cached totals. It recomputes them if now is in a different minute, or if the
+// candles have changed.
 func (h *history) totalsAt(now int64) *totals {
 	t, until := &h.totals, (now/nanosPerMinute+1)*60
 	if t.until == until {

@@ -5,22 +5,22 @@ import (
 	"strconv"
 )
 
-// object is a JSON object that is being appended to a buffer. Each field ends with a comma, and
-// close replaces the last comma. Keys and texts are not escaped.
+// object appends a JSON object to a buffer. Each field ends with a comma, and close replaces the
+// last comma with a brace. Keys and text values are not escaped, except by anyText.
 type object struct {
 	buf   []byte
-	frame int // where the frame begins in buf, if the object is a message
+	frame int // offset of the WebSocket frame in buf, if the object is a message
 }
 
 func openObject(dst []byte) object { return object{buf: append(dst, '{')} }
 
-// close ends an object that has a field, and returns the buffer.
+// close ends the object, which must have at least one field, and returns the buffer.
 func (o *object) close() []byte {
 	o.buf[len(o.buf)-1] = '}'
 	return o.buf
 }
 
-// openMessage begins a text frame with an object of a type.
+// openMessage begins a text frame that contains a JSON object, and writes the object's type field.
 func openMessage(dst []byte, messageType string) object {
 	dst, start := openFrame(dst)
 	o := openObject(dst)
@@ -35,7 +35,7 @@ func (o *object) closeMessage() []byte { return closeText(o.close(), o.frame) }
 func (o *object) key(key string) []byte { return append(append(append(o.buf, '"'), key...), '"', ':') }
 func (o *object) end(dst []byte)        { o.buf = append(dst, ',') }
 
-// textKey and endText are the same for a value in quotes.
+// textKey and endText are like key and end, but put the value in quotes.
 func (o *object) textKey(key string) []byte { return append(o.key(key), '"') }
 func (o *object) endText(dst []byte)        { o.buf = append(dst, '"', ',') }
 
@@ -44,9 +44,9 @@ func (o *object) number(key string, n uint64) { o.end(strconv.AppendUint(o.key(k
 func (o *object) flag(key string, on bool)    { o.end(strconv.AppendBool(o.key(key), on)) }
 func (o *object) raw(key, json string)        { o.end(append(o.key(key), json...)) }
 
-// anyText is text with escapes.
+// anyText is like text, but escapes the value.
 func (o *object) anyText(key, value string) {
-	quoted, _ := json.Marshal(value) // a string cannot fail
+	quoted, _ := json.Marshal(value) // encoding a string never fails
 	o.end(append(o.key(key), quoted...))
 }
 
@@ -85,7 +85,7 @@ func appendArray[T any](dst []byte, all []T, appendOne func(dst []byte, one T) [
 	return append(dst, ']')
 }
 
-// appendPriceAndSize appends the two strings that each level and order of a book has in its array.
+// appendPriceAndSize appends a price and a size as two JSON strings, separated by a comma.
 func appendPriceAndSize(dst []byte, price uint32, f format, shares uint64) []byte {
 	dst = f.appendPrice(append(dst, '"'), price)
 	return append(f.appendSize(append(dst, `","`...), shares), '"')

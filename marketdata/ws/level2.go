@@ -12,13 +12,13 @@ import (
 // checksumLevels is how many levels of each side the checksum covers.
 const checksumLevels = 10
 
-// priceLevel names a level of a book.
+// priceLevel identifies a price level of a book.
 type priceLevel struct {
 	side  byte
 	price uint32
 }
 
-// touch notes that a level changed.
+// touch records that the current command has changed a price level.
 func (p *Product) touch(side byte, price uint32) {
 	if n := len(p.touched); n > 0 && p.touched[n-1] == (priceLevel{side, price}) {
 		return
@@ -26,14 +26,16 @@ func (p *Product) touch(side byte, price uint32) {
 	p.touched = append(p.touched, priceLevel{side, price})
 }
 
-// distinct leaves each level once, buys first and prices rising.
+// distinct sorts the levels in place, bids first and then by rising price, and removes duplicates.
 func distinct(l []priceLevel) []priceLevel {
-	slices.SortFunc(l, func(a, b priceLevel) int { return cmp.Or(cmp.Compare(a.side, b.side), cmp.Compare(a.price, b.price)) })
+	slices.SortFunc(l, func(a, b priceLevel) int {
+		return cmp.Or(cmp.Compare(a.side, b.side), cmp.Compare(a.price, b.price))
+	})
 	return slices.Compact(l)
 }
 
-// update is what level2 tells of a command: what is at the levels that it touched. before is the
-// sequence that the levels were last told at.
+// update is the content of one l2update message. touched lists the changed levels, and book has
+// their new sizes. before is the sequence number of the previous update.
 type update struct {
 	time             int64
 	sequence, before uint64
@@ -41,14 +43,14 @@ type update struct {
 	book             priceBook
 }
 
-// priceBook is a book by price: as it is, or as it was.
+// priceBook is a book of price levels: either the current book, or an earlier state (see past.go).
 type priceBook interface {
 	Shares(side byte, price uint32) uint64
 	AppendBids(dst []depth.Level, n int) []depth.Level
 	AppendAsks(dst []depth.Level, n int) []depth.Level
 }
 
-// appendUpdate appends the frame of an update.
+// appendUpdate appends the frame of an l2update message.
 func (m *Market) appendUpdate(dst []byte, p *Product, u *update) []byte {
 	o := m.openEvent(dst, "l2update", p, u.time, u.sequence)
 	o.number("prev_sequence", u.before)
@@ -61,7 +63,8 @@ func (m *Market) appendUpdate(dst []byte, p *Product, u *update) []byte {
 	return o.closeMessage()
 }
 
-// Snapshot gives the frame of the whole book by price. The bytes are shared and never changed.
+// Snapshot returns the frame of a snapshot message, with all price levels of the product. The bytes
+// are shared, and the caller must not change them.
 func (m *Market) Snapshot(p *Product) []byte {
 	if p.snapshot != nil && p.snapshotOf == p.level2 {
 		return p.snapshot
@@ -81,8 +84,9 @@ func (p *Product) appendPair(dst []byte, l depth.Level) []byte {
 	return append(appendPriceAndSize(append(dst, '['), l.Price, p.format, l.Shares), ']')
 }
 
-// Checksum is the CRC-32 (IEEE) of the best ten asks, the best first, and then the best ten bids:
-// price and size of each as in the messages, without the point and without zeros in front.
+// Checksum returns the CRC-32 (IEEE) of the ten best asks and then the ten best bids, each side
+// starting with its best price. Each level contributes its price and size as they appear in
+// messages, without the decimal point and without leading zeros.
 func (p *Product) Checksum() uint32 { return p.checksumOf(p.book) }
 
 func (p *Product) checksumOf(book priceBook) uint32 {

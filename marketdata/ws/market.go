@@ -14,47 +14,63 @@ import (
 	"exchange/marketdata/itch"
 )
 
+// A Market turns the feed into frames in these steps:
+//
+//  1. Apply collects feed messages until their command is complete.
+//  2. Settle applies the command's messages to the order books. translate then turns the changes
+//     into events, which also makes the frames of the channels full and matches.
+//  3. publish makes the level2 update, the ticker and the auction message of each changed product.
+//  4. The server collects the frames with Take or TakeMixed.
+//
+// Frames are made only for the channels that Want has enabled.
+
 const (
-	// CommandMessages bounds the messages that are looked at together. A command with more of them
-	// comes to clients in pieces, the same on every replica.
+	// CommandMessages is the maximum number of feed messages that are processed as one command. A
+	// larger command reaches clients in several parts, which are the same on every replica.
 	CommandMessages = 4096
-	// DefaultRecords is how many events of full are kept for clients that come back, all products
-	// together: some 80 bytes each.
+	// DefaultRecords is the default number of events that are kept for clients that resume, for all
+	// products together. Each event takes about 80 bytes.
 	DefaultRecords = 1 << 18
 )
 
-// Config says what the feed does not.
+// Config provides the information that a Market cannot get from the feed.
 type Config struct {
-	// Session is the name of the feed's session.
+	// Session is the id of the feed session.
 	Session string
-	// Day is midnight UTC of the day of the feed's first message, ns since the Unix epoch. Times
-	// that fall back below the one before are the next day's; where days may pass without a
-	// message, SetDay has to tell the dates.
+	// Day is the UTC midnight before the feed's first message, in nanoseconds since the Unix epoch.
+	// If a message has an earlier time of day than the previous message, the market assumes the
+	// next day. If a whole day can pass without a message, the caller must give the dates with
+	// SetDay.
 	Day int64
-	// Quote is the currency that prices are in. Empty: USD.
+	// Quote is the default currency of prices. If it is empty, USD is used.
 	Quote string
-	// Tick gives the present tick size of the instrument with a feed symbol, in units of its price;
-	// 0 if it is not known. It has to be the same on every replica. Nil: none is known.
+	// Tick returns the current tick size of the instrument with the given feed symbol, in the
+	// feed's price units, or 0 if it is unknown. The result must be the same on every replica. Tick
+	// may be nil.
 	Tick func(symbol string) int64
-	// Names gives its names. Nil: all follow from the feed symbol.
+	// Names returns the instrument's other names. If it is nil, all names are derived from the feed
+	// symbol.
 	Names func(symbol string) Names
-	// ReferencePrice gives its present reference price, in the units of Tick; 0 or nil: none.
+	// ReferencePrice returns the instrument's current reference price in the feed's price units, or
+	// 0 if it has none. It may be nil.
 	ReferencePrice func(symbol string) int64
-	// Instrument returns all its present terms; the zero value if it is not known. If it is set,
-	// Tick and ReferencePrice are not called.
+	// Instrument returns the instrument's current reference data, or the zero value if the
+	// instrument is unknown. If Instrument is set, Tick and ReferencePrice are not called.
 	Instrument func(symbol string) book.InstrumentSpec
-	// MaxQty returns its limit on the quantity of an order, in units; 0 or nil: it has none.
+	// MaxQty returns the instrument's maximum order quantity in the feed's units, or 0 if it has no
+	// limit. It may be nil.
 	MaxQty func(symbol string) int64
-	// Records bounds the ring of the last events. 0: DefaultRecords.
+	// Records is the number of recent events that are kept (default DefaultRecords).
 	Records int
-	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.
+	// Earlier has the trades and candles of earlier sessions. It is nil if there are none.
 	Earlier *EarlierFigures
-	// Cancels has what the feed does not tell of this session's cancelled trades. Nil: only each
-	// product's last TradesKept trades can be cancelled, and no fill of an auction.
+	// Cancels has the details of this session's trade cancels that the feed lacks. If it is nil,
+	// the market can cancel only a product's last TradesKept trades, and no single fill of an
+	// auction.
 	Cancels *TradeCancels
 }
 
-// instrument returns the terms of the instrument with a feed symbol, as far as they are known.
+// instrument returns the known reference data of the instrument with the given feed symbol.
 func (c *Config) instrument(symbol string) (in book.InstrumentSpec) {
 	if c.Instrument != nil {
 		return c.Instrument(symbol)
@@ -68,76 +84,81 @@ func (c *Config) instrument(symbol string) (in book.InstrumentSpec) {
 	return in
 }
 
-// Names are those of an instrument beside its feed symbol.
+// Names holds an instrument's names other than its feed symbol.
 type Names struct {
-	// Symbol is its name on FIX; empty: the feed symbol.
+	// Symbol is the instrument's symbol in FIX. If it is empty, the feed symbol is used.
 	Symbol string
-	// Base and Quote are the halves of its product id. An empty Base leaves both to the feed
-	// symbol. An empty Quote is that of the Config.
+	// Base and Quote are the two halves of the product id. If Base is empty, both are derived from
+	// the feed symbol. If only Quote is empty, Config.Quote is used.
 	Base, Quote string
 }
 
-// Market is all products, as far as the feed was applied.
+// Market holds the state of all products after the feed messages that have been applied.
 type Market struct {
 	cfg     Config
 	builder *depth.Builder
-	// products by locate, and all in the order of their listing. Both keep the removed ones.
+	// products is indexed by locate code, and all is in the order of listing. Both include removed
+	// products.
 	products []*Product
 	all      []*Product
 	byID     map[string]*Product
 	ring     ring
 	clock    clock
 
-	number uint64 // of the next message to read
-	// of the last command, or a later one that was told by Pass, ns since the Unix epoch
+	number uint64 // feed number of the next message to apply
+	// time is the market's time, in nanoseconds since the Unix epoch. See Market.Time.
 	time int64
 
-	// The command being read: its messages, which change nothing before it is whole, their tracking
-	// number, time and day.
+	// messages are the collected messages of the current command, which have no effect until the
+	// command is complete. tracking and readTime are their tracking number and time.
 	messages [][]byte
 	tracking uint16
 	readTime int64
-	// dated: SetDay has told the day of the next message, so an earlier time is not the next day's.
+	// dated is true if SetDay has given the date of the next message. An earlier time of day then
+	// does not mean that a new day has begun.
 	dated bool
 	day   int64
-	// The command that is whole: what its messages did, and to whom.
+	// While Settle processes a complete command, changes has the effects of its messages on the
+	// books, and involved has the products that it affects.
 	changes  []depth.Change
 	involved []*Product
 
 	dirty       []*Product
 	statusDirty bool
-	status      []byte // the frame of the channel status; nil: it has to be made
+	status      []byte // cached frame of the channel status, or nil if it must be rebuilt
 }
 
-// NewMarket makes an empty market, before the first message of the feed.
+// NewMarket returns an empty market, which expects feed number 1 as its first message.
 func NewMarket(cfg Config) *Market {
 	cfg.Quote, cfg.Records = cmp.Or(cfg.Quote, "USD"), cmp.Or(cfg.Records, DefaultRecords)
 	return &Market{cfg: cfg, builder: depth.NewBuilder(), byID: make(map[string]*Product), ring: makeRing(cfg.Records),
 		number: 1, day: cfg.Day}
 }
 
-// Next is the number of the message that Apply has to be given.
+// Next returns the feed number of the message that Apply expects next.
 func (m *Market) Next() uint64 { return m.number }
 
-// Done is the number of the first message that has had no effect yet: its command may go on.
+// Done returns the feed number of the first message that has had no effect yet. It is below Next
+// while the market waits for the rest of a command.
 func (m *Market) Done() uint64 { return m.number - uint64(len(m.messages)) }
 
-// Session is the name of the feed's session.
+// Session returns the id of the feed session.
 func (m *Market) Session() string { return m.cfg.Session }
 
-// Time is the market's time: that of the last whole command, or the one given to Pass if that is
-// later. ns since the Unix epoch.
+// Time returns the market's time, in nanoseconds since the Unix epoch. That is the time of the last
+// complete command, or a later time that was given to Pass.
 func (m *Market) Time() int64 { return m.time }
 
-// SetDay tells on which day the messages from the next one on were sent: midnight UTC, ns since the
-// Unix epoch.
+// SetDay sets the date of the next message and of those that follow. midnight is the start of the
+// UTC day, in nanoseconds since the Unix epoch.
 func (m *Market) SetDay(midnight int64) { m.day, m.dated = midnight, true }
 
-// Pass tells that the log has come to a time, after all that was applied: an hour without an order
-// passes too. Statistics, heartbeats and answers are of that time.
+// Pass advances the market's time to the time of the replicated log, which moves on even without
+// feed messages. Statistics, heartbeats and REST answers use this time. Call it only after all
+// earlier messages have been applied.
 func (m *Market) Pass(time int64) { m.time = max(m.time, time) }
 
-// Product finds a listed product by its id.
+// Product returns the listed product with the given id, or nil.
 func (m *Market) Product(id string) *Product {
 	if p := m.byID[id]; p != nil && !p.book.Removed() {
 		return p
@@ -145,20 +166,21 @@ func (m *Market) Product(id string) *Product {
 	return nil
 }
 
-// Products are all that are listed, in the order of their listing.
+// Products returns all listed products, in the order of listing.
 func (m *Market) Products() []*Product {
 	return slices.DeleteFunc(slices.Clone(m.all), func(p *Product) bool { return p.book.Removed() })
 }
 
-// header is the part of a message that all types have.
+// header is the length in bytes of the fields that all ITCH messages begin with.
 const header = 11
 
-// ErrShort is a message without a header.
+// ErrShort means that a message is shorter than the ITCH header.
 var ErrShort = errors.New("message shorter than its header")
 
-// Apply takes the next message of the feed, whose bytes must not change any more. What it does is
-// done, all at once, when its command is whole: at the first message of the next one, or at Settle.
-// An impossible message is an error, after which the market is not to be used.
+// Apply takes the next feed message, whose bytes must not change afterwards. The messages of a
+// command take effect together, when the first message of the next command arrives or when Settle
+// is called. If a message is invalid or does not fit the books, Apply or Settle returns an error,
+// and the market must not be used afterwards.
 func (m *Market) Apply(message []byte) error {
 	if len(message) < header {
 		return fmt.Errorf("message %d: %w", m.number, ErrShort)
@@ -175,7 +197,8 @@ func (m *Market) Apply(message []byte) error {
 	return nil
 }
 
-// timeOf gives a message's time since the Unix epoch, and notices midnight.
+// timeOf returns a message's time in nanoseconds since the Unix epoch. It advances the market's
+// date if the time of day has wrapped around at midnight.
 func (m *Market) timeOf(message []byte) int64 {
 	since := sinceMidnight(message)
 	if m.day+since < m.readTime && !m.dated {
@@ -185,14 +208,14 @@ func (m *Market) timeOf(message []byte) int64 {
 	return m.day + since
 }
 
-// sinceMidnight is a message's time of the day, ns.
+// sinceMidnight returns a message's timestamp, in nanoseconds since midnight.
 func sinceMidnight(message []byte) int64 {
 	return int64(binary.BigEndian.Uint16(message[5:]))<<32 | int64(binary.BigEndian.Uint32(message[7:]))
 }
 
-// DayOfFirst finds the day of a feed's first message, for Config.Day, where nothing but the
-// messages is known: they tell the time of the day only. It is shown all of them in order, and is
-// right if no day passed without one.
+// DayOfFirst computes Config.Day from the feed's messages, which have only the time of day. Pass
+// all messages to Add, in order. It counts the changes of date, so the result is correct only if
+// less than a day passed between any two messages.
 type DayOfFirst struct {
 	before int64
 	days   int64
@@ -210,8 +233,8 @@ func (d *DayOfFirst) Add(message []byte) {
 	d.before = since
 }
 
-// Day gives midnight UTC of the first message's day, if the last one was sent at most a day before
-// the time (ns since the Unix epoch).
+// Day returns the UTC midnight before the first message. The argument must be a time less than a
+// day after the last message. Both times are in nanoseconds since the Unix epoch.
 func (d *DayOfFirst) Day(notBefore int64) int64 {
 	day := notBefore / nanosPerDay
 	if notBefore%nanosPerDay < d.before {
@@ -220,7 +243,8 @@ func (d *DayOfFirst) Day(notBefore int64) int64 {
 	return (day - d.days) * nanosPerDay
 }
 
-// list makes a product of an instrument that is listed, or takes over its new tick.
+// list handles a Stock Directory message. It creates the product if the instrument is new, and
+// updates the product's tick size and number format.
 func (m *Market) list(b *depth.Book) {
 	for len(m.products) <= int(b.Locate) {
 		m.products = append(m.products, nil)
@@ -230,17 +254,18 @@ func (m *Market) list(b *depth.Book) {
 		p = &Product{book: b}
 		p.history.earlier = m.cfg.Earlier.of(b.Locate)
 		p.trade = p.history.lastTrade()
-		m.products[b.Locate], m.all = p, append(m.all, p)
+		m.products[b.Locate] = p
+		m.all = append(m.all, p)
 	}
 	p.tick = m.cfg.instrument(b.Symbol).Tick
 	p.format = formatOf(b.Decimals, p.tick)
-	if p.ID == "" || b.Removed() { // the state follows the listing
+	if p.ID == "" || b.Removed() { // a relisted book counts as removed until its Trading Action
 		m.name(p)
 	}
 }
 
-// name gives a product its id and its currencies. If a listed product has that id already, the id
-// begins with the feed symbol, with escaped dashes.
+// name sets a product's id, currencies and FIX symbol. If another listed product already has the
+// id, the base becomes the feed symbol, with its dashes escaped.
 func (m *Market) name(p *Product) {
 	if m.byID[p.ID] == p {
 		delete(m.byID, p.ID)
@@ -272,7 +297,8 @@ func (m *Market) name(p *Product) {
 	}
 }
 
-// Settle ends the command being read: there are no more messages of it.
+// Settle declares the current command complete, applies its messages, and makes its frames. Call it
+// when no further message of that command can follow.
 func (m *Market) Settle() error {
 	if len(m.messages) == 0 {
 		return nil
@@ -301,7 +327,8 @@ func (m *Market) Settle() error {
 	return nil
 }
 
-// publish makes what clients get of a product once per command.
+// publish makes the frames that a product has once per command: the level2 update, the ticker and
+// the auction message.
 func (m *Market) publish(p *Product) {
 	if p.sequence > p.level2 {
 		before := p.level2
@@ -324,7 +351,7 @@ func (m *Market) publish(p *Product) {
 	p.cut()
 }
 
-// involve notes that the command changes a product.
+// involve records that the current command affects a product.
 func (m *Market) involve(p *Product) {
 	if slices.Contains(m.involved, p) {
 		return
@@ -336,9 +363,9 @@ func (m *Market) involve(p *Product) {
 	}
 }
 
-// Want says whether frames are to be made for a product's stream, one of Full, Matches, Level2 and
-// Ticker, or for Auction, or batches for Level2Batch. What was made so far and not taken is
-// dropped.
+// Want enables or disables the frames of one channel for a product. c must be Full, Matches,
+// Level2, Ticker, Auction or Level2Batch. Want discards the channel's frames that have not been
+// taken yet.
 func (m *Market) Want(p *Product, c Channel, wanted bool) {
 	if c == Level2Batch {
 		p.batch = levelBatch{wanted: wanted, sequence: p.level2}
@@ -355,8 +382,9 @@ func (m *Market) Want(p *Product, c Channel, wanted bool) {
 	}
 }
 
-// Take gives the frames that were made since the last call for each stream that is wanted and has
-// any. The bytes are the caller's, and are never changed.
+// Take calls each with the new frames of every product and enabled channel, except Level2Batch. New
+// frames are those made since the last Take or TakeMixed. The caller may keep the bytes, which the
+// market never changes.
 func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 	m.TakeMixed(func(p *Product, _ func(Set) []byte) {
 		for c := range streams {
@@ -370,17 +398,17 @@ func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 	})
 }
 
-// TakeMixed gives, for each product with news, a function for the frames of some streams that were
-// made since the last call: command by command, those of one command in the order of the channels.
-// So whoever has a frame of one stream has all frames of the commands before. The bytes are the
-// caller's, and are never changed.
+// TakeMixed calls each for every product that has changed since the last Take or TakeMixed. The
+// function mixed returns the product's new frames for a set of streams. They are ordered by
+// command, and within a command by channel. So a client that has received a frame also has all
+// frames of earlier commands. The caller may keep the bytes, which the market never changes.
 func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 	for _, p := range m.dirty {
 		p.dirty = false
 		each(p, p.mixed)
 		for c := range streams {
 			if frames := p.frames[c]; len(frames) > 0 {
-				// The next frames will take about as much room.
+				// Expect the next frames to need about as much space.
 				p.frames[c] = make([]byte, 0, min(len(frames)+len(frames)/8, largestRoom))
 			}
 		}
@@ -389,10 +417,10 @@ func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 	m.dirty = m.dirty[:0]
 }
 
-// frameCut is where the frames of a command end, by stream.
+// frameCut holds, for each stream, the offset in Product.frames at which a command's frames end.
 type frameCut [streams]int
 
-// cut notes where the frames of a command end.
+// cut records where the current command's frames end, if it has made any.
 func (p *Product) cut() {
 	var ends frameCut
 	for c := range streams {
@@ -403,7 +431,7 @@ func (p *Product) cut() {
 	}
 }
 
-// mixed puts the frames of some streams together, command by command.
+// mixed interleaves the frames of the streams in set, command by command.
 func (p *Product) mixed(set Set) (out []byte) {
 	size, several := 0, 0
 	for c := range streams {
@@ -429,10 +457,12 @@ func (p *Product) mixed(set Set) (out []byte) {
 	return out
 }
 
-// largestRoom bounds the room made for frames before there are any.
+// largestRoom limits the capacity, in bytes, that is allocated in advance for a stream's next
+// frames.
 const largestRoom = 64 << 10
 
-// StatusChanged tells, once, that products came or their state changed.
+// StatusChanged reports whether a product was listed or may have changed its state since the last
+// call.
 func (m *Market) StatusChanged() bool {
 	changed := m.statusDirty
 	m.statusDirty = false

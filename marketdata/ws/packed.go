@@ -7,14 +7,15 @@ import (
 	"slices"
 )
 
-// packedHistory is an instrument's candles of each granularity, and then its trades, each newest
-// first. It never changes. Nil is a history without trades.
+// packedHistory is the compact, immutable form of a history. It has one list of candles for each
+// granularity, and then the list of trades. Each list is ordered newest first. A nil packedHistory
+// has no trades.
 type packedHistory [granularities + 1]rows
 
 const packedTrades = granularities
 
-// rows are candles or trades as bytes: each field is a varint of its difference from the same field
-// of the row before. That takes about a third of the memory of the structs.
+// rows is an encoded list of candles or trades. Each field is stored as a varint of its difference
+// from the same field in the previous row. That takes about a third of the memory of the structs.
 type rows []byte
 
 type row [6]int64
@@ -44,7 +45,7 @@ func flag(on bool) int64 {
 	return 0
 }
 
-// rowWriter makes rows.
+// rowWriter encodes rows. It remembers the previous row, to compute the differences.
 type rowWriter struct {
 	rows   rows
 	before row
@@ -57,7 +58,8 @@ func (w *rowWriter) add(r row) {
 	w.before = r
 }
 
-// each yields the rows, and tells whether the bytes were whole rows as far as it read them.
+// each decodes the rows and passes them to yield, until yield returns false. It returns false if it
+// meets a truncated or damaged row.
 func (b rows) each(yield func(row) bool) (whole bool) {
 	for r := (row{}); len(b) > 0; {
 		for i := range r {
@@ -74,7 +76,7 @@ func (b rows) each(yield func(row) bool) (whole bool) {
 	return true
 }
 
-// pack gives what is kept of all layers of the history.
+// pack encodes the kept trades and candles of all layers of the history.
 func (h *history) pack() *packedHistory {
 	p := new(packedHistory)
 	for i := range granularities {
@@ -92,7 +94,7 @@ func (h *history) pack() *packedHistory {
 	return p
 }
 
-// unpack gives a history of the present session with the same trades and candles.
+// unpack decodes p into a history in which all trades and candles belong to the current session.
 func (p *packedHistory) unpack() *history {
 	h := new(history)
 	for i := range h.candles {
@@ -121,12 +123,12 @@ func (p *packedHistory) newestTrades(yield func(Trade) bool) {
 	p[packedTrades].each(func(r row) bool { return yield(tradeOfRow(r)) })
 }
 
-// appendTo appends the rows behind their length in bytes, a little-endian u32.
+// appendTo appends the length of the rows in bytes, as a little-endian u32, and then the rows.
 func (b rows) appendTo(dst []byte) []byte {
 	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(b))), b...)
 }
 
-// readRows copies what rows.appendTo wrote, and gives what follows it.
+// readRows returns a copy of the rows that rows.appendTo wrote, and the remaining bytes of b.
 func readRows(b []byte) (r rows, rest []byte, err error) {
 	if len(b) < 4 || uint64(len(b)-4) < uint64(binary.LittleEndian.Uint32(b)) {
 		return nil, nil, errFiguresCut
@@ -135,7 +137,7 @@ func readRows(b []byte) (r rows, rest []byte, err error) {
 	return slices.Clone(b[4:end]), b[end:], nil
 }
 
-// appendTo appends each of the history's rows.
+// appendTo appends each list of the history. A nil history is written as empty lists.
 func (p *packedHistory) appendTo(dst []byte) []byte {
 	if p == nil {
 		p = new(packedHistory)
@@ -148,7 +150,8 @@ func (p *packedHistory) appendTo(dst []byte) []byte {
 
 var errFiguresCut = errors.New("the trades and candles are cut short or damaged")
 
-// readPacked reads what appendTo wrote, and gives what follows it.
+// readPacked reads what packedHistory.appendTo wrote, and returns the remaining bytes of b. The
+// history is nil if it has no trades.
 func readPacked(b []byte) (p *packedHistory, rest []byte, err error) {
 	p = new(packedHistory)
 	for i := range p {

@@ -8,15 +8,16 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// past is a book by price as it was: the book of now with the events since taken back, and then
-// applied again one after the other.
+// past is an earlier state of a product's price levels. It is made by copying the current levels
+// and undoing the newer events. A replay then applies those events again, one by one.
 type past struct {
-	bids, asks []depth.Level // the best first
-	sequence   uint64        // that the client is told as the one before the next update
+	bids, asks []depth.Level // best price first
+	sequence   uint64        // the prev_sequence of the next update
 }
 
-// beginOf gives the ring's number of the first record of the command that a sequence number belongs
-// to; of the first of all for 0.
+// beginOf finds the command that caused the product's event with sequence number after. It returns
+// the ring position of that command's first event. If after is 0, it finds the product's first
+// command.
 func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	for n := p.last; ; {
 		r := m.ring.at(n)
@@ -31,8 +32,9 @@ func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	}
 }
 
-// bookBefore gives the book as it was before the command that a sequence number belongs to, and the
-// ring's number of that command's first record.
+// bookBefore goes back to the start of the command that caused the event with sequence number
+// after. It returns the ring position of that command's first event, and the price levels before
+// the command.
 func (m *Market) bookBefore(p *Product, after uint64) (uint64, *past, error) {
 	begin, err := m.beginOf(p, after)
 	if err != nil {
@@ -48,13 +50,14 @@ func (m *Market) bookBefore(p *Product, after uint64) (uint64, *past, error) {
 	return begin, b, nil
 }
 
-// bookNow copies the book by price.
+// bookNow returns a copy of the product's current price levels.
 func (p *Product) bookNow() *past {
 	bids, asks := p.book.Depth()
 	return &past{bids: p.book.AppendBids(nil, bids), asks: p.book.AppendAsks(nil, asks), sequence: p.sequence}
 }
 
-// level gives the level that an event changed, and by how many shares; shown false: none.
+// level returns the price level that an event changed, and the change in shares. shown is false if
+// the event changed no visible level.
 func (r *record) level() (l priceLevel, shares int64, shown bool) {
 	switch r.kind {
 	case opened:
@@ -68,7 +71,7 @@ func (r *record) level() (l priceLevel, shares int64, shown bool) {
 		r.kind == matched && r.orderKind == byReference
 }
 
-// apply makes an event's change, or takes it back with times -1.
+// apply applies an event to the levels if times is 1, and undoes the event if times is -1.
 func (b *past) apply(r *record, times int64) {
 	l, shares, shown := r.level()
 	if !shown {
@@ -85,19 +88,19 @@ func (b *past) apply(r *record, times int64) {
 	}
 }
 
-// find gives the side of a level, and where it is or belongs there.
+// find returns the levels of l's side, and the index at which l is or would be inserted.
 func (b *past) find(l priceLevel) (levels *[]depth.Level, i int, found bool) {
 	levels = &b.asks
-	behind := func(i int) bool { return (*levels)[i].Price >= l.price }
+	atOrWorse := func(i int) bool { return (*levels)[i].Price >= l.price }
 	if l.side == 'B' {
 		levels = &b.bids
-		behind = func(i int) bool { return (*levels)[i].Price <= l.price }
+		atOrWorse = func(i int) bool { return (*levels)[i].Price <= l.price }
 	}
-	i = sort.Search(len(*levels), behind)
+	i = sort.Search(len(*levels), atOrWorse)
 	return levels, i, i < len(*levels) && (*levels)[i].Price == l.price
 }
 
-// Shares is what is at a level.
+// Shares returns the quantity at a price level, or 0 if there is no such level.
 func (b *past) Shares(side byte, price uint32) uint64 {
 	if levels, i, found := b.find(priceLevel{side, price}); found {
 		return (*levels)[i].Shares

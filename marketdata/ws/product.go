@@ -8,7 +8,7 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// Channel is what a client can subscribe to.
+// Channel is a WebSocket channel that a client can subscribe to.
 type Channel uint8
 
 const (
@@ -16,22 +16,23 @@ const (
 	Matches
 	Level2
 	Ticker
-	// The channels from here on are not made by commands but by whoever serves them, at intervals
-	// or on change.
+	// The channels from here on are not streams. The server sends their messages at intervals, or
+	// when something has changed.
 	TickerBatch
 	Heartbeat
 	Status
-	// Level2Batch is Level2 with what several commands did put into one message.
+	// Level2Batch is like Level2, but combines the changes of several commands into one message.
 	Level2Batch
-	// Auction has a product's phase, and what its call would trade.
+	// Auction has a product's phase and indicative price.
 	Auction
 	channels
-	// streams is how many channels have a stream of frames for each product.
+	// streams is the number of streams, which are the channels Full, Matches, Level2 and Ticker.
+	// Their frames are made as each command is applied.
 	streams = TickerBatch
 )
 
-// AllChannels is how many channels there are. Channels counts only those before Auction, since an
-// exported constant keeps its value.
+// AllChannels is the number of channels. Channels counts only the channels before Auction, because
+// an exported constant must never change its value.
 const (
 	AllChannels = int(channels)
 	Channels    = int(Auction)
@@ -40,10 +41,10 @@ const (
 var channelNames = [channels]string{"full", "matches", "level2", "ticker", "ticker_batch", "heartbeat", "status",
 	"level2_batch", "auction"}
 
-// Set is some channels.
+// Set is a set of channels, with one bit for each channel.
 type Set uint16
 
-// SetOf makes a set.
+// SetOf returns the set of the given channels.
 func SetOf(channels ...Channel) (s Set) {
 	for _, c := range channels {
 		s |= 1 << c
@@ -51,13 +52,14 @@ func SetOf(channels ...Channel) (s Set) {
 	return s
 }
 
-// Has tells whether a channel is in the set.
+// Has reports whether a channel is in the set.
 func (s Set) Has(c Channel) bool { return s>>c&1 != 0 }
 
-// Streams are the channels made by commands.
+// Streams is the set of Full, Matches, Level2 and Ticker, whose frames are made as each command is
+// applied.
 const Streams = Set(1<<streams - 1)
 
-// String is the channel's name in messages.
+// String returns the channel's name as it appears in messages.
 func (c Channel) String() string { return channelNames[c] }
 
 // channelOf finds a channel by name.
@@ -74,44 +76,47 @@ type Product struct {
 	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the instrument is a pair.
 	ID, Base, Quote string
 
-	// delivered and paid are the currencies that its trades move. They differ from Base and Quote
-	// where the ID only looks like a pair, as BRK-B does.
+	// delivered and paid are the currencies whose balances the product's trades change. They differ
+	// from Base and Quote if the ID only looks like a pair, as BRK-B does.
 	delivered, paid string
 
-	symbol string // on FIX; empty: a share, whose id tells it
+	symbol string // FIX symbol, or empty if the product's JSON needs no extra fields for symbols and decimals
 	book   *depth.Book
-	tick   int64 // in units of the price; 0 if nobody knows
+	tick   int64 // in the feed's price units, or 0 if unknown
 	format format
 
-	// sequence of the last event of full; level2 is that of the last command's last event, which
-	// level2 was told at.
+	// sequence is the sequence number of the product's last event. level2 is its value at the end
+	// of the last complete command, and so the sequence number of the last level2 update.
 	sequence, level2 uint64
-	last, lastMatch  uint64 // numbers in the ring of the product's last record and its last match
+	last, lastMatch  uint64 // ring positions of the product's last event and last match
 	wanted           [streams]bool
 	frames           [streams][]byte
 	dirty            bool
 	cuts             []frameCut   // where the frames of each command end
-	touched          []priceLevel // levels that the command changed
-	lately           []priceLevel // those of the last command that made events
+	touched          []priceLevel // levels that the current command has changed
+	lately           []priceLevel // levels changed by the last complete command that had events
 	batch            levelBatch
 	history          history
 	auction          auctionNews
-	// snapshot is the frame with the book by price, as long as the book is that of snapshotOf.
+	// snapshot caches the frame of the snapshot message. It is valid while level2 equals
+	// snapshotOf.
 	snapshot   []byte
 	snapshotOf uint64
-	// trade is the last one that is not cancelled, with the sequence of the last event that made or
-	// cancelled a trade. traded tells that the command had such an event.
+	// traded is true if the current command has made or cancelled a trade. trade is the last trade
+	// that is not cancelled. Its Sequence is that of the last event that made or cancelled a trade.
 	traded bool
 	trade  Trade
 }
 
-// Sequence is the number of the product's last event.
+// Sequence returns the sequence number of the product's last event.
 func (p *Product) Sequence() uint64 { return p.sequence }
 
-// Book is the product's book after the last whole command.
+// Book returns the product's order book as of the last complete command.
 func (p *Product) Book() *depth.Book { return p.book }
 
-// split makes base and quote of a symbol. What could not stand in a path or in JSON is written %XX.
+// split derives the base and quote of a product id from a symbol. A symbol with a dash is split
+// there, and any other symbol gets the given quote. Characters that are not safe in a URL path or
+// in JSON are percent-encoded.
 func split(symbol, quote string) (base, quoted string) {
 	symbol = url.PathEscape(symbol)
 	if base, quoted, ok := strings.Cut(symbol, "-"); ok && base != "" && quoted != "" {
@@ -120,8 +125,10 @@ func split(symbol, quote string) (base, quoted string) {
 	return symbol, quote
 }
 
-// LastTrade is the number of the product's last trade, 0 if there was none.
+// LastTrade returns the id of the product's last trade that is not cancelled, or 0 if there is
+// none.
 func (p *Product) LastTrade() uint64 { return p.trade.ID }
 
-// TickerSequence is the sequence number of the last event that has changed the product's ticker.
+// TickerSequence returns the sequence number of the last event that made or cancelled a trade of
+// the product.
 func (p *Product) TickerSequence() uint64 { return p.trade.Sequence }

@@ -1,64 +1,68 @@
 package ws
 
-// recordKind is an event of the channel full.
+// recordKind is the type of an event of the channel full.
 type recordKind uint8
 
 const (
 	received recordKind = 1 + iota
 	opened
 	matched
-	filled   // done, reason filled
-	canceled // done, reason canceled
+	filled   // sent as "done" with the reason "filled"
+	canceled // sent as "done" with the reason "canceled"
 	changed
 	tradeCancelled
 )
 
-// record is one event of the channel full: fixed size, no pointers, so that the ring is nothing for
-// the collector to walk.
+// record is one event of the channel full. It has no pointers, so the garbage collector does not
+// scan the ring of records.
 type record struct {
-	// prev is the number of the product's record before in the ring, 0 if there is none.
+	// prev is the ring position of the same product's previous record, or 0 if there is none.
 	prev     uint64
 	sequence uint64
-	time     int64 // ns since the Unix epoch
-	// order is the order's number (the resting one's of a match), taker that of the order that came
-	// in. Of a tradeCancelled, order is the match number that was cancelled, and so it is of the
-	// match that corrects it.
+	time     int64 // nanoseconds since the Unix epoch
+	// order is the numeric part of the order id. In a match, order is the resting order and taker
+	// is the incoming order. In a tradeCancelled, and in the match that corrects it, order is the
+	// match number of the cancelled trade.
 	order, taker uint64
 	trade        uint64
-	// size of the order, or of the match; what is left of an order that is done; of a change the
-	// new one, and before the old one; of a tradeCancelled what is left of the trade, and before
-	// what it had.
+	// size is the size of the order or the match. For an order that is done, it is the remaining
+	// size. In a changed or tradeCancelled event, size is the new size and before is the old size.
 	size, before uint64
 	price        uint32
 	locate       uint16
 	kind         recordKind
-	side         byte // B or S; of a match the resting order's
+	side         byte // 'B' or 'S'; in a match, the side of the resting order
 	orderKind    idKind
 	takerKind    idKind
-	// begins is the product's first event of its command.
+	// begins is true if this is the product's first event in its command.
 	begins bool
-	// unpriced is an order that came in and rested nowhere: the feed does not tell its limit.
+	// unpriced is true for an incoming order that did not rest. The feed does not reveal the limit
+	// price of such an order.
 	unpriced bool
-	// auction is the match of a whole auction, or the change of an order by its fill there.
+	// auction is true for an event about a whole auction, and for the change of an order that an
+	// auction has filled.
 	auction bool
 }
 
-// ofTrades tells whether the channel matches has the event too.
+// ofTrades reports whether the event is also sent in the channel matches.
 func (r *record) ofTrades() bool { return r.kind == matched || r.kind == tradeCancelled }
 
 const ringPiece = 512
 
-// ring keeps the last records of the whole market, numbered from 1.
+// ring keeps the most recent records of all products. Each record has a position, which counts from
+// 1 and is never reused.
 type ring struct {
-	// It grows in pieces: copying all of it would keep a processor for up to 100 ms.
+	// The ring grows piece by piece, because copying one large slice could block a processor for up
+	// to 100 ms.
 	pieces []*[ringPiece]record
 	bound  int
-	next   uint64 // number of the next record
+	next   uint64 // position of the next record
 }
 
 func makeRing(bound int) ring { return ring{bound: max(bound, 1), next: 1} }
 
-// add keeps a record, in the place of the oldest if there are too many, and gives its number.
+// add stores a record, and returns its position. If the ring is full, the record overwrites the
+// oldest record.
 func (r *ring) add(rec *record) uint64 {
 	n := r.next
 	r.next++
@@ -70,7 +74,7 @@ func (r *ring) add(rec *record) uint64 {
 	return n
 }
 
-// at gives a record by number, nil if it is gone or never was.
+// at returns the record at position n, or nil if that record was overwritten or does not exist.
 func (r *ring) at(n uint64) *record {
 	if n == 0 || n >= r.next || r.next-n > uint64(r.bound) {
 		return nil

@@ -9,32 +9,33 @@ import (
 )
 
 const (
-	// MaxRequest is the longest message of a client, in bytes.
+	// MaxRequest is the maximum length of a client's message, in bytes.
 	MaxRequest = 16 << 10
-	// MaxItems bounds the channels named in one message, MaxProducts the products named for one of
-	// them.
+	// MaxItems limits the number of channels in one request. MaxProducts limits the number of
+	// products for each of those channels.
 	MaxItems, MaxProducts = 32, 1024
 )
 
-// Request is a client's message, understood.
+// Request is a parsed subscribe or unsubscribe message.
 type Request struct {
-	// Subscribe, or unsubscribe.
+	// Subscribe is true for a subscribe message, and false for an unsubscribe message.
 	Subscribe bool
 	Items     []Item
-	// Resume: go on behind the sequence number After, of the session if it is named.
+	// Resume is true if the client wants to continue after the sequence number After. Session is
+	// the feed session that the client names, if any.
 	Resume  bool
 	After   uint64
 	Session string
 }
 
-// Item is one channel of a request with the products meant.
+// Item is one channel of a request, with the ids of the products that it applies to.
 type Item struct {
 	Channel  Channel
 	Products []string
 }
 
-// wireRequest is a request as it comes. Other fields are let pass: clients send keys and
-// signatures, of which public data has no need.
+// wireRequest is the JSON form of a request. Unknown fields are ignored, because clients send keys
+// and signatures that public data does not need.
 type wireRequest struct {
 	Type         string            `json:"type"`
 	ProductIDs   []string          `json:"product_ids"`
@@ -48,7 +49,7 @@ type wireChannel struct {
 	ProductIDs []string `json:"product_ids"`
 }
 
-// ParseRequest reads a client's message. An error is for the client to read.
+// ParseRequest parses a client's message. The text of an error is meant for the client.
 func ParseRequest(message []byte) (q Request, err error) {
 	if len(message) > MaxRequest {
 		return q, fmt.Errorf("message of %d bytes: at most %d are accepted", len(message), MaxRequest)
@@ -74,7 +75,7 @@ func ParseRequest(message []byte) (q Request, err error) {
 	if len(w.Channels) > MaxItems {
 		return q, fmt.Errorf("%d channels: at most %d in one message", len(w.Channels), MaxItems)
 	}
-	if len(w.Channels) == 0 { // unsubscribe from everything of the products
+	if len(w.Channels) == 0 { // an unsubscribe without channels applies to all channels
 		for c := range channels {
 			if c == Status && len(w.ProductIDs) > 0 {
 				continue
@@ -98,7 +99,8 @@ func ParseRequest(message []byte) (q Request, err error) {
 		}
 		c, known := channelOf(item.Name)
 		if !known {
-			return q, fmt.Errorf("channel %q is unknown: choose full, matches, level2, level2_batch, ticker, ticker_batch, heartbeat, auction and status", clip(item.Name))
+			return q, fmt.Errorf("channel %q is unknown: choose full, matches, level2, level2_batch, "+
+				"ticker, ticker_batch, heartbeat, auction and status", clip(item.Name))
 		}
 		if err := q.add(c, item.ProductIDs); err != nil {
 			return q, err
@@ -107,13 +109,14 @@ func ParseRequest(message []byte) (q Request, err error) {
 	return q, nil
 }
 
-// fields tells what each field of a request has to be.
+// fields describes the expected type of each field of a request, for error messages.
 var fields = map[string]string{
 	"type": "a text", "product_ids": "a list of texts", "channels": "a list",
 	"from_sequence": "a whole number, 0 or above", "session": "a text",
 }
 
-// notARequest says what is wrong with a message in its own terms, not in those of the program.
+// notARequest turns an error of the JSON decoder into an error for the client, which names JSON
+// fields instead of Go types.
 func notARequest(err error) error {
 	var wrong *json.UnmarshalTypeError
 	switch {
@@ -125,7 +128,8 @@ func notARequest(err error) error {
 	return fmt.Errorf("%s: use %s", wrong.Field, fields[wrong.Field])
 }
 
-// add notes a channel with its products. Status is about all of them.
+// add adds a channel with its products to the request. The channel Status covers all products, so
+// its list is ignored.
 func (q *Request) add(c Channel, products []string) error {
 	switch {
 	case c == Status:
@@ -139,10 +143,11 @@ func (q *Request) add(c Channel, products []string) error {
 	return nil
 }
 
-// clip shortens what a client sent before it is shown to it.
+// clip truncates a text from the client before it is quoted in an error.
 func clip(s string) string { return s[:min(len(s), 64)] }
 
-// AppendError appends an error frame: message says what, reason why and what to do.
+// AppendError appends the frame of an error message. message says what failed, and reason says why
+// and what to do.
 func AppendError(dst []byte, message, reason string) []byte {
 	o := openMessage(dst, "error")
 	o.raw("message", quoted(message))
@@ -150,20 +155,21 @@ func AppendError(dst []byte, message, reason string) []byte {
 	return o.closeMessage()
 }
 
-// quoted returns text of unknown content as a JSON string.
+// quoted returns any text as an escaped JSON string.
 func quoted(text string) string {
 	b, _ := json.Marshal(text) // never fails: invalid UTF-8 is replaced
 	return string(b)
 }
 
-// Subscriptions is what one client subscribed to.
+// Subscriptions holds the subscriptions of one client. A subscription is a channel with a product.
 type Subscriptions struct {
 	products [channels][]*Product
 	status   bool
 	count    int
 }
 
-// Has tells whether a product's channel is among them; for Status the product is nil.
+// Has reports whether the client subscribes to the channel for the product. For Status, p is
+// ignored.
 func (s *Subscriptions) Has(c Channel, p *Product) bool {
 	if c == Status {
 		return s.status
@@ -171,10 +177,10 @@ func (s *Subscriptions) Has(c Channel, p *Product) bool {
 	return slices.Contains(s.products[c], p)
 }
 
-// Count is how many there are, each product of each channel for itself.
+// Count returns the number of subscriptions. Each pair of a channel and a product counts once.
 func (s *Subscriptions) Count() int { return s.count }
 
-// Add adds one; false: it was there.
+// Add adds a subscription. It returns false if the subscription already exists.
 func (s *Subscriptions) Add(c Channel, p *Product) bool {
 	if s.Has(c, p) {
 		return false
@@ -188,7 +194,7 @@ func (s *Subscriptions) Add(c Channel, p *Product) bool {
 	return true
 }
 
-// Remove takes one away; false: there was none.
+// Remove removes a subscription. It returns false if the subscription does not exist.
 func (s *Subscriptions) Remove(c Channel, p *Product) bool {
 	if !s.Has(c, p) {
 		return false
@@ -198,12 +204,12 @@ func (s *Subscriptions) Remove(c Channel, p *Product) bool {
 		s.status = false
 		return true
 	}
-	// in a copy, since Each may be reading the list
+	// Change a copy, because Each may be iterating over the list.
 	s.products[c] = slices.DeleteFunc(slices.Clone(s.products[c]), func(q *Product) bool { return q == p })
 	return true
 }
 
-// Each calls f for all of them.
+// Each calls f for each subscription. For Status, the product is nil.
 func (s *Subscriptions) Each(f func(c Channel, p *Product)) {
 	for c := range channels {
 		for _, p := range s.products[c] {
@@ -215,7 +221,7 @@ func (s *Subscriptions) Each(f func(c Channel, p *Product)) {
 	}
 }
 
-// AppendSubscriptions appends the frame that tells a client all it is subscribed to.
+// AppendSubscriptions appends the frame that lists all subscriptions of a client.
 func (m *Market) AppendSubscriptions(dst []byte, s *Subscriptions) []byte {
 	var used []Channel
 	for c := range channels {

@@ -5,28 +5,38 @@ import (
 	"fmt"
 )
 
-// Why a client cannot go on at a sequence number; the texts are the reason of its error message.
+// A client resumes after the last sequence number that it has seen:
+//
+//  1. Replay finds the next event in the ring of recent events, and returns a Cursor. For Level2,
+//     it also rebuilds the price levels as they were then (past.go).
+//  2. Read makes the frames again, command by command, until it reaches the newest event.
+//  3. From then on the client gets the live frames from Take or TakeMixed.
+//
+// A client that has only Level2 needs no cursor. CatchUp gives it one update with all changes.
+
+// These errors say why a client cannot resume at a sequence number. Their texts are sent to the
+// client.
 var (
-	// ErrTooOld: the events after it are no longer kept.
+	// ErrTooOld means that the events after the sequence number are no longer kept.
 	ErrTooOld = errors.New("too_old")
-	// ErrNotYet: this replica has not come so far.
+	// ErrNotYet means that this replica has not yet reached the sequence number.
 	ErrNotYet = errors.New("not_yet")
 )
 
-// Cursor reads what some streams had of one product, from the events that were kept: Full, Matches,
-// and Level2 beside one of them.
+// Cursor is a position in the replay of one product's kept events. It replays the channels Full and
+// Matches, and Level2 together with either of them.
 type Cursor struct {
 	p     *Product
 	set   Set
-	next  uint64 // number of the next record in the ring
-	after uint64 // the sequence that the client saw: events up to it are left out
-	past  *past  // the book before the next record; nil without Level2
+	next  uint64 // ring position of the next record to read
+	after uint64 // the client's last sequence number; events up to it are not sent again
+	past  *past  // the price levels before the next record, or nil without Level2
 }
 
-// Product is whose events they are, Channel the first of the streams.
+// Product returns the product whose events the cursor replays.
 func (c *Cursor) Product() *Product { return c.p }
 
-// Channel is the first of the streams.
+// Channel returns the first of the channels that the cursor replays.
 func (c *Cursor) Channel() (first Channel) {
 	for first < streams && !c.set.Has(first) {
 		first++
@@ -34,19 +44,20 @@ func (c *Cursor) Channel() (first Channel) {
 	return first
 }
 
-// Drop leaves a stream out from now on.
+// Drop removes a channel from the rest of the replay.
 func (c *Cursor) Drop(channel Channel) { c.set &^= SetOf(channel) }
 
-// Resume makes a cursor of one stream, Full or Matches, that begins behind a sequence number. The
-// error is ErrTooOld or ErrNotYet, with the bounds.
+// Resume is Replay for a single channel, which must be Full or Matches.
 func (m *Market) Resume(p *Product, channel Channel, after uint64) (Cursor, error) {
 	return m.Replay(p, SetOf(channel), after)
 }
 
-// Replay makes a cursor that begins behind a sequence number: the streams together, as TakeMixed
-// gives them. Level2 begins with the command that the number belongs to, whose update the client
-// may lack, and tells the number as the sequence before it; behind the last event there is CatchUp
-// has that update. The error is ErrTooOld or ErrNotYet, with the bounds.
+// Replay returns a cursor for the events after the given sequence number. Read returns the frames
+// of the channels in set in the same order as TakeMixed. The error wraps ErrTooOld or ErrNotYet.
+//
+// The client may lack the level2 update of the command that caused its last event. So Level2 starts
+// with that update, and gives after as its prev_sequence. If after is the product's newest sequence
+// number, the cursor does not repeat the update, and the caller must get it from CatchUp.
 func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	n, err := m.behind(p, after)
 	c := Cursor{p: p, set: set, next: n, after: after}
@@ -61,8 +72,8 @@ func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	return c, err
 }
 
-// behind gives the ring's number of the first record of a product behind a sequence number, the
-// next to come if there is none yet.
+// behind returns the ring position of the product's first event after the given sequence number. If
+// there is no such event yet, it returns the ring's next position.
 func (m *Market) behind(p *Product, after uint64) (uint64, error) {
 	if after > p.sequence {
 		return 0, fmt.Errorf("%w: %s is at sequence %d here, not at %d", ErrNotYet, p.ID, p.sequence, after)
@@ -85,13 +96,14 @@ func (m *Market) behind(p *Product, after uint64) (uint64, error) {
 	}
 }
 
-// Read appends the frames of the next commands, and stops when they have so many bytes. It tells
-// whether the last event there is was reached: from then on the product's streams go on where the
-// cursor ends. The error is ErrTooOld: the reader was so slow that the events are gone.
+// Read appends the frames of the cursor's next commands. It stops at the end of a command once it
+// has appended the given number of bytes. done is true if the cursor has reached the newest event,
+// so that the live frames continue from there. The error wraps ErrTooOld if the ring has
+// overwritten events that the cursor has not read.
 func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, err error) {
 	var matches []byte
 	var touched []priceLevel
-	var last *record // of the command being read
+	var last *record // the last record read of the current command
 	end := func() {
 		if last == nil {
 			return
@@ -137,10 +149,13 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 	}
 }
 
-// CatchUp appends the level2 frame that brings a book which is right at a sequence number up to
-// now: the levels that were touched since, as they are. It begins with the command that the number
-// belongs to: a client that saw the number in another channel may lack that update. Nothing if that
-// touched no level and nothing followed. The error is ErrTooOld or ErrNotYet.
+// CatchUp appends one level2 update that brings a client's book from the given sequence number up
+// to date. The update has the current size of each level that has changed since then. The error
+// wraps ErrTooOld or ErrNotYet.
+//
+// The update also covers the command that caused the event with that sequence number. The client
+// may have seen the event in another channel, and lack its update. CatchUp appends nothing if that
+// command changed no level and no event followed.
 func (m *Market) CatchUp(dst []byte, p *Product, after uint64) ([]byte, error) {
 	if _, err := m.behind(p, after); err != nil {
 		return dst, err

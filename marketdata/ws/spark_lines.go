@@ -5,8 +5,9 @@ import "math"
 // sparkHours is how many hours a spark line covers.
 const sparkHours = 24
 
-// AppendSparkLines appends the JSON object that /products/spark-lines gives: for each product's id,
-// the hourly candles of the day up to its newest one, as in AppendCandles.
+// AppendSparkLines appends the JSON answer to /products/spark-lines. For each product id, it has
+// the hourly candles of the 24 hours up to the product's last trade, in the format of
+// AppendCandles.
 func (m *Market) AppendSparkLines(dst []byte) []byte {
 	const hour = 3600
 	dst = append(dst, '{')

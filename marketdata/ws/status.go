@@ -11,10 +11,11 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// AppendStatus appends the frame of the channel status: all products and currencies.
+// AppendStatus appends the frame of the channel status, which lists all products and currencies.
 func (m *Market) AppendStatus(dst []byte) []byte { return append(dst, m.Status()...) }
 
-// Status gives that frame. The bytes are shared and never changed.
+// Status returns the frame of the channel status. The bytes are shared, and the caller must not
+// change them.
 func (m *Market) Status() []byte {
 	if m.status == nil {
 		o := openMessage(nil, "status")
@@ -57,7 +58,7 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.text("display_name", p.delivered+"/"+p.paid)
 	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), funds, places, min(p.format.priceDigits, places)))
 	o.text("type", "spot")
-	o.text("max_slippage_percentage", "0") // typed libraries need the key
+	o.text("max_slippage_percentage", "0") // statically typed client libraries require this key
 	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only"} {
 		o.flag(never, false)
 	}
@@ -81,7 +82,8 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	return o.close()
 }
 
-// leastFunds is the value of one lot at the price of one tick; for whole quantities, of one share.
+// leastFunds returns the default for min_market_funds, which is the value of one lot at a price of
+// one tick. If quantities have no decimals, it uses one share instead of one lot.
 func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
 	if p.format.sizePlaces == 0 {
 		return int64(tick)
@@ -89,7 +91,8 @@ func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
 	return int64(tick) * int64(lot)
 }
 
-// state says whether orders are taken, and why not. Orders can be cancelled at all times.
+// state returns a product's status and status message, and whether the product accepts new orders.
+// Orders can be cancelled in every state.
 func (m *Market) state(p *Product) (status, message string, trades bool) {
 	switch phase, halted := p.book.Phase(); {
 	case m.builder.Day() != 'Q':
@@ -102,14 +105,14 @@ func (m *Market) state(p *Product) (status, message string, trades bool) {
 	return "online", "", true
 }
 
-// currency is what products or prices are counted in.
+// currency is an entry of /currencies. It is the base or the quote currency of some product.
 type currency struct {
 	id, kind string
-	places   int // of its smallest amount
+	places   int // number of decimals of the smallest amount
 }
 
-// currencies are all, in the order of their names. Each has the most decimals that a product gives
-// it.
+// currencies returns the currencies of all listed products, sorted by id. Each currency has the
+// highest number of decimals that any product uses for it.
 func (m *Market) currencies() []currency {
 	byID, listed := map[string]currency{}, m.Products()
 	add := func(id, kind string, places int) {
@@ -142,13 +145,13 @@ func appendCurrency(dst []byte, c currency) []byte {
 	return o.close()
 }
 
-// AppendCurrencies appends what products and prices are counted in as a JSON array, in the order of
-// the names.
+// AppendCurrencies appends the currencies of all listed products as a JSON array, sorted by id.
 func (m *Market) AppendCurrencies(dst []byte) []byte {
 	return appendArray(dst, m.currencies(), appendCurrency)
 }
 
-// AppendCurrency appends one of them as a JSON object; nothing if there is none of the name.
+// AppendCurrency appends the currency with the given id as a JSON object. It appends nothing if the
+// id is unknown.
 func (m *Market) AppendCurrency(dst []byte, id string) []byte {
 	for _, c := range m.currencies() {
 		if c.id == id {

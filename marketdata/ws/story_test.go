@@ -12,18 +12,25 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// The stories in testdata are orders and the messages that clients see of them:
+// Each story in testdata has orders, and the messages that clients get for them. A story may use
+// these commands:
 //
-//	open [full] [matches] [level2] [ticker] [auction]    a market with ABC-USD and LOTS-USD, and the streams of both that are shown from then on
-//	apply                                      one command a line, a second after the one before:
-//	  buy|sell ID QTY@PRICE|QTY@market [ioc] [hidden] [show=N] [stop=N] [of=LOTS]     (prices in ticks; a session of its own for buyers and sellers)
-//	  cancel|reduce|replace buy|sell ID … [QTY|NEW QTY@PRICE]
-//	  halt|resume|system CODE
-//	  rules 13 | phase opening|closing|continuous|closed | leader now | corridor BASIS-POINTS | bust MATCH [PRICE]
-//	auction, last-match, ticker, heartbeat, status, snapshot, products, currencies, stats, ticker-answer
-//	book N | trades LIMIT [OLDER NEWER] | candles SECONDS
+//	open [full] [matches] [level2] [ticker] [auction]
+//	    opens a market with ABC-USD and LOTS-USD, and shows these channels from then on
+//	apply
+//	    applies one command per line, each a second after the previous one:
+//	      buy|sell ID QTY@PRICE|QTY@market [ioc] [hidden] [show=N] [stop=N] [of=LOTS]
+//	      cancel|reduce|replace buy|sell ID … [QTY|NEW QTY@PRICE]
+//	      halt|resume|system CODE
+//	      rules 13 | phase opening|closing|continuous|closed | leader now
+//	      corridor BASIS-POINTS | bust MATCH [PRICE]
+//	    Prices are in ticks. Buyers and sellers use different sessions.
+//	auction, last-match, ticker, heartbeat, status, snapshot, products, currencies, stats
+//	ticker-answer | book N | trades LIMIT [OLDER NEWER] | candles SECONDS
 //	resume full|matches N | catch-up N
-//	subscribe                                  a client's message, as it is understood; or what is wrong with it
+//	    each shows the message or answer of that name
+//	subscribe
+//	    parses a client's message, and shows the request or the error
 //
 // A word that is not in this list fails the story.
 func TestStories(t *testing.T) {

@@ -15,16 +15,17 @@ const (
 	nanosPerDay    = 24 * int64(time.Hour)
 )
 
-// format says how the numbers of a product are written.
+// format describes how a product's prices and sizes are written.
 type format struct {
-	// pricePlaces and sizePlaces are the decimals of the feed's units.
+	// pricePlaces and sizePlaces are the numbers of implied decimals in the feed's integers.
 	pricePlaces, sizePlaces int
-	// priceDigits is how many decimals a price has at least.
+	// priceDigits is the minimum number of decimals in a written price.
 	priceDigits int
 }
 
-// formatOf gives prices the decimals that the multiples of a tick need, and two if the instrument
-// has them. The tick is in units; 0: not known.
+// formatOf returns the format for an instrument. Prices get as many decimals as the tick size
+// needs, but at least two if the instrument has that many. tick is in the feed's price units. If it
+// is 0, prices get all decimals.
 func formatOf(d book.Decimals, tick int64) format {
 	f := format{d.Price(), d.Quantity(), d.Price()}
 	if tick > 0 {
@@ -37,8 +38,8 @@ func (f format) appendPrice(dst []byte, price uint32) []byte {
 	return fixedpoint.AppendUnsigned(dst, uint64(price), f.pricePlaces, f.priceDigits)
 }
 
-// appendSize appends a size with all its decimals. So its digits are those of the feed's integer,
-// which the checksum takes. Nothing is "0" in every product.
+// appendSize appends a size with all its decimals, so that its digits equal those of the feed's
+// integer, which the checksum uses. Zero is always written as "0".
 func (f format) appendSize(dst []byte, size uint64) []byte {
 	if f.sizePlaces == 0 || size == 0 {
 		return fixedpoint.AppendWhole(dst, size)
@@ -46,18 +47,19 @@ func (f format) appendSize(dst []byte, size uint64) []byte {
 	return fixedpoint.AppendUnsigned(dst, size, f.sizePlaces, f.sizePlaces)
 }
 
-// idKind tells what an order's id was made of.
+// idKind says what the numeric part of an order id means. It is part of the id's prefix.
 type idKind uint8
 
 const (
-	// byReference: the order's reference on the feed.
+	// byReference ids contain the order reference from the feed.
 	byReference idKind = iota
-	// byMatch: the number of the order's first match. It came in, traded, and left nothing in the
-	// book, so that it never had a reference.
+	// byMatch ids contain the match number of the order's first trade. They are for incoming orders
+	// that did not rest, and so never had an order reference.
 	byMatch
-	// hidden: the number of the match. The resting order was never shown.
+	// hidden ids contain the match number of the trade. They are for hidden resting orders.
 	hidden
-	// noOrder: the number of the match, which is a whole auction or a correction.
+	// noOrder ids contain a match number. They are for auctions and corrections, whose trades name
+	// no single order.
 	noOrder
 )
 
@@ -69,13 +71,14 @@ func appendID(dst []byte, kind idKind, number uint64) []byte {
 	return hex.AppendEncode(append(hex.AppendEncode(dst, b[:2]), '-'), b[2:])
 }
 
-// clock writes times; it remembers the day it wrote last.
+// clock formats timestamps. It caches the text of the last date that it wrote.
 type clock struct {
-	day  int64 // since the Unix epoch
+	day  int64 // days since the Unix epoch
 	text [11]byte
 }
 
-// append appends a time, ns since the Unix epoch, as RFC 3339 in UTC with microseconds.
+// append appends the time t as RFC 3339 in UTC, with microseconds. t is in nanoseconds since the
+// Unix epoch.
 func (c *clock) append(dst []byte, t int64) []byte {
 	day := t / nanosPerDay
 	if day != c.day || c.text[0] == 0 {

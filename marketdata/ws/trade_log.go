@@ -7,27 +7,30 @@ import (
 )
 
 const (
-	// TradesLogged is how many of a session's newest trades, of all instruments together, can be
-	// taken out of the prices of their candles. Each takes about 8 bytes.
+	// TradesLogged is how many of a session's newest trades the log keeps, for all instruments
+	// together. If an older trade is cancelled, its price may remain in its candles. Each logged
+	// trade takes about 8 bytes.
 	TradesLogged = 1 << 21
-	// pieceTrades bounds a piece of the log, and logPieces their number.
+	// pieceTrades is the maximum number of trades in one piece of the log. logPieces is the maximum
+	// number of pieces.
 	pieceTrades = 1 << 12
 	logPieces   = 1 << 14
 )
 
-// tradeLog has the session's trades in the order of their ids. When a trade is cancelled, its
-// candle is made again from the other trades of that minute.
+// tradeLog holds the session's trades in the order of their ids, divided into pieces. When a trade
+// is cancelled, its candle is recomputed from the other trades of that minute.
 type tradeLog struct {
-	// pieces never change, but the oldest lose their rows. The rows of the last one are in writer.
+	// pieces is ordered oldest first. The rows of a finished piece never change, but the oldest
+	// pieces drop their rows when the log is full. The rows of the last piece are in writer.
 	pieces []logPiece
 	writer rowWriter
-	logged int // trades in rows
-	oldest int // the first piece that has rows
+	logged int // number of trades in all rows
+	oldest int // index of the first piece that still has its rows
 }
 
-// logPiece has trades of one minute.
+// logPiece holds consecutive trades of the same minute.
 type logPiece struct {
-	minute int64  // its start, seconds since the Unix epoch
+	minute int64  // start of the minute, in seconds since the Unix epoch
 	first  uint64 // the id of the first trade
 	trades int
 	rows   rows
@@ -50,7 +53,9 @@ func (l *tradeLog) beginPiece(t *Trade) {
 	l.writer = rowWriter{rows: l.writer.rows[:0]}
 	for l.logged > TradesLogged || len(l.pieces) == logPieces && l.oldest == 0 {
 		p := &l.pieces[l.oldest]
-		l.logged, l.oldest, p.trades, p.rows = l.logged-p.trades, l.oldest+1, 0, nil
+		l.logged -= p.trades
+		l.oldest++
+		p.trades, p.rows = 0, nil
 	}
 	if len(l.pieces) == logPieces {
 		l.pieces, l.oldest = l.pieces[1:], l.oldest-1
@@ -58,7 +63,7 @@ func (l *tradeLog) beginPiece(t *Trade) {
 	l.pieces = append(l.pieces, logPiece{minute: t.minute(), first: t.ID})
 }
 
-// minuteOf gives the minute of the last trade whose id is at most id; 0: it is not known.
+// minuteOf returns the minute of the last trade whose id is at most id, or 0 if it is unknown.
 func (l *tradeLog) minuteOf(id uint64) int64 {
 	i := l.pieceOf(id)
 	if i < 0 {
@@ -67,8 +72,8 @@ func (l *tradeLog) minuteOf(id uint64) int64 {
 	return l.pieces[i].minute
 }
 
-// pieceOf gives the piece of the last trade whose id is at most id; -1: there is none. It goes by
-// ids, because the minutes fall where the market's time was set back.
+// pieceOf returns the index of the piece with the last trade whose id is at most id, or -1 if there
+// is none. It searches by id, because the minutes are not sorted if the market's time was set back.
 func (l *tradeLog) pieceOf(id uint64) int {
 	return sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].first > id }) - 1
 }
@@ -80,8 +85,9 @@ func (l *tradeLog) rowsOf(piece int) rows {
 	return l.pieces[piece].rows
 }
 
-// trades yields an instrument's trades from the minute of an id on, with ids below a bound, oldest
-// first. Each has the start of its minute as its time.
+// trades yields an instrument's logged trades, oldest first. It starts at the beginning of the
+// minute that contains the trade id, and stops before the trade id below. Each trade's Time is the
+// start of its minute.
 func (l *tradeLog) trades(locate uint16, id, below uint64) iter.Seq[Trade] {
 	return func(yield func(Trade) bool) {
 		more := true
@@ -101,7 +107,7 @@ func (l *tradeLog) trades(locate uint16, id, below uint64) iter.Seq[Trade] {
 	}
 }
 
-// clone gives a log that shares nothing that changes.
+// clone returns a copy that shares no mutable data with l. It returns nil if l is nil.
 func (l *tradeLog) clone() *tradeLog {
 	if l == nil {
 		return nil
@@ -111,17 +117,20 @@ func (l *tradeLog) clone() *tradeLog {
 	return &c
 }
 
-// restore adds a piece that was stored, and tells whether its rows are whole.
+// restore appends a piece that was read from a snapshot. It returns false if the piece's rows are
+// damaged.
 func (l *tradeLog) restore(p logPiece) (whole bool) {
 	var last row
 	whole = p.rows.each(func(r row) bool {
-		last, p.trades = r, p.trades+1
+		last = r
+		p.trades++
 		return true
 	})
 	l.logged += p.trades
 	if l.logged == 0 {
 		l.oldest++
 	}
-	l.pieces, l.writer = append(l.pieces, p), rowWriter{slices.Clone(p.rows), last}
+	l.pieces = append(l.pieces, p)
+	l.writer = rowWriter{slices.Clone(p.rows), last}
 	return whole
 }

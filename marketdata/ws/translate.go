@@ -5,27 +5,28 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// taker is the order that came in, as far as the feed tells: it met resting orders of one side, and
-// perhaps rested afterwards.
+// taker is the incoming order of the current command, as far as it can be inferred from the feed.
+// It has traded with resting orders of one side, and may rest afterwards.
 type taker struct {
 	p     *Product
 	maker byte // side of the resting orders
 	kind  idKind
 	id    uint64
-	open  bool // it is neither done nor in the book
+	open  bool // true until the order is done or has entered the book
 }
 
-// translate makes the events of full out of what a command's messages did, in their order:
+// translate turns the changes of a command into events of the channel full, in order:
 //
-//  1. An order that enters the book is received and open.
-//  2. The first of several executions on one side begins an incoming order: it is looked for what
-//     it does in all, and received.
-//  3. Each execution is a match, and the resting order is done when nothing is left of it.
-//  4. The incoming order enters the book (open), or is done when the command goes on without it or
-//     ends.
-//  5. The fills of an auction change their orders, and the whole auction is one match.
-//  6. A Broken Trade is a trade_cancel. A Trade directly behind it is its correction.
-//     With a Cross Trade behind it, it only prints an auction again, and makes no event.
+//  1. An order that enters the book gets the events received and open.
+//  2. The first of a run of executions on one side reveals an incoming order. translate looks ahead
+//     for that order's total size, and makes its received event.
+//  3. Each execution is a match. The resting order gets a done event if it is fully filled.
+//  4. The incoming order gets an open event if its remainder rests. Otherwise it gets a done event
+//     after its last match.
+//  5. Each fill of an auction is a change of its order, and the whole auction is one match.
+//  6. A Broken Trade is a trade_cancel, and a Trade directly after it is the correction. A Broken
+//     Trade with a Cross Trade directly after it only restates an auction's volume, so these two
+//     messages make no event.
 func (m *Market) translate() {
 	var t taker
 	for i := range m.changes {
@@ -74,10 +75,13 @@ func (m *Market) translate() {
 	m.finish(&t)
 }
 
-// event files one event of full.
+// event gives an event its sequence number and stores it in the ring. It also makes the event's
+// frames for the channels full and matches, if they are enabled.
 func (m *Market) event(p *Product, r record) {
 	p.sequence++
-	r.prev, r.sequence, r.time, r.locate, r.begins = p.last, p.sequence, m.time, p.book.Locate, p.sequence == p.level2+1
+	r.prev, r.sequence = p.last, p.sequence
+	r.time, r.locate = m.time, p.book.Locate
+	r.begins = p.sequence == p.level2+1
 	p.last = m.ring.add(&r)
 	if r.kind == matched {
 		p.lastMatch = p.last
@@ -90,8 +94,8 @@ func (m *Market) event(p *Product, r record) {
 	}
 }
 
-// entered is an order that stands in the book now: what is left of the incoming one, or one of its
-// own.
+// entered makes the events for an order that has entered the book. If the order is the remainder of
+// the incoming order t, it already has its received event.
 func (m *Market) entered(t *taker, p *Product, ref uint64, c *depth.Change) {
 	if t.open && t.p == p && t.id == ref && t.kind == byReference {
 		t.open = false
@@ -102,7 +106,7 @@ func (m *Market) entered(t *taker, p *Product, ref uint64, c *depth.Change) {
 	p.touch(c.Side, c.Price)
 }
 
-// executed is a match of change i.
+// executed makes the events for the execution m.changes[i].
 func (m *Market) executed(t *taker, p *Product, i int) {
 	c := &m.changes[i]
 	maker := c.Side
@@ -128,16 +132,17 @@ func (m *Market) executed(t *taker, p *Product, i int) {
 	p.touch(c.Side, c.OrderPrice)
 }
 
-// match files a match, and counts its trade.
+// match makes a match event, and adds the trade to the product's history.
 func (m *Market) match(p *Product, r record) {
 	m.event(p, r)
-	p.traded, p.trade = true, Trade{ID: r.trade, Price: r.price, Size: r.size, Maker: r.side, Time: m.time,
+	p.traded = true
+	p.trade = Trade{ID: r.trade, Price: r.price, Size: r.size, Maker: r.side, Time: m.time,
 		Sequence: p.sequence, Auction: r.auction}
 	p.history.add(p.trade)
 }
 
-// filledInAuction is an order that lost shown shares in an auction. The event has the order's own
-// price, so that it names the level that changes.
+// filledInAuction makes the events for a visible order that an auction has filled. They have the
+// order's own price and not the auction price, so that they identify the level that changes.
 func (m *Market) filledInAuction(p *Product, c *depth.Change) {
 	m.event(p, record{kind: changed, order: c.Ref, size: c.Left, before: c.Left + c.Shares, price: c.OrderPrice,
 		side: c.Side, auction: true})
@@ -147,7 +152,8 @@ func (m *Market) filledInAuction(p *Product, c *depth.Change) {
 	p.touch(c.Side, c.OrderPrice)
 }
 
-// crossed is the end of an auction's fills.
+// crossed handles the Cross Trade that ends an auction. If anything traded, it makes one match for
+// the whole auction.
 func (m *Market) crossed(p *Product, c *depth.Change) {
 	p.auction.changed, p.auction.cross = true, c
 	if c.Traded() {
@@ -156,13 +162,15 @@ func (m *Market) crossed(p *Product, c *depth.Change) {
 	}
 }
 
-// followsBroken reports whether change i has a type, and is directly behind a Broken Trade.
+// followsBroken reports whether m.changes[i] has the message type typ, and comes directly after a
+// Broken Trade of the same instrument.
 func (m *Market) followsBroken(i int, typ byte) bool {
 	return i > 0 && i < len(m.changes) && m.changes[i].Type == typ &&
 		m.changes[i-1].Type == itch.BrokenTrade && m.changes[i-1].Book == m.changes[i].Book
 }
 
-// broken is the cancel of a trade, change i, with its correction.
+// broken makes the events for the Broken Trade m.changes[i] and for its correction, if one follows.
+// It also updates the product's history and last trade.
 func (m *Market) broken(p *Product, i int) {
 	c := m.cancelOf(p, m.changes[i].Match)
 	p.history.cancel(&c)
@@ -175,7 +183,8 @@ func (m *Market) broken(p *Product, i int) {
 		p.history.add(Trade{ID: t.Match, Price: t.Price, Size: t.Shares, Maker: c.trade.Maker, Time: m.time,
 			Sequence: p.sequence, first: p.history.placeOf(&c)})
 	}
-	p.traded, p.trade = true, p.history.lastTrade()
+	p.traded = true
+	p.trade = p.history.lastTrade()
 	p.trade.Sequence = p.sequence
 	if p.trade.first != 0 {
 		p.lastMatch = p.last
@@ -185,8 +194,9 @@ func (m *Market) broken(p *Product, i int) {
 	}
 }
 
-// makerOf gives the side of a resting order that was not shown, of which the feed tells nothing:
-// that of the others which the same order met. publishedSide must give the same side.
+// makerOf infers the side of the hidden resting order in the trade m.changes[i], which the feed
+// does not reveal. It uses the incoming order's other matches, or the side on which the incoming
+// order rests. publishedSide must return the same side.
 func (m *Market) makerOf(t *taker, p *Product, i int) byte {
 	if t.open && t.p == p {
 		return t.maker
@@ -210,9 +220,10 @@ func opposite(side byte) byte {
 	return 'B'
 }
 
-// arrived begins an incoming order at its first match, change i: the matches that follow on the
-// same side are its own, and an order that then enters the book on the other side is what is left
-// of it. Orders that enter on the resting side are icebergs showing their next part.
+// arrived starts an incoming order at its first match, m.changes[i], and makes its received event.
+// The following matches on the same side belong to this order. An order that then enters the book
+// on the opposite side is its remainder. Orders that enter on the resting side are the next parts
+// of iceberg orders.
 func (m *Market) arrived(t *taker, p *Product, maker byte, i int) {
 	*t = taker{p: p, maker: maker, kind: byMatch, id: m.changes[i].Match, open: true}
 	r := record{kind: received, side: opposite(maker), unpriced: true}
@@ -246,7 +257,8 @@ scan:
 	m.event(p, r)
 }
 
-// finish ends an incoming order that left nothing in the book.
+// finish makes the done event for an incoming order that did not rest. It does nothing if no
+// incoming order is open.
 func (m *Market) finish(t *taker) {
 	if t.open {
 		m.event(t.p, record{kind: filled, order: t.id, orderKind: t.kind, side: opposite(t.maker), unpriced: true})
@@ -254,7 +266,7 @@ func (m *Market) finish(t *taker) {
 	t.open = false
 }
 
-// reduced is an order that lost shares and kept its place.
+// reduced makes the events for an order whose quantity was reduced without loss of priority.
 func (m *Market) reduced(p *Product, c *depth.Change) {
 	m.event(p, record{kind: changed, order: c.Ref, size: c.Left, before: c.Left + c.Shares, price: c.Price,
 		side: c.Side})
@@ -264,7 +276,7 @@ func (m *Market) reduced(p *Product, c *depth.Change) {
 	p.touch(c.Side, c.Price)
 }
 
-// done is a resting order that left the book, with so many shares open.
+// done makes the event for a resting order that has left the book. left is its unfilled size.
 func (m *Market) done(p *Product, ref uint64, side byte, price uint32, left uint64, why recordKind) {
 	m.event(p, record{kind: why, order: ref, size: left, price: price, side: side})
 }

@@ -13,7 +13,7 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// venue is a state machine with its feed: what a replica does with events, in small.
+// venue is a minimal replica: a market whose events go into a feed store and a Figures.
 type venue struct {
 	market  *book.Market
 	store   *feed.Store
@@ -43,7 +43,7 @@ func (v *venue) apply(c book.Command) {
 	v.store.Publish()
 }
 
-// record applies a record under the rules that have phases.
+// record applies the commands of a change record of reference data.
 func (v *venue) record(t testing.TB, r book.Record) {
 	t.Helper()
 	commands, err := v.market.AppendRecord(nil, r, 1)
@@ -60,8 +60,8 @@ func name(text string) (c book.ClientID) {
 	return c
 }
 
-// openVenue has two instruments, ABC with ticks of 0.01 and lots of 1 and LOTS with ticks of 0.0025
-// and lots of 100, and four sessions that are logged on.
+// openVenue returns an open venue with four sessions logged on. It lists ABC (tick 0.01, lot 1) and
+// LOTS (tick 0.0025, lot 100).
 func openVenue() *venue {
 	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4, Participants: 8, Sessions: 8}
 	v := &venue{market: book.NewMarket(limits), store: feed.NewStore(1 << 30), infos: make([]itch.InstrumentInfo, 1)}
@@ -88,7 +88,7 @@ func (v *venue) newMarket(records int) *Market {
 	return NewMarket(Config{Session: "DAY0000001", Day: midnight(), Tick: ticks, Records: records, Cancels: v.figures.Cancels()})
 }
 
-// pump gives a market what is new on the feed, as a reader at its tail does.
+// pump applies all new feed messages to a market, as the web server does.
 func (v *venue) pump(t testing.TB, m *Market) {
 	t.Helper()
 	for {
@@ -117,7 +117,8 @@ func (v *venue) pump(t testing.TB, m *Market) {
 	}
 }
 
-// contents takes frames apart as RFC 6455 says, and fails on what a server must not send.
+// contents returns the payloads of RFC 6455 text frames. It fails the test on any frame that a
+// server must not send.
 func contents(t testing.TB, frames []byte) (all [][]byte) {
 	t.Helper()
 	for len(frames) > 0 {
@@ -143,7 +144,7 @@ func contents(t testing.TB, frames []byte) (all [][]byte) {
 	return all
 }
 
-// flow makes random commands, most of which mean orders that exist.
+// flow generates random commands. Most of its cancels and changes name recent orders.
 type flow struct {
 	random *rand.Rand
 	time   int64

@@ -1,5 +1,5 @@
-// Package soupport is what the SoupBinTCP servers of the feed and of snapshots share: listeners,
-// the bound on connections, reading and writing, and who may log in.
+// Package soupport has the code that the SoupBinTCP servers for the feed and for snapshots share.
+// It accepts and limits connections, reads and writes sockets, and checks logins.
 package soupport
 
 import (
@@ -20,7 +20,7 @@ const (
 	acceptPause         = 100 * time.Millisecond
 )
 
-// Why a connection ended.
+// These errors are reasons why a connection ends.
 var (
 	ErrLoginRefused = errors.New("login refused")
 	ErrClosed       = errors.New("the server is closed")
@@ -29,29 +29,31 @@ var (
 // Conn is a server's side of one connection.
 type Conn interface {
 	comparable
-	// Run serves the connection and says why it ended.
+	// Run serves the connection until it ends, and returns the reason.
 	Run() error
-	// End closes the connection, which ends Run.
+	// End closes the connection, which makes Run return.
 	End(why error)
 }
 
 // Config holds the settings of a Port.
 type Config struct {
-	// Username and Password that a login must have; both empty: any login is taken.
+	// Username and Password are the credentials that a login must have. If both are empty, the port
+	// accepts any credentials.
 	Username, Password string
-	// MaxConnections bounds the connections at once. One more ends with ErrTooMany.
+	// MaxConnections limits the number of open connections. The port closes any further connection,
+	// and passes ErrTooMany to Closed.
 	MaxConnections int
 	ErrTooMany     error
-	// WriteTimeout is how long a client may take nothing; 0: 10 s.
+	// WriteTimeout is how long a write to a client may block (default 10 s).
 	WriteTimeout time.Duration
-	// Closed, if not nil, is told why each connection ended.
+	// Closed, if not nil, is called for each connection that ends, with the reason.
 	Closed func(remote net.Addr, why error)
 }
 
-// Port runs each connection of its listeners in a goroutine.
+// Port accepts connections from its listeners, and runs each connection in its own goroutine.
 type Port[C Conn] struct {
 	Config
-	// Suspended is why logins are refused; nil: they are not.
+	// Suspended, if not nil, makes Check reject all logins. It points to the reason.
 	Suspended atomic.Pointer[string]
 
 	open  func(net.Conn) C
@@ -59,12 +61,12 @@ type Port[C Conn] struct {
 	wg    sync.WaitGroup
 
 	sync.Mutex
-	Conns     map[C]struct{} // others may read it under the lock
+	Conns     map[C]struct{} // other packages may read it while they hold the Mutex
 	listeners map[net.Listener]struct{}
 	closed    atomic.Bool
 }
 
-// New makes a port. open makes the server's side of an accepted connection.
+// New returns a port. The port calls open to create the server's side of each accepted connection.
 func New[C Conn](config Config, open func(net.Conn) C) *Port[C] {
 	if config.WriteTimeout <= 0 {
 		config.WriteTimeout = defaultWriteTimeout
@@ -73,7 +75,8 @@ func New[C Conn](config Config, open func(net.Conn) C) *Port[C] {
 		listeners: map[net.Listener]struct{}{}}
 }
 
-// Serve takes connections until Close or an error of the listener, which it owns.
+// Serve accepts connections until the port is closed or the listener fails. It closes the listener
+// when it returns.
 func (p *Port[C]) Serve(l net.Listener) error {
 	p.Lock()
 	p.listeners[l] = struct{}{}
@@ -89,7 +92,7 @@ func (p *Port[C]) Serve(l net.Listener) error {
 		case err == nil:
 			p.Take(conn)
 		case errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ECONNABORTED):
-			time.Sleep(acceptPause) // out of file descriptors: others may be given back
+			time.Sleep(acceptPause) // temporary error: file descriptors may become free again
 		case !p.closed.Load():
 			return err
 		}
@@ -97,7 +100,7 @@ func (p *Port[C]) Serve(l net.Listener) error {
 	return ErrClosed
 }
 
-// Take begins a connection, or closes it if there are too many.
+// Take starts to serve a connection. If the port is full or closed, it closes the connection.
 func (p *Port[C]) Take(conn net.Conn) {
 	if why := p.add(conn); why != nil {
 		p.finish(conn, why)
@@ -132,7 +135,7 @@ func (p *Port[C]) finish(conn net.Conn, why error) {
 	}
 }
 
-// Each calls f with each connection, under the lock.
+// Each calls f for each connection. It holds the port's lock meanwhile.
 func (p *Port[C]) Each(f func(C)) {
 	p.Lock()
 	defer p.Unlock()
@@ -141,7 +144,7 @@ func (p *Port[C]) Each(f func(C)) {
 	}
 }
 
-// Close closes the listeners and every connection, and waits until all is over.
+// Close closes the listeners and all connections, and waits for the connections to end.
 func (p *Port[C]) Close() {
 	p.Lock()
 	p.closed.Store(true)
@@ -153,11 +156,12 @@ func (p *Port[C]) Close() {
 	p.wg.Wait()
 }
 
-// Now is the connections' clock, ns.
+// Now returns the nanoseconds since the port was created. The SoupBinTCP sessions use it as their
+// clock.
 func (p *Port[C]) Now() int64 { return int64(time.Since(p.start)) }
 
-// Check appends the refusal of a login whose credentials are wrong, or that comes while the port is
-// suspended, and returns why it is refused.
+// Check rejects a login if its credentials are wrong or the port is suspended. In that case it
+// appends Login Rejected to out, and returns an error that wraps ErrLoginRefused.
 func (p *Port[C]) Check(out []byte, core *soupbin.Server, l *soupbin.Login) ([]byte, error) {
 	if p.Username+p.Password != "" && !l.Is(p.Username, p.Password) {
 		return core.Reject(out, soupbin.NotAuthorized, p.Now()), fmt.Errorf("%w: %s", ErrLoginRefused, soupbin.NotAuthorized)
@@ -169,7 +173,7 @@ func (p *Port[C]) Check(out []byte, core *soupbin.Server, l *soupbin.Login) ([]b
 	return out, nil
 }
 
-// Write sends to a client, and waits for WriteTimeout at most.
+// Write writes b to a client. It fails if the write takes longer than WriteTimeout.
 func (p *Port[C]) Write(conn net.Conn, b []byte) error {
 	_ = conn.SetWriteDeadline(time.Now().Add(p.WriteTimeout))
 	if _, err := conn.Write(b); err != nil {
@@ -178,8 +182,9 @@ func (p *Port[C]) Write(conn net.Conn, b []byte) error {
 	return nil
 }
 
-// Read reads from a client until the connection ends or next returns an error. next takes the first
-// packet of its input and returns its length, or 0 if it is not complete.
+// Read reads from a client until the connection ends or next returns an error. The function next
+// must handle the first packet of its input and return the packet's length, or return 0 if the
+// packet is incomplete.
 func Read(conn net.Conn, next func(in []byte) (int, error)) error {
 	buf := make([]byte, soupbin.HeaderLen+soupbin.ServerMaxPayload)
 	for have := 0; ; {
