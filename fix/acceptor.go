@@ -6,27 +6,43 @@ import (
 	"exchange/book"
 )
 
-// AcceptorConfig is what holds for every connection. Zero values mean the defaults given.
+// The life of a connection:
+//
+//  1. The acceptor waits for a Logon, checks it, and claims the session (logon.go). If the session
+//     has another connection, the Logon waits (logon_duplicate.go).
+//  2. The acceptor submits a Logon command, and pauses its input until Deliver brings the answer.
+//  3. While the session is active, received messages become commands (inbound.go), and delivered
+//     events become messages. Tick submits Heartbeats and TestRequests.
+//  4. The exchange's Logout is a command too, because it needs a sequence number. After the Logout
+//     is sent, the acceptor waits for the client's Logout or for the client to disconnect.
+//  5. close submits a Disconnect command. When the book confirms it, Over returns true.
+
+// AcceptorConfig has the settings that are the same for all connections. A field that is 0 gets its
+// default.
 type AcceptorConfig struct {
-	// LogonTimeout closes a connection that has not logged on, in ns. Default 10 s.
+	// LogonTimeout is how long a new connection may take to send its Logon, in ns. The default is
+	// 10 s.
 	LogonTimeout int64
-	// LogoutTimeout closes a connection whose client does not answer our Logout, in ns. Default 5
-	// s.
+	// LogoutTimeout is how long a client may take to answer our Logout, in ns. The default is 5 s.
 	LogoutTimeout int64
-	// LogoutLinger is how long a client whose Logout was answered may take to disconnect, in ns;
-	// meanwhile it may ask for what it has missed. 0: the connection is closed as soon as the
-	// answer is written. A client that a new day logs out has as long for its answer.
+	// LogoutLinger is how long the connection stays open after we have answered the client's
+	// Logout, in ns. In this time the client may ask for a resend. If LogoutLinger is 0, the
+	// connection is closed as soon as the answer is written. A client that we log out at the start
+	// of a new day has the same time for its answer.
 	LogoutLinger int64
-	// MaxFrame bounds frames of a session in bytes, MaxLogonFrame those before; defaults and upper
-	// bounds are the constants of those names.
+	// MaxFrame is the length limit for messages of a logged-on session, and MaxLogonFrame is the
+	// limit before the Logon. Both are in bytes, and default to the constants of the same names.
+	// MaxFrame cannot be set above its default.
 	MaxFrame, MaxLogonFrame int
-	// Application takes application messages in the exchange's place; nil: the exchange.
+	// Application handles the application messages. If it is nil, they are requests to the
+	// exchange.
 	Application Application
-	// Market answers market data requests; nil: they are refused as not supported.
+	// Market supplies market data. If it is nil, market data requests are rejected as unsupported.
 	Market MarketView
-	// Gateway is the id by which the book knows this acceptor's replica (book.Command.LogonAt).
+	// Gateway is the id of this acceptor's replica, as it is passed to book.Command.LogonAt.
 	Gateway int
-	// Originals makes drop copies cheaper, if the acceptors of a market share it; nil: none.
+	// Originals is an optional cache that makes drop copies cheaper. All acceptors of a market
+	// should share the same cache.
 	Originals *Originals
 }
 
@@ -35,41 +51,45 @@ const (
 	defaultLogoutTimeout = 5 * nanosPerSecond
 )
 
-// ClosedByClient is why a connection is closed that the client has closed.
+// ClosedByClient is the reason that Closed returns after Hangup or EndOfInput.
 const ClosedByClient = "connection closed by the client"
 
-// acceptorState is where a connection stands.
+// acceptorState is the state of a connection.
 type acceptorState uint8
 
 const (
-	// stateConnected: waiting for the client's Logon.
+	// stateConnected means that the acceptor waits for the client's Logon.
 	stateConnected acceptorState = iota
-	// stateContesting: the session has another connection, whose end is awaited; input waits.
+	// stateContesting means that the session has another connection, and the acceptor waits for
+	// that connection to end. Input is paused.
 	stateContesting
-	// stateLogonPending: a Logon command is out, its answer is awaited; input waits.
+	// stateLogonPending means that the acceptor has submitted a Logon command, and waits for the
+	// answer. Input is paused.
 	stateLogonPending
-	// stateActive: logged on.
+	// stateActive means that the session is logged on.
 	stateActive
-	// stateLogoutPending: our Logout is on its way through the log.
+	// stateLogoutPending means that our Logout is submitted, but not yet sent.
 	stateLogoutPending
-	// stateLogoutSent: our Logout is sent, the client's is awaited.
+	// stateLogoutSent means that our Logout is sent. The acceptor waits for the client's Logout, or
+	// for the client to disconnect.
 	stateLogoutSent
-	// stateClosed: nothing is read or sent any more.
+	// stateClosed means that the acceptor reads and sends no more messages.
 	stateClosed
 )
 
-// Acceptor is the venue's side of one TCP connection. All its methods are called by one goroutine
-// at a time. After each call the caller takes what came out: Commands, Bytes, ResendRequest,
-// Closed.
+// Acceptor is the exchange's side of one FIX connection. It is not safe for concurrent use. After
+// each call, the caller checks Commands, Bytes, ResendRequest and Closed for work to do.
 //
-// The caller follows the session's outbound events with a cursor and hands them to Deliver in the
-// order of their numbers, from those that exist when it submits the Logon command; what precedes
-// the answer to that is passed over. When ResendRequest asks for a range, the caller reads it from
-// the same store into Resend and ends with ResendDone, before the next Deliver.
+// The caller reads the session's events from a store, and passes them to Deliver in the order of
+// their sequence numbers. It starts at the end that the store had when the Logon command was
+// submitted. The acceptor skips any events that come before the answer to the Logon.
+//
+// When ResendRequest returns a range, the caller reads that range from the same store and passes it
+// to Resend. It must call ResendDone before it calls Deliver again.
 type Acceptor struct {
 	cfg AcceptorConfig
 	dir Directory
-	// listings is dir, if it has Listings.
+	// listings is dir if dir implements Listings, and nil otherwise.
 	listings Listings
 
 	state   acceptorState
@@ -77,71 +97,78 @@ type Acceptor struct {
 	session SessionConfig
 	claimed bool
 	epoch   uint32
-	// expected is the next inbound number; it runs ahead of the replicated one by the commands
-	// under way.
+	// expected is the MsgSeqNum that the next inbound message must have. It is ahead of the book's
+	// value while submitted commands are not yet applied.
 	expected uint64
-	// lastOut is the highest outbound number delivered.
+	// lastOut is the sequence number of the last event that was delivered.
 	lastOut uint64
 	logon   logonSeen
 	gap     gap
 	resend  resendRange
-	// began is when the numbers were last reset, by the client's clock; 0: not known.
+	// began is the time of the last reset of the sequence numbers, by the client's clock. It is 0
+	// if that time is unknown.
 	began       int64
 	receipts    receipts
 	clientClock clientClock
-	// asking is the number of a mass status whose last report has not come, 0: none. Input waits
-	// for it: the state machine looks at everybody's orders for each. So it does for a list of
-	// instruments, which is the answer.
+	// asking is the MsgSeqNum of a request whose long answer is still in progress, or 0. The
+	// request is for a mass status or for a list of instruments. Input is paused until the answer
+	// is complete, so that a client cannot pile up such expensive requests. For a list, the field
+	// answer has the progress.
 	asking   uint64
 	answer   listAnswer
 	market   marketData
 	captures captures
 	throttle throttle
-	// contested is the Logon of a connection whose session has another one.
+	// contested is this connection's Logon, while it waits because the session has another
+	// connection.
 	contested contested
-	// closeOnLogout closes as soon as our Logout is written. answered: ours answers the client's,
-	// who is to disconnect.
+	// closeOnLogout is set if the connection is to close as soon as our Logout is written. answered
+	// is set if our Logout answers the client's Logout, so that the client should disconnect next.
 	closeOnLogout, answered bool
-	// sessionClosed: the state machine has told that our epoch is over.
+	// sessionClosed is set once the book regards this connection as ended.
 	sessionClosed bool
 	garbled       uint64
 
 	timers timers
 	framer framer
 	msg    Message
-	// patterns are those of MsgType D to G.
+	// patterns has the fast path's template for each MsgType from D to G (pattern.go).
 	patterns [4]pattern
 	filled   filled
-	carried  []byte // what describe has collected last
+	carried  []byte // the carried fields of the last request; the buffer is reused
 	cmds     []book.Command
 	out      []byte
 	ctx      EncodeContext
 }
 
-// logonSeen is what the answer to a Logon is recognised by, and what the Logon asked for.
+// logonSeen remembers the client's Logon: what it asked for, and its MsgSeqNum (inSeq), which
+// identifies the book's answer. inSeq is 0 while no answer is outstanding.
 type logonSeen struct {
 	inSeq, nextExpected uint64
 	heartbeat           uint16
-	// reset: the client asked for the numbers to be reset.
+	// reset is set if the client asked for a reset of the sequence numbers (141=Y).
 	reset bool
-	// command is kept for a repetition, arrived is when the Logon came.
+	// command is the Logon command, which may have to be submitted again. arrived is the time at
+	// which the Logon arrived.
 	command book.Command
 	arrived int64
 }
 
-// timers are instants in ns; 0: not set.
+// timers has the times from which a connection's timeouts are computed. Times are in ns, and 0
+// means not set.
 type timers struct {
 	started, lastIn, lastOut, logoutBy int64
-	// heartbeat is HeartBtInt in ns; 0: no heartbeats.
+	// heartbeat is HeartBtInt in ns, or 0 if heartbeats are off.
 	heartbeat int64
-	// testing: a TestRequest is out, since asked. challenged is when another connection had one
-	// sent.
+	// testing is set while a TestRequest is unanswered, and asked is when an Initiator sent it.
+	// challenged is when an Acceptor last submitted a TestRequest because a second connection
+	// wanted the session.
 	testing           bool
 	asked, challenged int64
 }
 
-// NewAcceptor makes the core for one connection. Its logon time limit starts with the first Receive
-// or Tick.
+// NewAcceptor returns the acceptor for one new connection. The logon timeout starts with the first
+// call of Receive or Tick.
 func NewAcceptor(cfg AcceptorConfig, dir Directory) *Acceptor {
 	if cfg.LogonTimeout == 0 {
 		cfg.LogonTimeout = defaultLogonTimeout
@@ -159,8 +186,8 @@ func NewAcceptor(cfg AcceptorConfig, dir Directory) *Acceptor {
 	return &Acceptor{cfg: cfg, dir: dir, listings: listings, framer: newFramer(cfg.MaxLogonFrame, logonBuffer)}
 }
 
-// Room is how many bytes Receive would take now. While it is 0 the caller stops reading from the
-// connection.
+// Room returns how many bytes Receive can take now. While it returns 0, the caller should not read
+// from the connection.
 func (a *Acceptor) Room() int {
 	if a.state == stateClosed {
 		return len(a.framer.buf)
@@ -168,8 +195,8 @@ func (a *Acceptor) Room() int {
 	return a.framer.room()
 }
 
-// Receive takes bytes from the client, at most Room of them, and returns how many. Bytes are taken
-// and ignored once the connection is closed.
+// Receive processes bytes from the client, and returns how many it took. It takes all of them if
+// there are at most Room bytes. After the connection is closed, it discards all bytes.
 func (a *Acceptor) Receive(now int64, b []byte) int {
 	a.start(now)
 	taken := 0
@@ -190,7 +217,8 @@ func (a *Acceptor) Receive(now int64, b []byte) int {
 	return taken
 }
 
-// Tick lets time pass: at least once a second, and more often if timers finer than that matter.
+// Tick runs the timers and looks for updates of subscriptions. Call it at least once a second, and
+// more often if the timers need to be more precise.
 func (a *Acceptor) Tick(now int64) {
 	a.start(now)
 	t := &a.timers
@@ -222,14 +250,15 @@ func (a *Acceptor) Tick(now int64) {
 func (a *Acceptor) tickSession(now int64) {
 	t := &a.timers
 	if a.resend.active || a.asking != 0 {
-		t.lastIn, a.gap.since = now, now // input waits, which is not the client's silence
+		// We have paused the input, so this time does not count as the client's silence.
+		t.lastIn, a.gap.since = now, now
 	} else if a.gap.stuck(now, a.expected, t.heartbeat) {
 		a.askAgain(now)
 	}
 	if t.heartbeat == 0 || a.state != stateActive {
 		return
 	}
-	// A clock that is set back must not hold up the heartbeats.
+	// If the clock was set back, lastOut is in the future. That must not delay the heartbeats.
 	t.lastOut = min(t.lastOut, now)
 	silent := now - t.lastIn
 	switch {
@@ -242,15 +271,17 @@ func (a *Acceptor) tickSession(now int64) {
 		setText(c, []byte("TEST"))
 		t.lastOut = now
 	}
-	// a TestRequest that waits for its answer says that we live
+	// No Heartbeat is needed while a TestRequest is unanswered: the TestRequest shows that we are
+	// alive.
 	if now-t.lastOut >= t.heartbeat && !t.testing {
 		t.lastOut = now
 		a.sessionMessage(codeHeartbeat, 0)
 	}
 }
 
-// Logout starts an orderly end of the session: Logout with the text (at most book.MaxText bytes),
-// the client's answer, close. A connection that has not logged on is closed at once.
+// Logout ends the session in an orderly way. It sends a Logout with the text, waits for the
+// client's answer, and then closes. The text is cut at book.MaxText bytes. A connection that has
+// not logged on is closed at once.
 func (a *Acceptor) Logout(now int64, text string) {
 	a.start(now)
 	switch a.state {
@@ -261,13 +292,15 @@ func (a *Acceptor) Logout(now int64, text string) {
 	}
 }
 
-// Hangup tells that the connection is gone, perhaps with bytes that the client has not read.
+// Hangup notifies the acceptor that the connection is lost. The client may not have read all the
+// bytes that were sent.
 func (a *Acceptor) Hangup(now int64) {
 	a.receipts.final = false
 	a.EndOfInput(now)
 }
 
-// EndOfInput is Hangup for a connection that the client has closed in order.
+// EndOfInput notifies the acceptor that the client has closed the connection without an error.
+// Unlike with Hangup, the reports sent before a completed Logout then count as received.
 func (a *Acceptor) EndOfInput(now int64) {
 	a.start(now)
 	if a.state != stateClosed {
@@ -275,23 +308,25 @@ func (a *Acceptor) EndOfInput(now int64) {
 	}
 }
 
-// Commands gives the commands to submit, in order, and forgets them; the slice is valid until the
-// next call. One call of Receive makes no more than the frames in its buffer and those kept above a
-// gap do, and at most two for each.
+// Commands returns the new commands, which the caller must submit in order. Each command is
+// returned only once. The slice is valid until the next call of any method. Receive produces
+// commands only for the messages that it reads and for those buffered after a gap, so their number
+// is bounded.
 func (a *Acceptor) Commands() []book.Command {
 	cmds := a.cmds
 	a.cmds = a.cmds[:0]
 	return cmds
 }
 
-// HasCommands tells whether there are commands to submit.
+// HasCommands reports whether there are commands to submit.
 func (a *Acceptor) HasCommands() bool { return len(a.cmds) > 0 }
 
-// Bytes are what is to be sent, valid until the next call; Sent tells how many of them were. A
-// caller whose client does not read stops calling Deliver and Resend, so that they stay bounded.
+// Bytes returns the bytes to write to the connection. They are valid until the next call of any
+// method. The caller passes the number of bytes that it has written to Sent. While the client does
+// not read, the caller must stop calling Deliver and Resend, or the buffer grows without limit.
 func (a *Acceptor) Bytes() []byte { return a.out }
 
-// Sent forgets the first n of Bytes.
+// Sent removes the first n bytes from Bytes, after the caller has written them.
 func (a *Acceptor) Sent(n int) {
 	if n == len(a.out) {
 		a.out = a.out[:0]
@@ -300,25 +335,26 @@ func (a *Acceptor) Sent(n int) {
 	a.out = a.out[:copy(a.out, a.out[n:])]
 }
 
-// TakeBytes gives Bytes away, to be sent while the acceptor goes on, and has it write into other
-// instead, which is overwritten.
+// TakeBytes returns Bytes and gives up that buffer, so that the caller can write it while the
+// acceptor continues. The acceptor uses other as its new buffer, and overwrites its contents.
 func (a *Acceptor) TakeBytes(other []byte) []byte {
 	b := a.out
 	a.out = other[:0]
 	return b
 }
 
-// Closed tells that the connection is to be closed, after Bytes have been sent, and why.
+// Closed reports whether the caller should close the connection, and gives the reason. The caller
+// writes the rest of Bytes first.
 func (a *Acceptor) Closed() (bool, string) { return a.state == stateClosed, a.reason }
 
-// Over tells that nothing more will come out and no event is awaited: the session may be given to
-// another connection. Until then the caller goes on delivering events.
+// Over reports whether the acceptor is closed and waits for no more events. The session may then be
+// given to another connection. Until then, the caller must continue to call Deliver.
 func (a *Acceptor) Over() bool {
 	return a.state == stateClosed && a.logon.inSeq == 0 && (a.epoch == 0 || a.sessionClosed)
 }
 
-// Session is the session's number and the connection's epoch, 0 while they are not known. Claimed
-// sessions have a number before Logon is answered.
+// Session returns the session's number in the book and the connection's epoch. Each is 0 while it
+// is unknown. The number is known once the Logon is submitted, and the epoch once it is answered.
 func (a *Acceptor) Session() (number uint16, epoch uint32) {
 	if !a.claimed {
 		return 0, 0
@@ -326,10 +362,10 @@ func (a *Acceptor) Session() (number uint16, epoch uint32) {
 	return a.session.Number, a.epoch
 }
 
-// Active tells that the session is logged on.
+// Active reports whether the session is logged on.
 func (a *Acceptor) Active() bool { return a.state == stateActive }
 
-// Garbled counts frames dropped.
+// Garbled returns how many garbled frames were dropped.
 func (a *Acceptor) Garbled() uint64 { return a.garbled }
 
 func (a *Acceptor) start(now int64) {
@@ -338,7 +374,7 @@ func (a *Acceptor) start(now int64) {
 	}
 }
 
-// close ends the connection and, when it was logged on, tells the state machine.
+// close ends the connection. If the session was logged on, it also notifies the book.
 func (a *Acceptor) close(reason string) {
 	if a.state == stateClosed {
 		return
@@ -352,32 +388,36 @@ func (a *Acceptor) close(reason string) {
 	a.disconnect()
 }
 
-// disconnect submits Disconnect once the epoch is known. If the answer to our Logon is still out,
-// Deliver calls it again.
+// disconnect submits a Disconnect command, with a last receipt if the client has received
+// everything. The command needs the connection's epoch. So while our Logon command is unanswered,
+// disconnect does nothing, and onAnswer calls it again.
 func (a *Acceptor) disconnect() {
 	if a.epoch == 0 || a.sessionClosed && !a.receipts.final || a.logon.inSeq != 0 {
 		return
 	}
-	if c := a.command(book.Disconnect, 0); a.receipts.final {
+	c := a.command(book.Disconnect, 0)
+	if a.receipts.final {
 		c.Confirm(book.Receipt{From: a.receipts.from, To: a.lastOut})
 	}
 }
 
-// command appends a command of this session.
+// command appends a command for this connection, and returns it for the caller to fill in. inSeq is
+// the MsgSeqNum that the command uses up, or 0.
 func (a *Acceptor) command(kind book.CommandKind, inSeq uint64) *book.Command {
 	a.cmds = append(a.cmds, book.Command{Kind: kind, Protocol: book.FIX, Session: a.session.Number, Epoch: a.epoch,
 		InSeq: inSeq})
 	return &a.cmds[len(a.cmds)-1]
 }
 
-// sessionMessage appends a SessionMessage; code 0 sends nothing.
+// sessionMessage appends a SessionMessage command. code is the MsgType of the message to send, or 0
+// if no message is to be sent.
 func (a *Acceptor) sessionMessage(code byte, inSeq uint64) *book.Command {
 	c := a.command(book.SessionMessage, inSeq)
 	c.Code = code
 	return c
 }
 
-// logout submits our Logout and waits for the client's, up to the time-out.
+// logout submits our Logout, and starts the timeout for the client's answer.
 func (a *Acceptor) logout(now int64, text string) {
 	c := a.sessionMessage(book.MsgLogout, 0)
 	setText(c, []byte(text))
@@ -386,13 +426,13 @@ func (a *Acceptor) logout(now int64, text string) {
 	a.timers.logoutBy = now + a.cfg.LogoutTimeout
 }
 
-// logoutAndClose submits our Logout and closes as soon as it is written.
+// logoutAndClose submits our Logout. The connection closes as soon as the Logout is written.
 func (a *Acceptor) logoutAndClose(now int64, text string) {
 	a.logout(now, text)
 	a.closeOnLogout = true
 }
 
 func tooLow(expected, received uint64) string {
-	return "MsgSeqNum too low, expecting " + strconv.FormatUint(expected,
-		10) + " but received " + strconv.FormatUint(received, 10)
+	return "MsgSeqNum too low, expecting " + strconv.FormatUint(expected, 10) +
+		" but received " + strconv.FormatUint(received, 10)
 }

@@ -12,8 +12,9 @@ import (
 	"exchange/book"
 )
 
-// TestAcceptorStories plays testdata/acceptor: what the client sends, what is submitted, what is
-// sent back. SOH is written |.
+// TestAcceptorStories runs the golden tests in testdata/acceptor. Each file has the client's
+// messages, the commands that the acceptor submits, and the messages that it sends back. "|" stands
+// for SOH.
 func TestAcceptorStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/acceptor", func(t *testing.T, path string) {
 		var s *story
@@ -30,7 +31,8 @@ func TestAcceptorStories(t *testing.T) {
 	})
 }
 
-// story is one connection of a client at a venue; reconnect makes another one.
+// story is the state of one golden test: a fake venue and a client's connection to it. The test
+// command "reconnect" replaces the connection.
 type story struct {
 	now      int64
 	floor    *floor
@@ -160,7 +162,8 @@ func (s *story) receive(b []byte) {
 	}
 }
 
-// settle does what the server does after each call, until nothing more happens.
+// settle acts as the server. It applies the acceptor's commands and delivers their events, until
+// there is nothing left to do.
 func (s *story) settle() {
 	for again := true; again; {
 		again = false
@@ -185,7 +188,7 @@ func (s *story) settle() {
 	}
 }
 
-// drain serves a resend and prints what was sent.
+// drain serves a pending resend, and prints the messages that the acceptor has sent.
 func (s *story) drain() {
 	if from, to, ok := s.acceptor.ResendRequest(); ok {
 		fmt.Fprintf(&s.out, "  resend %d-%d\n", from, to)
@@ -201,15 +204,17 @@ func (s *story) drain() {
 	s.acceptor.Sent(len(sent))
 }
 
-// splitSent writes each message on a line of its own.
+// splitSent formats the bytes as text, with one message on each line.
 func splitSent(b []byte) string {
 	text := strings.ReplaceAll(string(b), "\x01", "|")
 	return strings.ReplaceAll(text, "8=FIX", "\n8=FIX")[min(1, len(text)):] + strings.Repeat("\n", min(1, len(text)))
 }
 
-// frames reads a block of messages. A line "TYPE SEQ field|field" gets the header and trailer that
-// a good client writes; fields with a tag of the header replace that field (an empty value leaves
-// it empty, "-" leaves it out). "raw TEXT" is taken as it is, with 9=? and 10=? worked out.
+// frames builds FIX frames from the input lines of a test command.
+//
+// A line "TYPE SEQ field|field" gets a correct header and trailer. A field with a header tag
+// replaces that header field: an empty value makes it empty, and "-" omits it. A line "raw TEXT" is
+// used as it is, except that 9=? and 10=? are computed.
 func (s *story) frames(t *testing.T, d *datadriven.TestData) []byte {
 	var out []byte
 	for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
@@ -251,7 +256,7 @@ func (s *story) frames(t *testing.T, d *datadriven.TestData) []byte {
 	return out
 }
 
-// times replaces <now>, <now+N> and <now-N> (seconds).
+// times replaces <now>, <now+N> and <now-N> in the line with timestamps. N is in seconds.
 func (s *story) times(line string) string {
 	for {
 		i := strings.Index(line, "<now")
@@ -268,7 +273,8 @@ func (s *story) stamp(shift int) string {
 	return string(appendTimestamp(nil, s.now+int64(shift)*nanosPerSecond, Milliseconds))
 }
 
-// seal turns | into SOH and works out 9=? and 10=?.
+// seal turns a text into a frame. It replaces "|" with SOH, and computes the values for 9=? and
+// 10=?.
 func seal(text string) []byte {
 	text = strings.ReplaceAll(text, "|", "\x01")
 	if i := strings.LastIndex(text, "\x0110="); i >= 0 {
@@ -282,7 +288,7 @@ func seal(text string) []byte {
 	return []byte(text)
 }
 
-// describeCommand writes a command in one line, what is zero left out.
+// describeCommand formats a command on one line, without the fields that are zero.
 func describeCommand(command *book.Command) string {
 	copied := *command
 	c := &copied
@@ -328,8 +334,8 @@ func describeCommand(command *book.Command) string {
 	return b.String()
 }
 
-// TestResendIsNotMixed: what is live may come before a range has been taken, not while it is being
-// sent.
+// TestResendIsNotMixed checks that Deliver accepts a new event before the caller has fetched the
+// range of a resend, but panics while the resend is in progress.
 func TestResendIsNotMixed(t *testing.T) {
 	a, _ := loggedOn(t)
 	live := func(seq uint64) *book.Event {

@@ -6,40 +6,41 @@ import (
 	"exchange/book"
 )
 
-// EncodeContext is what an encoding needs besides the event. With the same context the same event
-// gives the same bytes for ever. It remembers how the day is written, so one context is for one
-// goroutine.
+// EncodeContext has everything besides the event that is needed to encode a message. The same event
+// with the same context always gives the same bytes. A context caches data between calls, so it is
+// not safe for concurrent use.
 type EncodeContext struct {
 	Version *Version
-	// Sender is our CompID (49), Target the client's (56).
+	// Sender is our CompID (49), and Target is the client's CompID (56).
 	Sender, Target string
-	// SendingTime is 52, ns since the Unix epoch.
+	// SendingTime is the value of tag 52, in ns since the Unix epoch.
 	SendingTime int64
-	// PossDup marks a message sent again: 43=Y and 122, the event's time.
+	// PossDup marks the message as resent. It gets 43=Y, and the event's time as OrigSendingTime
+	// (122).
 	PossDup bool
-	// Precision of all times.
+	// Precision is the precision of all timestamps in the message.
 	Precision TimePrecision
-	// NextExpected puts 789 into a Logon. ResetUnasked leaves 141 out: the numbers were reset by
-	// the session's settings, not by the client.
+	// NextExpected adds NextExpectedMsgSeqNum (789) to a Logon. ResetUnasked omits ResetSeqNumFlag
+	// (141) from a Logon; it is for a reset that the client did not ask for.
 	NextExpected, ResetUnasked bool
-	// Application encodes events of its own; nil: there are none.
+	// Application encodes the bodies of its own messages. It is nil for a session of the exchange.
 	Application Application
-	// Instruments gives symbols, ticks and lots.
+	// Instruments supplies symbols, tick sizes and lot sizes.
 	Instruments InstrumentTable
-	// Histories gives the ends of ExecIDs; nil: they have none.
+	// Histories supplies the suffixes of ExecIDs. If it is nil, ExecIDs have no suffix.
 	Histories HistoryTable
 
 	second     secondText
-	details    *reportDetails // made at its first use; a pointer keeps the context comparable
-	originals  *Originals     // nil: reports are neither kept for drop copies nor taken from there
-	days       *[]TradingDay  // of the instruments of the next SecurityList; nil: it has no bands
+	details    *reportDetails // allocated on first use; a pointer, so that contexts stay comparable
+	originals  *Originals     // the cache for drop copies; nil if this session does not use it
+	days       *[]TradingDay  // the price limits for each instrument of the next SecurityList, or nil
 	dictionary ClientDictionary
-	possResend bool // 97=Y goes into the next header
+	possResend bool // adds PossResend (97=Y) to the next header
 }
 
-// EncodeEvent appends the FIX message of an event that has an outbound number. It is a pure
-// function of event and context. An event that is no message of FIX (a kind without a report)
-// appends nothing.
+// EncodeEvent appends the FIX message for an event that has a sequence number. The result depends
+// only on the event and the context. If events of this kind have no FIX message, it appends
+// nothing.
 func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	switch ev.Kind {
 	case book.SessionMessageSent:
@@ -62,8 +63,8 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return dst
 }
 
-// Resendable tells whether an event is an application message, which is sent again when asked for;
-// session messages are filled over.
+// Resendable reports whether a resend repeats the event's message. It returns false for session
+// messages and market data, which a GapFill replaces.
 func Resendable(ev *book.Event) bool {
 	if ev.Kind != book.SessionMessageSent {
 		return true
@@ -76,8 +77,8 @@ func Resendable(ev *book.Event) bool {
 	return true
 }
 
-// header writes 8, 9, 35 and the header fields in ascending order. extras holds routing fields, see
-// rejectExtras.
+// header writes the tags 8, 9 and 35, and then the other header fields in ascending order. extras
+// has the routing fields to include, each as tag=value SOH.
 func header(e *encoder, ctx *EncodeContext, msgType string, seq uint64, origTime int64, extras []byte) {
 	e.begin(ctx.Version.BeginString, msgType)
 	b := appendUint(append(e.buf, "34="...), seq)
@@ -101,7 +102,8 @@ func header(e *encoder, ctx *EncodeContext, msgType string, seq uint64, origTime
 	appendExtras(e, extras, tagDeliverToCompID, tagDeliverToLocationID)
 }
 
-// encodeGapFill appends the SequenceReset-GapFill that stands for the numbers seq to next-1.
+// encodeGapFill appends a SequenceReset-GapFill that replaces the sequence numbers from seq to
+// next-1.
 func encodeGapFill(dst []byte, seq, next uint64, ctx *EncodeContext) []byte {
 	e := encoderOn(dst)
 	header(&e, ctx, "4", seq, ctx.SendingTime, nil)
@@ -164,10 +166,11 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	return e.finish()
 }
 
-// longTypes are the Codes that stand for a MsgType of two bytes.
+// longTypes maps an event's Code to its MsgType, for the MsgTypes that have two bytes.
 var longTypes = [256]string{codeMarketDefinition: "BU", book.CaptureAnswers: "AQ", book.CaptureReports: "AE"}
 
-// answerBody writes the body of an answer of the exchange's own that says nothing of an order.
+// answerBody writes the body of an answer to a request for trade capture or reference data, or of a
+// MarketDataRequestReject.
 func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	switch ev.Code {
 	case book.CaptureAnswers:
@@ -189,9 +192,9 @@ func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	}
 }
 
-// marketDataRejectText is the Text (58) that goes with a MDReqRejReason.
+// marketDataRejectText returns the Text (58) for the MDReqRejReason of a MarketDataRequestReject.
 func marketDataRejectText(ev *book.Event) string {
-	if subscribed(ev) != 0 { // see endSlowRequest
+	if subscribed(ev) != 0 { // only the reject from endSlowRequest names an instrument
 		return "the subscription has ended: trades were lost because it was read too slowly; subscribe again"
 	}
 	switch byte(ev.Reason) {
@@ -209,7 +212,7 @@ func marketDataRejectText(ev *book.Event) string {
 	return "unsupported MDEntryType"
 }
 
-// oneByteType is the MsgType of a code without allocating.
+// oneByteType returns the code as a MsgType string, without allocating.
 func oneByteType(code byte) string {
 	const types = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	for i := range types {
@@ -267,7 +270,8 @@ func (e *encoder) refMsgType(ev *book.Event, extras []byte) {
 	}
 }
 
-// eventText is the text of a session message, which lies in ClientID and OrigID together.
+// eventText returns the text of a session message. The text starts in ClientID and continues in
+// OrigID.
 func eventText(ev *book.Event) []byte {
 	head := trimNULs(ev.ClientID[:])
 	if len(head) < book.ClientIDLen || ev.OrigID[0] == 0 {
@@ -277,13 +281,14 @@ func eventText(ev *book.Event) []byte {
 	return append(append(both, head...), trimNULs(ev.OrigID[:])...)
 }
 
-// setText puts a session message's text into a command, cut at book.MaxText.
+// setText stores the text of a session message in a command. It cuts the text at book.MaxText
+// bytes.
 func setText(c *book.Command, text []byte) {
 	n := copy(c.ClientID[:], text)
 	copy(c.OrigID[:], text[n:])
 }
 
-// trimNULs cuts the NULs that pad b on the right.
+// trimNULs returns b up to its first NUL byte.
 func trimNULs(b []byte) []byte {
 	if n := bytes.IndexByte(b, 0); n >= 0 {
 		return b[:n]

@@ -8,21 +8,23 @@ import (
 	"exchange/internal/planted"
 )
 
-// Application is what application messages of a session are for. Without one an Acceptor is the
-// exchange's: orders become commands of the book (orders.go). It is called under the acceptor's own
-// calls, and must not call it back.
+// Application handles a session's application messages in place of the exchange. Without an
+// Application, the Acceptor turns orders into commands for the book (orders.go). The Acceptor calls
+// these methods from inside its own methods, so they must not call the Acceptor.
 type Application interface {
-	// Take is given an application message that came in order and without fault. It makes the
-	// command that answers it: c is a SessionMessage that consumes the number and sends nothing,
-	// until Code says what is sent and the text (ClientID and OrigID) what Encode needs to know.
-	// false: the MsgType is not taken. m is not kept.
+	// Take handles a valid application message that has the expected MsgSeqNum. It returns false if
+	// it does not support the MsgType. It must not keep m.
+	//
+	// c is a SessionMessage command that uses up the MsgSeqNum and sends nothing. To send an
+	// answer, Take sets c.Code to the answer's MsgType, and puts what Encode will need into
+	// c.ClientID and c.OrigID.
 	Take(m *Message, c *book.Command) bool
-	// Encode appends the body of an event with the Code, each field as tag=value SOH, in the order
-	// they are sent. It is called again, and gives the same, when the message is sent again.
+	// Encode appends the body of the answer that Take asked for, with each field as tag=value SOH.
+	// It is called again for a resend, and must then append the same bytes.
 	Encode(dst []byte, ev *book.Event) []byte
 }
 
-// application gives a message to whom it is for.
+// application passes an application message to the configured Application, or else to the exchange.
 func (a *Acceptor) application(in *inbound) {
 	if a.cfg.Application == nil {
 		a.exchange(in)
@@ -33,19 +35,19 @@ func (a *Acceptor) application(in *inbound) {
 		c.Flags |= book.PossResend
 	}
 	if !a.cfg.Application.Take(in.m, c) {
-		// The number is this command's; the refusal takes its place.
+		// Take back the command, so that the reject can use up the MsgSeqNum instead.
 		a.cmds = a.cmds[:len(a.cmds)-1]
 		a.expected--
 		a.unsupported(in)
 	}
 }
 
-// unsupported answers a message of the version that is not taken.
+// unsupported rejects a message whose MsgType exists in the FIX version, but is not supported.
 func (a *Acceptor) unsupported(in *inbound) {
 	a.refuseRequest(in, businessUnsupportedMsgType, "", nil)
 }
 
-// exchange gives a message to the order book's side.
+// exchange dispatches an application message to the exchange's handler for its MsgType.
 func (a *Acceptor) exchange(in *inbound) {
 	kind := string(in.m.msgType())
 	if a.sentBeforeReset(in.m) {
@@ -88,7 +90,7 @@ func (a *Acceptor) exchange(in *inbound) {
 	}
 }
 
-// readsOnly tells whether a request of a MsgType changes no order.
+// readsOnly reports whether requests of this MsgType leave all orders unchanged.
 func readsOnly(msgType string) bool {
 	switch msgType {
 	case "H", "AD", "AF", "V", "c", "e", "g", "x", "BT":
@@ -97,8 +99,8 @@ func readsOnly(msgType string) bool {
 	return false
 }
 
-// sentBeforeReset tells whether a request is sent again from an earlier stream, in which it may
-// have been carried out.
+// sentBeforeReset reports whether a request was first sent before the last reset of the sequence
+// numbers. The original may have been executed, so the copy must be rejected.
 func (a *Acceptor) sentBeforeReset(m *Message) bool {
 	if a.began == 0 || !m.has(tagOrigSendingTime) || planted.Bug("requests from before a reset are carried out") {
 		return false
@@ -107,16 +109,16 @@ func (a *Acceptor) sentBeforeReset(m *Message) bool {
 	return !ok || first < a.began
 }
 
-// Errors of Parse.
+// The errors that Parse returns.
 var (
-	// ErrGarbled: the frame counts as not received.
+	// ErrGarbled means that the frame is garbled, and so counts as not received.
 	ErrGarbled = errors.New("fix: garbled")
-	// ErrRejected: a session would answer the message with a Reject.
+	// ErrRejected means that a session would answer the message with a Reject.
 	ErrRejected = errors.New("fix: rejected")
 )
 
-// Parse reads one frame and checks it against the version. m holds it until the next, and refers to
-// the frame's bytes. The error says what is wrong.
+// Parse parses one frame into m, and checks it against the FIX version's dictionary. m refers to
+// the frame's bytes until the next call. An error wraps ErrGarbled or ErrRejected.
 func (m *Message) Parse(v *Version, frame []byte) error {
 	if why := m.parse(frame); why != notGarbled {
 		return fmt.Errorf("%w: %s", ErrGarbled, why)
@@ -127,10 +129,11 @@ func (m *Message) Parse(v *Version, frame []byte) error {
 	return nil
 }
 
-// MsgType is MsgType (35), valid as long as the message.
+// MsgType returns the value of MsgType (35). The slice points into the frame.
 func (m *Message) MsgType() []byte { return m.msgType() }
 
-// Value is the value of a tag's first occurrence, nil if there is none.
+// Value returns the value of the first field with the tag, or nil if there is no such field. It
+// returns nil for every tag above 3071.
 func (m *Message) Value(tag int) []byte {
 	if tag <= 0 || tag >= indexedTags {
 		return nil
@@ -138,8 +141,8 @@ func (m *Message) Value(tag int) []byte {
 	return m.get(tag)
 }
 
-// Body calls f with each field of the message that belongs neither to the header nor to the trailer
-// of the version, in the order received.
+// Body calls f for each field of the message's body, in the order received. It skips the header,
+// the trailer, and tags above 3071.
 func (m *Message) Body(v *Version, f func(tag int, value []byte)) {
 	for i := range m.fields {
 		tag := m.fields[i].tag

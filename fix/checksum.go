@@ -2,10 +2,10 @@ package fix
 
 import "encoding/binary"
 
-// vectorBytes is how many bytes a vector instruction reads at once (vector_amd64.go).
+// vectorBytes is how many bytes an AVX2 instruction reads at once (vector_amd64.s).
 const vectorBytes = 32
 
-// checkSum is the sum of all bytes modulo 256.
+// checkSum returns the sum of all bytes, modulo 256.
 func checkSum(b []byte) uint8 {
 	if hasAVX2 && len(b) >= vectorBytes {
 		return checkSumAVX2(&b[0], len(b))
@@ -13,11 +13,13 @@ func checkSum(b []byte) uint8 {
 	return checkSumSoft(b)
 }
 
-// checkSumSoft adds whole words, and their even bytes apart in four lanes of 16 bits; the
-// difference is the odd bytes, in four lanes too.
+// checkSumSoft is checkSum without vector instructions. It adds 8 bytes at a time into two sums.
+// all is the sum of the whole words. even is the sum of only their even bytes, in four lanes of 16
+// bits. So all-even has the sums of the odd bytes, also in four lanes. The last line adds up all
+// lanes.
 func checkSumSoft(b []byte) (sum uint8) {
 	const lanes = 0x00ff00ff00ff00ff
-	const atOnce = 1024 // bytes: so few that each lane stays below 2^16
+	const atOnce = 1024 // few enough bytes that no lane overflows its 16 bits
 	for ; len(b) > atOnce; b = b[atOnce:] {
 		sum += checkSumSoft(b[:atOnce])
 	}
@@ -28,7 +30,7 @@ func checkSumSoft(b []byte) (sum uint8) {
 		return sum
 	}
 	le := binary.LittleEndian
-	all := le.Uint64(b[len(b)-8:]) >> (64 - 8*uint(len(b)%8)) // the bytes behind the last whole word
+	all := le.Uint64(b[len(b)-8:]) >> (64 - 8*uint(len(b)%8)) // the bytes after the last whole word
 	even := all & lanes
 	for ; len(b) >= 32; b = b[32:] {
 		w, x, y, z := le.Uint64(b), le.Uint64(b[8:]), le.Uint64(b[16:]), le.Uint64(b[24:])

@@ -1,28 +1,31 @@
 package fix
 
-// ClientDictionary names the data dictionary with which a client checks the messages of
-// FIX.5.0SP2. The engines' dictionaries contradict each other in a few fields.
+// ClientDictionary names the data dictionary with which a client validates FIX.5.0SP2 messages. The
+// dictionaries of the common engines disagree about a few fields.
 type ClientDictionary uint8
 
 const (
-	// AnyDictionary leaves out the optional fields in which the dictionaries differ.
+	// AnyDictionary omits the optional fields about which the dictionaries disagree.
 	AnyDictionary ClientDictionary = iota
-	// QuickFIXDictionary is that of QuickFIX/J, and of QuickFIX up to 1.15.
+	// QuickFIXDictionary is the dictionary of QuickFIX/J, and of QuickFIX up to 1.15.
 	QuickFIXDictionary
-	// ExtendedDictionary is that of later versions of QuickFIX, with the extension packs. It has
-	// the same order, requires LastUpdateTime (779) in W, and has the field 2964.
+	// ExtendedDictionary is the dictionary of later versions of QuickFIX, which includes the
+	// extension packs. Its field order is that of QuickFIXDictionary. It requires LastUpdateTime
+	// (779) in snapshots (W), and defines tag 2964.
 	ExtendedDictionary
-	// QuickFIXGoDictionary is that of quickfixgo and QuickFIX/n, whose groups have another order.
+	// QuickFIXGoDictionary is the dictionary of quickfixgo and QuickFIX/n. Some of its repeating
+	// groups have a different field order.
 	QuickFIXGoDictionary
 )
 
-// hasQuickFIXOrder reports whether the fields of a group's components stand where the
-// specification lists the components.
+// hasQuickFIXOrder reports whether the dictionary orders the fields of repeating groups as QuickFIX
+// does. There, the fields of a component stand where the specification lists the component.
 func (d ClientDictionary) hasQuickFIXOrder() bool {
 	return d == QuickFIXDictionary || d == ExtendedDictionary
 }
 
-// hasSelfMatch reports whether a value of SelfMatchPreventionInstruction (2964) is defined.
+// hasSelfMatch reports whether the dictionary defines this value of SelfMatchPreventionInstruction
+// (2964).
 func (d ClientDictionary) hasSelfMatch(instruction byte) bool {
 	return d == ExtendedDictionary && instruction >= '1' && instruction <= '3'
 }

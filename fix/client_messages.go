@@ -8,21 +8,22 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// Order is what a client asks for, in NewOrderSingle, OrderCancelRequest or
-// OrderCancelReplaceRequest. The slices are not kept.
+// Order has the fields of a client's NewOrderSingle, OrderCancelRequest or
+// OrderCancelReplaceRequest. The Initiator does not keep the slices.
 type Order struct {
 	ClOrdID, OrigClOrdID []byte
 	Symbol               []byte
 	Side                 book.Side
 	Type                 book.OrderType
 	TIF                  book.TimeInForce
-	// Price in 1/10,000, left out of a market order, of a budget the money. Qty in shares; left out
-	// of a cancel if it is 0. Initiator.SetDecimals gives a symbol other units.
+	// Price is the limit price in units of 1/10,000, and is not sent for a market order. For an
+	// order of the type book.Budget, Price is the amount of money. Qty is in shares, and a cancel
+	// request omits it if it is 0. Initiator.SetDecimals sets other units for a symbol.
 	Price, Qty int64
 }
 
-// SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The money
-// of a budget then counts in units of the price times units of the quantity.
+// SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The unit of
+// a budget is then the price unit times the quantity unit.
 func (i *Initiator) SetDecimals(symbol string, d book.Decimals) {
 	if i.decimals == nil {
 		i.decimals = map[string]book.Decimals{}
@@ -30,7 +31,7 @@ func (i *Initiator) SetDecimals(symbol string, d book.Decimals) {
 	i.decimals[symbol] = d
 }
 
-// NewOrderSingle (D) enters an order and gives the message's number.
+// NewOrderSingle sends a NewOrderSingle (D), and returns its sequence number.
 func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	e := i.encodeOrder(now, o)
 	if o.Type == book.Budget {
@@ -41,7 +42,8 @@ func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	return i.Send(now, "D", e.buf)
 }
 
-// OrderCancelRequest (F) cancels OrigClOrdID.
+// OrderCancelRequest sends an OrderCancelRequest (F) for the order o.OrigClOrdID, and returns its
+// sequence number.
 func (i *Initiator) OrderCancelRequest(now int64, o *Order) uint64 {
 	e := encoderOn(i.scratch[:0])
 	e.bytes(tagClOrdID, o.ClOrdID)
@@ -56,13 +58,14 @@ func (i *Initiator) OrderCancelRequest(now int64, o *Order) uint64 {
 	return i.Send(now, "F", e.buf)
 }
 
-// OrderCancelReplaceRequest (G) gives OrigClOrdID the price and total quantity of o.
+// OrderCancelReplaceRequest sends an OrderCancelReplaceRequest (G), and returns its sequence
+// number. The request gives the order o.OrigClOrdID the price and the total quantity of o.
 func (i *Initiator) OrderCancelReplaceRequest(now int64, o *Order) uint64 {
 	i.scratch = i.encodeOrder(now, o).buf
 	return i.Send(now, "G", i.scratch)
 }
 
-// encodeOrder writes the fields that an order and its replacement have in common.
+// encodeOrder writes the fields that a new order and a replace request have in common.
 func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	e, d := encoderOn(i.scratch[:0]), i.decimals[string(o.Symbol)]
 	e.bytes(tagClOrdID, o.ClOrdID)
@@ -85,63 +88,71 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	return e
 }
 
-// maxExecID is the longest ExecID that Received keeps.
+// maxExecID is the length at which Received cuts an ExecID.
 const maxExecID = 48
 
-// Received is one message from the venue, flat. Fields that it does not have are zero.
+// Received has the main fields of one message from the venue. A field that the message lacks is
+// zero, except for Reason.
 type Received struct {
-	// Seq is MsgSeqNum. PossDup: 43=Y. Duplicate: the number was seen before, and the message is
-	// only told of, not applied.
+	// Seq is the MsgSeqNum. PossDup is set if the message has 43=Y. Duplicate is set if the
+	// sequence number was received before. The Initiator does not process its content, and the
+	// caller should not either.
 	Seq                uint64
 	PossDup, Duplicate bool
-	// PossResend is 97=Y: a report with this ExecID may have come under another number.
+	// PossResend is set if the message has 97=Y. A report with the same ExecID may then have
+	// arrived under another sequence number.
 	PossResend bool
-	// MsgType is 35, padded with NUL.
+	// MsgType is the value of tag 35, padded with NUL.
 	MsgType [2]byte
-	// NewSeqNo and GapFill are of a SequenceReset.
+	// NewSeqNo and GapFill are set only for a SequenceReset.
 	NewSeqNo uint64
 	GapFill  bool
-	// SendingTime and TransactTime, ns since the Unix epoch.
+	// SendingTime and TransactTime are in ns since the Unix epoch.
 	SendingTime, TransactTime int64
 
 	ClOrdID, OrigClOrdID book.ClientID
-	// ExecID is 17, ExecIDLen its length.
+	// ExecID is the value of tag 17, and ExecIDLen is its length.
 	ExecID    [maxExecID]byte
 	ExecIDLen uint8
-	// OrderID is 37; 0: NONE or no number.
+	// OrderID is the value of tag 37, or 0 if that value is NONE or not a number.
 	OrderID uint64
-	// Match is 527, the number of the trade.
+	// Match is the trade's match number, from tag 527.
 	Match                     uint64
 	ExecType, OrdStatus, Side byte
-	// Symbol has the first 8 bytes of 55, and Name the first 20, padded with NUL.
+	// Symbol has the first 8 bytes of tag 55, and Name has the first 20 bytes. Both are padded with
+	// NUL.
 	Symbol [8]byte
 	Name   [20]byte
-	// Decimals are the units of the numbers below: see Initiator.SetDecimals. Inexact: a number
-	// other than AvgPx has more decimals, and is cut. Raw has it whole.
+	// Decimals gives the units of the prices and quantities below (see Initiator.SetDecimals).
+	// Inexact is set if a value other than AvgPx had more decimals and was cut. Raw has the exact
+	// value.
 	Decimals book.Decimals
 	Inexact  bool
-	// Prices in 1/10,000, quantities in shares; CashOrderQty, a budget's money, as prices.
+	// By default, prices and CashOrderQty (the budget) are in units of 1/10,000, and quantities are
+	// in shares.
 	Price, LastPx, AvgPx, CashOrderQty   int64
 	OrderQty, LastQty, CumQty, LeavesQty int64
-	// RefSeqNum is 45, RefTagID 371, and Reason 103, 102, 373 or 380, whichever the message has;
-	// -1: none.
+	// RefSeqNum is the value of tag 45, and RefTagID that of tag 371. Reason is the reject reason
+	// from tag 102, 103, 373 or 380, or -1 if the message has none.
 	RefSeqNum uint64
 	RefTagID  int
 	Reason    int
-	// Text is 58.
+	// Text is the value of tag 58.
 	Text string
-	// Raw is the frame; valid until the next call of Receive, if this one was given at most 32 KiB.
+	// Raw is the whole frame. It is valid until the next call of Receive, but only if the call that
+	// produced it was given at most 32 KiB.
 	Raw []byte
 }
 
-// Is tells whether the message has the MsgType.
+// Is reports whether the message has this MsgType.
 func (r *Received) Is(msgType string) bool {
 	var t [2]byte
 	copy(t[:], msgType)
 	return r.MsgType == t
 }
 
-// report appends what a message says to what was received. The pointer is good until the next one.
+// report adds a message to the list that Received returns. The pointer is valid until the next
+// call.
 func (i *Initiator) report(m *Message, seq uint64) *Received {
 	i.received = append(i.received, Received{Seq: seq, PossDup: m.is(tagPossDupFlag, 'Y'), Reason: -1, Raw: m.frame})
 	r := &i.received[len(i.received)-1]
@@ -227,18 +238,18 @@ func first(b []byte) byte {
 	return b[0]
 }
 
-// priceScale is the number of decimals of the prices of shares.
+// priceScale is the default number of decimals of a price.
 const priceScale = 4
 
-// ParsePrice reads a decimal into 1/10,000; false: it is no decimal, or finer or larger than that
-// allows.
+// ParsePrice parses a decimal number into units of 1/10,000. It returns false if the text is not a
+// number, needs more than four decimals, or is too large.
 func ParsePrice(text string) (int64, bool) {
 	units, status := fixedpoint.Parse([]byte(text), priceScale)
 	return units, status == fixedpoint.Exact
 }
 
-// FormatPrice writes 1/10,000 with at least two digits after the point.
+// FormatPrice formats a price that is in units of 1/10,000, with at least two decimals.
 func FormatPrice(units int64) string { return fixedpoint.Format(units, priceScale, 2) }
 
-// Readable writes a frame with | for SOH.
+// Readable returns a frame as text, with "|" in place of each SOH.
 func Readable(frame []byte) string { return strings.ReplaceAll(string(frame), "\x01", "|") }

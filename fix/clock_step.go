@@ -1,8 +1,8 @@
 package fix
 
-// ClockStepped says that the caller's clock has stepped by so many ns, forward or back. Each timer
-// and rate limit keeps the time that it has left. The caller calls it before it passes the new time
-// to another method.
+// ClockStepped notifies the acceptor that the caller's clock has jumped by the given number of ns,
+// which is negative for a jump back. Each timer and rate limit keeps its remaining time. Call it
+// before you pass the new time to any other method.
 func (a *Acceptor) ClockStepped(by int64) {
 	t := &a.timers
 	for _, instant := range [...]*int64{

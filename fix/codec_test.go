@@ -13,7 +13,7 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// sampleOrder is a NewOrderSingle of 167 bytes.
+// sampleOrder returns a typical NewOrderSingle.
 func sampleOrder() []byte {
 	return seal("8=FIX.4.4|9=?|35=D|34=123456|49=TRADER1|52=20240229-23:59:58.123|56=EXCHANGE|11=order-00001234|38=100|40=2|44=101.25|54=1|55=ABC|59=0|60=20240229-23:59:58.123|10=?|")
 }
@@ -122,7 +122,7 @@ func TestAverageUnits(t *testing.T) {
 		notional := int64(rng.Uint64() >> (1 + rng.Intn(63)))
 		multiplier, quantity := rng.Uint64()>>(20+rng.Intn(44)), 1+rng.Uint64()>>(1+rng.Intn(62))
 		q := new(big.Int).SetUint64(quantity)
-		// Half up: (2n + q) / 2q.
+		// Rounding half up is (2n + q) / 2q.
 		want := new(big.Int).Mul(big.NewInt(2), new(big.Int).Mul(big.NewInt(notional), new(big.Int).SetUint64(multiplier)))
 		want.Add(want, q).Quo(want, q.Lsh(q, 1))
 		got := averageUnits(notional, multiplier, quantity)
@@ -166,8 +166,9 @@ func TestTimestamps(t *testing.T) {
 	}
 }
 
-// TestDataFieldsAreAnnounced: every field of data of every version may hold SOH and what looks like
-// the end, since the field before it says how long it is.
+// TestDataFieldsAreAnnounced checks that dataTags has a length field for every data field of every
+// FIX version. With its length known, a data field may contain SOH and text that looks like a
+// trailer.
 func TestDataFieldsAreAnnounced(t *testing.T) {
 	announced := map[int32]int32{}
 	for tag := int32(1); tag < indexedTags; tag++ {
@@ -207,7 +208,7 @@ func TestNumbersAreWrittenAsStrconvDoes(t *testing.T) {
 	}
 }
 
-// TestEncoderLengths covers every number of digits that BodyLength can have.
+// TestEncoderLengths encodes messages with different numbers of digits in BodyLength.
 func TestEncoderLengths(t *testing.T) {
 	var m Message
 	for _, n := range []int{0, 1, 2, 10, 60, 70, 80, 90, 95, 96, 97, 900, 980, 990, 1000, 9980, 9990, 9999, 10000} {
@@ -231,7 +232,8 @@ func TestEncoderLengths(t *testing.T) {
 	}
 }
 
-// TestReEncoding: sent again, a message differs in 9, 10, 43, 52 and 122 only.
+// TestReEncoding checks that a resent message differs from the original only in the tags 9, 10, 43,
+// 52 and 122.
 func TestReEncoding(t *testing.T) {
 	ctx := sampleContext()
 	live := EncodeEvent(nil, sampleFill(), ctx)
@@ -252,8 +254,8 @@ func TestReEncoding(t *testing.T) {
 	}
 }
 
-// TestFieldOrder: header ascending after 8, 9, 35, body ascending, 10 last, and the client's own
-// dictionary takes what we send.
+// TestFieldOrder checks that the header fields after 8, 9 and 35 are in ascending order of tags,
+// and so are the body fields. It also checks every value against the FIX.4.4 dictionary.
 func TestFieldOrder(t *testing.T) {
 	for _, ev := range everyReport() {
 		for _, possDup := range []bool{false, true} {
@@ -288,7 +290,7 @@ func TestFieldOrder(t *testing.T) {
 	}
 }
 
-// everyReport gives an event of each kind with a report and each reason.
+// everyReport returns an event for each combination of a kind of report and a reason.
 func everyReport() []*book.Event {
 	var all []*book.Event
 	for kind := book.Accepted; kind <= book.SessionMessageSent; kind++ {
@@ -361,7 +363,8 @@ func TestNothingAllocates(t *testing.T) {
 	})
 }
 
-// loggedOn gives an acceptor with a session at number 2.
+// loggedOn returns a logged-on acceptor that expects MsgSeqNum 2, and a function that delivers
+// events to it.
 func loggedOn(t testing.TB) (*Acceptor, func(*book.Event)) {
 	a := NewAcceptor(AcceptorConfig{}, newFloor())
 	a.Receive(storyStart, seal("8=FIX.4.4|9=?|35=A|34=1|49=TW|52=20240229-23:59:58.123|56=ISLD|98=0|108=30|10=?|"))
@@ -392,7 +395,7 @@ func orderFrame(dst []byte, seq uint64) []byte {
 	return e.finish()
 }
 
-// TestSplitAnywhere: the same bytes in any two pieces give the same frames.
+// TestSplitAnywhere checks that the framer finds the same frames wherever the input is cut in two.
 func TestSplitAnywhere(t *testing.T) {
 	stream := append(append(sampleOrder(), "junk8 =8"...), sampleOrder()...)
 	stream = append(stream, seal("8=FIX.4.4|9=5|35=0|10=999|")...)
@@ -472,7 +475,7 @@ func ExampleEncodeEvent() {
 	// 8=FIX.4.4|9=229|35=8|34=123456|49=EXCHANGE|52=20240229-23:59:58.123|56=TRADER1|6=101.25|11=order-00001234|14=40|17=9876543-7-123456|31=101.25|32=40|37=4711|38=100|39=1|40=2|44=101.25|54=1|55=ABC|59=0|60=20240229-23:59:58.123|150=F|151=60|527=99|10=239|
 }
 
-// BenchmarkInitiator is an order out and its report in.
+// BenchmarkInitiator measures how long a client takes to send an order and to receive its report.
 func BenchmarkInitiator(b *testing.B) {
 	client := NewInitiator(InitiatorConfig{Sender: "TRADER1", Target: "EXCHANGE"})
 	client.state = initiatorActive

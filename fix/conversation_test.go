@@ -11,19 +11,19 @@ import (
 	"exchange/book"
 )
 
-// machine is the replicated state as conversations need it: a session's events in order, and those
-// with a number again for resending.
+// machine is the replicated state in these tests. events returns all events of a session in order.
+// sent returns only those with a sequence number, for resends.
 type machine interface {
 	apply(c *book.Command, now int64)
 	events(session uint16) []book.Event
 	sent(session uint16) []book.Event
-	// numbers are the session's next inbound and outbound number.
+	// numbers returns the session's next inbound and next outbound sequence number.
 	numbers(session uint16) (in, out uint64)
 }
 
-// world is clients and a venue talking over connections that are cut at random, through leaders
-// that die at random: bytes arrive glued and split, commands are applied late and in one order for
-// all, and what a dead leader had not got decided is lost.
+// world is a random simulation of clients and a venue. Connections break and leaders die at random
+// times. Bytes arrive in chunks of random size. Commands are applied after a delay, in one order
+// for all sessions. When a leader dies, its uncommitted commands are lost.
 type world struct {
 	t         *testing.T
 	rng       *rand.Rand
@@ -34,14 +34,14 @@ type world struct {
 	faults    int
 }
 
-// party is one client, its session and its connection.
+// party is one client, with its session and its connection.
 type party struct {
 	*world
 	floor    *floor
 	client   *Initiator
 	acceptor *Acceptor
-	// toVenue and toClient are bytes on their way, cursor is how many of the session's events the
-	// acceptor has been given.
+	// toVenue and toClient are the bytes in transit. cursor is the number of the session's events
+	// that the acceptor has been given.
 	toVenue, toClient []byte
 	cursor            int
 	resending         bool
@@ -72,8 +72,8 @@ func newWorld(t *testing.T, seed int64, m machine, sessions ...SessionConfig) *w
 	return w
 }
 
-// run enters orders from each party until all are answered and nothing is on its way, with at most
-// maxFaults cuts and deaths in between.
+// run lets each client send the given number of requests, and continues until all are answered and
+// nothing is in transit. It injects at most maxFaults broken connections and leader failures.
 func (w *world) run(orders, maxFaults int) {
 	for step := 0; step < 400_000; step++ {
 		w.now += int64(w.rng.Intn(20)) * 1e6
@@ -120,7 +120,7 @@ func (w *world) finished(orders int) bool {
 	return true
 }
 
-// fault cuts one connection, or lets the leader die.
+// fault breaks one connection, or kills the leader.
 func (w *world) fault() {
 	if w.rng.Intn(2) == 0 {
 		if p := w.parties[w.rng.Intn(len(w.parties))]; p.connected {
@@ -138,7 +138,7 @@ func (w *world) fault() {
 	}
 }
 
-// decide applies the first n commands.
+// decide commits and applies the first n waiting commands.
 func (w *world) decide(n int) {
 	for ; n > 0; n-- {
 		w.machine.apply(&w.undecided[0], w.now)
@@ -153,7 +153,7 @@ func (w *world) portion(n int) int {
 	return 1 + w.rng.Intn(n)
 }
 
-// request enters an order, or changes or cancels an earlier one.
+// request sends a new order, or a replace or cancel request for an earlier order.
 func (p *party) request() {
 	id := fmt.Sprintf("o%d", p.orders)
 	o := &Order{ClOrdID: []byte(id), Symbol: []byte("ABC"), Side: book.Side(p.rng.Intn(2)), Price: 100_000 + int64(p.rng.Intn(9))*100, Qty: 1 + int64(p.rng.Intn(20))}
@@ -204,7 +204,8 @@ func (p *party) step() {
 	p.collect()
 }
 
-// collect takes what the acceptor put out, and ends a connection that either side has closed.
+// collect takes the acceptor's commands and bytes. It ends the connection if either side has closed
+// it.
 func (p *party) collect() {
 	p.undecided = append(p.undecided, p.acceptor.Commands()...)
 	sent := p.acceptor.Bytes()
@@ -220,7 +221,8 @@ func (p *party) collect() {
 	}
 }
 
-// serve is the connection's writer: a resend first, then live events from where the cursor is.
+// serve acts as the server's writer for the connection. It serves a pending resend first, and then
+// delivers new events from the cursor on.
 func (p *party) serve() {
 	if from, to, ok := p.acceptor.ResendRequest(); ok {
 		p.resending, p.from, p.to = true, from, to
@@ -246,7 +248,8 @@ func (p *party) serve() {
 	}
 }
 
-// cut ends the connection while the leader lives: its commands are decided and its end awaited.
+// cut breaks the connection while the leader stays alive. It then commits commands and delivers
+// events until the acceptor is over.
 func (p *party) cut() {
 	p.client.Hangup(p.now)
 	p.connected, p.resending = false, false
@@ -277,7 +280,7 @@ func (p *party) connect() {
 
 var volatileFields = regexp.MustCompile(`\x01(9|10|43|52|122)=[^\x01]*`)
 
-// took looks at what the client received.
+// took records the messages that the client has received since the last call.
 func (p *party) took() {
 	for _, r := range p.client.Received() {
 		if r.Is("4") {
@@ -312,7 +315,7 @@ func (p *party) took1(r *Received) {
 		p.open[id] = r.LeavesQty
 	case r.ExecType == '8':
 		p.rejects[id]++
-	case orig != "": // a request was carried out
+	case orig != "": // a cancel or replace request was executed
 		p.answered[id]++
 		delete(p.open, orig)
 		p.open[id] = r.LeavesQty
@@ -324,7 +327,7 @@ func (p *party) took1(r *Received) {
 	}
 }
 
-// check looks at the whole conversation when it is over.
+// check verifies the client's whole session at the end of the run.
 func (p *party) check() {
 	for n := 0; n < p.orders; n++ {
 		id := fmt.Sprintf("o%d", n)
@@ -338,7 +341,7 @@ func (p *party) check() {
 			p.t.Errorf("number %d never came", n)
 		}
 	}
-	// An application message must not be filled over while the store has it.
+	// A GapFill must never replace an application message that is still in the store.
 	for _, ev := range p.machine.sent(p.floor.session.Number) {
 		if Resendable(&ev) && p.seen[ev.OutSeq] == "" {
 			p.t.Errorf("application message %d was filled over", ev.OutSeq)
@@ -346,7 +349,7 @@ func (p *party) check() {
 	}
 }
 
-// loneVenue is a venue with one session as a machine.
+// loneVenue implements machine with the fake venue, which has only one session.
 type loneVenue struct {
 	*venue
 	stream []book.Event
@@ -359,7 +362,8 @@ func (v *loneVenue) events(uint16) []book.Event      { return v.stream }
 func (v *loneVenue) sent(uint16) []book.Event        { return v.store }
 func (v *loneVenue) numbers(uint16) (in, out uint64) { return v.nextIn, v.nextOut }
 
-// TestConversations: nothing is lost, nothing doubled, no number has a hole or two contents.
+// TestConversations checks that broken connections and leader failures lose no message and
+// duplicate none. No sequence number may be skipped, or be used for two different messages.
 func TestConversations(t *testing.T) {
 	for seed := int64(1); seed <= 60; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -10,27 +10,37 @@ import (
 	"exchange/book"
 )
 
-// An order may have fields that ask nothing of the exchange: Account, who traded in what capacity,
-// the client's own text. They come back in each of its reports, also in drop copies and when they
-// are sent again. The book keeps them as text (book.Details): each field as tag=value, a repeating
-// group as one field with groupSeparator between what it consists of. A field that is neither
-// understood, ignored nor one of these is a reason to refuse the order. The mark of a short sale,
-// the routing fields (routing.go) and a session's echoed tags (listed_tags.go) are kept likewise.
+// An order may have "carried fields", which do not affect how it trades: Account, the parties, the
+// client's own text and so on. Every report of the order returns them, including drop copies and
+// resent reports. The Side of a short sale, the routing fields (routing.go) and a session's echoed
+// tags (listed_tags.go) are stored in the same way.
+//
+//  1. describe collects these fields as a text of tag=value SOH. A repeating group counts as one
+//     field, with groupSeparator between its members. An order is rejected if it has a field that
+//     is neither understood, ignored nor carried.
+//  2. submitFields sends the text to the book in Describe commands, just before the order's own
+//     command. The book stores it in the order's "details" (book.Details).
+//  3. To encode a report, detailsOf looks up the details and sorts their fields by tag.
+//  4. The encoder calls reportDetails.before ahead of each field of its own. This merges the
+//     details into the report in ascending order of tags.
 
-// DetailsSource is what a Directory has besides if reports are to bring back the fields that the
-// exchange only carries: the book's table.
+// DetailsSource is an optional interface of a Directory. It gives access to the book's table of
+// order details. Without it, reports do not return carried fields such as Account.
 type DetailsSource interface {
-	// Details gives what the owner said of an order, by the number that an event has.
+	// Details returns an order's optional fields. number is the result of book.Event.Details. The
+	// second result is false if the book has dropped these details.
 	Details(number uint32) (book.Details, bool)
 }
 
-// CurrencySource is what a Directory has besides if prices are in another currency than USD.
+// CurrencySource is an optional interface of a Directory. It names the market's currency. Without
+// it, the currency is USD.
 type CurrencySource interface{ Currency() string }
 
-// groupSeparator stands between the fields of a group.
+// groupSeparator replaces the SOH between the fields of a repeating group in the stored text.
 const groupSeparator = 0x02
 
-// carried are the fields that come back as they came, in the versions whose reports have them.
+// carried has the tags of the carried fields, which an order's reports return unchanged. A FIX
+// version carries only those that its ExecutionReport may have.
 var carried = setOf(tagAccount, tagCommission, tagCommType, tagText, tagSecurityID, tagSecurityIDSource, tagRule80A,
 	tagTradeDate, tagExecBroker, tagPositionEffect, tagIssuer, tagSecurityDesc,
 	tagClientID, tagSecurityExchange, tagComplianceID, tagSolicitedFlag, tagClearingFirm, tagClearingAccount,
@@ -40,7 +50,7 @@ var carried = setOf(tagAccount, tagCommission, tagCommType, tagText, tagSecurity
 	tagProduct, tagCFICode, tagManualOrderIndicator, tagCustDirectedOrder, tagReceivedDeptID,
 	tagCustOrderHandlingInst, tagOrderHandlingInstSource)
 
-// understood are the fields of orders that terms and the rest of orders.go read.
+// understood has the tags that the order handlers in orders.go and terms.go interpret.
 var understood = setOf(tagClOrdID, tagOrigClOrdID, tagOrderID, tagSymbol, tagSide, tagOrdType, tagTimeInForce, tagPrice,
 	tagOrderQty, tagStopPx, tagMinQty, tagMaxFloor, tagDisplayQty,
 	tagExecInst, tagExpireTime, tagExpireDate, tagPegOffsetValue, tagCashOrderQty, tagPriceProtectionScope,
@@ -54,13 +64,14 @@ func setOf(tags ...int) *tagSet {
 	return s
 }
 
-// ignored are the fields that engines send unasked, and whose values make no difference in a market
-// with one venue and one trading session.
+// ignored has the tags that engines add to orders by default. Their values do not matter in a
+// market with one venue and one trading session, so they are accepted and dropped.
 var ignored = setOf(tagHandlInst, tagExDestination, tagExDestinationIDSource, tagCustomerOrFirm, tagNoTradingSessions,
 	tagTradingSessionID, tagTradingSessionSubID, tagMarketID, tagEncodedTextLen, tagEncodedText)
 
-// usual tells whether a field asks for nothing but what is done anyway. It comes back if reports
-// have it, and it is not ignored.
+// usual reports whether a field is harmless: its tag is in ignored, or its value asks only for what
+// the exchange does anyway. Reports return a field of the second kind if the FIX version lets them
+// have it.
 func (a *Acceptor) usual(m *Message, tag int, value []byte) bool {
 	switch tag {
 	case tagSettlType, tagQtyType:
@@ -81,9 +92,10 @@ func currencyOf(market InstrumentTable) string {
 	return "USD"
 }
 
-// describe submits what an order or its replacement has to carry, ahead of its own command. It
-// gives book.Described if there is any, and the first field that cannot be taken, 0 if there is
-// none.
+// describe submits the fields that the reports of a new order or a replace request must return. It
+// must be called before the request's own command is appended. described is book.Described if there
+// are such fields. refused is the tag of the first field that is unsupported or cannot be stored,
+// or 0.
 func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int) {
 	v := a.session.Version
 	text, refused := appendRequestFields(appendShortMark(a.carried[:0], m), m)
@@ -93,12 +105,12 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 		if !rule.unread {
 			continue
 		}
-		behind := v.behindField(m, i)
+		end := v.behindField(m, i)
 		taken := rule.reported && carried.has(tag) || a.usual(m, tag, m.valueAt(i))
 		if taken && rule.reported && !ignored.has(tag) {
-			text, taken = m.appendGroup(text, m.fields[i:behind])
+			text, taken = m.appendGroup(text, m.fields[i:end])
 		}
-		i = behind - 1
+		i = end - 1
 		if !taken && refused == 0 {
 			refused = tag
 		}
@@ -106,15 +118,16 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 	return a.submitFields(text), refused
 }
 
-// requestFields are the fields that the answer to any other request has to bring back. A field that
-// cannot be kept is left out: it must not keep an order from being cancelled.
+// requestFields returns the routing fields and echoed fields of a request that is not a new order
+// or a replace request. It silently omits a field that cannot be stored, because such a field must
+// not prevent a cancel.
 func (a *Acceptor) requestFields(m *Message) []byte {
 	text, _ := appendRequestFields(a.carried[:0], m)
 	return text
 }
 
-// appendRequestFields appends a request's routing fields and echoed fields. refused is the first
-// one that cannot be kept, 0: none.
+// appendRequestFields appends a request's routing fields and echoed fields to text. refused is the
+// tag of the first field that cannot be stored, or 0.
 func appendRequestFields(text []byte, m *Message) (_ []byte, refused int) {
 	keep := func(tag int, value []byte) {
 		if len(value) == 0 {
@@ -137,7 +150,8 @@ func appendRequestFields(text []byte, m *Message) (_ []byte, refused int) {
 	return text, refused
 }
 
-// appendShortMark appends Side (54) if the request is about a short sale.
+// appendShortMark appends Side (54) if it is a short sale. The book knows only buy and sell, so the
+// exact Side is stored with the carried fields.
 func appendShortMark(text []byte, m *Message) []byte {
 	if side := m.get(tagSide); isShort(side) {
 		text, _ = appendCarried(text, tagSide, side)
@@ -145,11 +159,12 @@ func appendShortMark(text []byte, m *Message) []byte {
 	return text
 }
 
-// appendCarried appends a field for the book's details, unless those cannot have it.
+// appendCarried appends a field to the text of the carried fields. It returns the text unchanged
+// and false if the value contains a reserved byte, or if the text would become too long.
 func appendCarried(text []byte, tag int, value []byte) (_ []byte, kept bool) {
 	with := append(append(append(appendUint(text, uint64(tag)), '='), value...), soh)
 	for _, c := range value {
-		if c <= groupSeparator { // NUL and SOH too
+		if c <= groupSeparator { // NUL, SOH or groupSeparator
 			return text, false
 		}
 	}
@@ -159,7 +174,8 @@ func appendCarried(text []byte, tag int, value []byte) (_ []byte, kept bool) {
 	return with, true
 }
 
-// appendGroup is appendCarried for a field with the members of its group, if it counts one.
+// appendGroup appends one field, or a NumInGroup field with all its members, to the text of the
+// carried fields. If any of them cannot be stored, it returns the text unchanged and false.
 func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bool) {
 	with = text
 	for i, f := range fields {
@@ -174,13 +190,14 @@ func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bo
 	return with, true
 }
 
-// submitFields submits fields ahead of the command that they belong to. It gives book.Described if
-// there are any.
+// submitFields submits the text of the carried fields, split over as many Describe commands as it
+// needs. The command that the fields belong to must come next. It returns book.Described, which
+// that command must have in its Conditions, or 0 if the text is empty.
 func (a *Acceptor) submitFields(text []byte) (described book.Conditions) {
 	for a.carried = text; len(text) > 0; described = book.Described {
 		c := a.command(book.Describe, 0)
 		if described != 0 {
-			c.Flags |= book.OneSide // it goes on
+			c.Flags |= book.OneSide // on a Describe, this flag means that the text continues the previous command's
 		}
 		n := min(len(text), book.MaxText)
 		setText(c, text[:n])
@@ -189,7 +206,8 @@ func (a *Acceptor) submitFields(text []byte) (described book.Conditions) {
 	return described
 }
 
-// behindField is the position behind the field at i of a valid message, and behind its group.
+// behindField returns the index of the field after the field at index i. If that field starts a
+// repeating group of the body, it skips the whole group. The message must be valid.
 func (v *Version) behindField(m *Message, i int) int {
 	if rule := &v.fields[m.fields[i].tag]; rule.format == formatCount && rule.place == inBody {
 		return v.endOfGroup(m, i)
@@ -197,8 +215,8 @@ func (v *Version) behindField(m *Message, i int) int {
 	return i + 1
 }
 
-// endOfGroup is the position behind the repeating group that the field at i of a valid message's
-// body counts: that of the next field which the message itself may have, or of the trailer.
+// endOfGroup returns the index after the repeating group that starts at index i in the body of a
+// valid message. The group ends at the next top-level field of the body, or at the trailer.
 func (v *Version) endOfGroup(m *Message, i int) int {
 	allowed := &v.message(m.msgType()).allowed
 	for i++; i < len(m.fields); i++ {
@@ -209,44 +227,49 @@ func (v *Version) endOfGroup(m *Message, i int) int {
 	return i
 }
 
-// reportField is a field of the details: its tag, and where it is in reportDetails.text.
+// reportField is one field of an order's details: its tag and its position in reportDetails.text.
 type reportField struct{ tag, start, end int }
 
-// reportDetails are what the details of the order that was reported last say, ready to be sent. The
-// next report often has the same.
+// reportDetails caches the encoded details (carried fields and optional terms) of the last report.
+// The session's next report often has the same details.
 type reportDetails struct {
 	of        detailsKey
-	selfTrade bool          // the order has a self-trade mode
-	text      []byte        // each field behind an SOH
-	fields    []reportField // in ascending order
-	// sent is how many of the fields the report has so far, and next the tag of the one that
-	// follows.
+	selfTrade bool          // the order has a self-trade prevention mode
+	text      []byte        // the encoded fields, each with an SOH before it
+	fields    []reportField // in ascending order of tags
+	// sent counts the fields that the current report has already written or skipped. next is the
+	// tag of the next field, or math.MaxInt if there is none.
 	sent, next int
-	// Where the buffer has the report's body, and the place of CopyMsgIndicator (originals.go).
+	// bodyAt is the offset of the current report's body in the output buffer. indicatorAt is the
+	// offset at which a drop copy has its CopyMsgIndicator (797). originals.go uses both.
 	bodyAt, indicatorAt int
-	// short is the Side of a short sale, or 0. routing has the header's extras, echoed the last
-	// fields of the body, each behind an SOH.
+	// short is the Side of a short sale, or 0. routing has the routing fields for the header.
+	// echoed has the echoed fields for the end of the body, each with an SOH before it.
 	short           byte
 	routing, echoed []byte
 
-	// The session's EchoTags. copies: it is a drop-copy session, for which no routing is meant.
+	// echo is the session's EchoTags. copies is set for a drop-copy session, whose reports get no
+	// routing fields.
 	echo   []int
 	copies bool
 }
 
-// detailsKey is all that reportDetails depend on.
+// detailsKey has all the inputs that the cached reportDetails depend on.
 type detailsKey struct {
 	number     uint32
 	instrument uint16
-	// tellsTerms is set only if it changes Text (58): see detailTerms.
+	// slides is set for an order with book.PostOnlySlide. tellsTerms is set if the report lists
+	// such terms in Text (58), as detailTerms describes. It stays false for orders without such
+	// terms, so that all their reports share one key.
 	slides, tellsTerms bool
 }
 
-// noLongerKept takes the place of details that the book has dropped: a fill without its Account is
-// better than no fill.
+// noLongerKept replaces the details of an order if the book has dropped them. It is better to
+// report a fill without its Account than not to report it.
 const noLongerKept = "58=the order's carried fields are no longer kept\x01"
 
-// detailsOf returns the details for a report, of which none has been sent.
+// detailsOf returns the details of the event's order, ready to be merged into a new report. It
+// encodes them only if they differ from those of the previous report.
 func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *reportDetails {
 	if ctx.details == nil {
 		ctx.details = new(reportDetails)
@@ -273,7 +296,8 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 	return d
 }
 
-// answerDetails is detailsOf for an answer that is no ExecutionReport.
+// answerDetails is detailsOf for an OrderCancelReject or an OrderMassCancelReport. It looks up the
+// instrument itself.
 func (ctx *EncodeContext) answerDetails(ev *book.Event) *reportDetails {
 	instrument, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
 	if !known {
@@ -282,7 +306,7 @@ func (ctx *EncodeContext) answerDetails(ev *book.Event) *reportDetails {
 	return ctx.detailsOf(ev, &instrument)
 }
 
-// value is that of one of the fields, nil if there is none with the tag.
+// value returns the value of the field with the tag, or nil if the details have no such field.
 func (d *reportDetails) value(tag int) []byte {
 	for _, f := range d.fields {
 		if f.tag == tag {
@@ -292,7 +316,7 @@ func (d *reportDetails) value(tag int) []byte {
 	return nil
 }
 
-// finish appends the echoed fields, and finishes the message.
+// finish appends the echoed fields and the trailer, and returns the buffer.
 func (d *reportDetails) finish(e *encoder) []byte {
 	if len(d.echoed) > 0 {
 		e.end(append(e.buf[:len(e.buf)-1], d.echoed...))
@@ -300,8 +324,8 @@ func (d *reportDetails) finish(e *encoder) []byte {
 	return e.finish()
 }
 
-// before appends the fields that precede the one with a tag, which the report says itself. A field
-// of the details with the same tag is left out.
+// before appends the remaining fields of the details whose tags are below tag. The caller then
+// writes its own field with that tag, so a field of the details with the same tag is skipped.
 func (d *reportDetails) before(b []byte, tag int) []byte {
 	if d.next <= tag {
 		return d.appendUpTo(b, tag)
@@ -324,13 +348,14 @@ func (d *reportDetails) appendUpTo(b []byte, tag int) []byte {
 	return b
 }
 
-// prepare lists the fields in ascending order, as far as reports of the version have them. Of two
-// with one tag the owner's own stays.
+// prepare encodes the order's details into d, and sorts their fields by tag. It drops the fields
+// that an ExecutionReport of this FIX version cannot have. If a tag occurs twice, the carried field
+// wins over the field that detailTerms adds.
 func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	e := encoderOn(append(append(d.text[:0], soh), what.Fields[:strings.LastIndexByte(what.Fields, soh)+1]...))
 	e.detailTerms(ev, what, instrument, ctx)
 	end := len(e.buf) - 1
-	d.text = slices.Grow(e.buf, vectorBytes)[:len(e.buf)+vectorBytes] // for restoreField
+	d.text = slices.Grow(e.buf, vectorBytes)[:len(e.buf)+vectorBytes] // restoreField reads past the end of the text
 	routed := false
 	for start := 0; start < end; {
 		tag, _ := parseTag(d.text, start+1)
@@ -353,8 +378,9 @@ func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *
 	}
 }
 
-// restoreField returns where the field at pos ends. A group's separators become SOHs again. The
-// text must have an SOH from pos on, and vectorBytes behind that.
+// restoreField returns the offset of the SOH that ends the field at pos. It also turns each
+// groupSeparator in that field back into an SOH. The text must have an SOH at or after pos, and
+// vectorBytes more bytes after that SOH.
 func restoreField(text []byte, pos int) int {
 	if hasAVX2 {
 		return pos + restoreFieldAVX2(&text[pos])
@@ -368,8 +394,8 @@ func restoreFieldSoft(text []byte, pos int) int {
 		eight := (*[8]byte)(text[pos : pos+8])
 		word := binary.LittleEndian.Uint64(eight[:])
 		end, other := firstSOH(word), word^ones*groupSeparator
-		separators := ^(other&low + low | other | low) >> 7 // 1 in each byte that is a separator
-		separators &= end&-end - 1                          // of this field only
+		separators := ^(other&low + low | other | low) >> 7 // 1 in each byte that is a groupSeparator
+		separators &= end&-end - 1                          // only those before the SOH that ends the field
 		binary.LittleEndian.PutUint64(eight[:], word-separators*(groupSeparator-soh))
 		if end != 0 {
 			return pos + bits.TrailingZeros64(end)>>3
@@ -377,7 +403,7 @@ func restoreFieldSoft(text []byte, pos int) int {
 	}
 }
 
-// insert adds a field in its place, unless there is one with its tag.
+// insert adds a field to the sorted list, unless the list already has a field with that tag.
 func (d *reportDetails) insert(f reportField) {
 	at := len(d.fields)
 	for at > 0 && d.fields[at-1].tag >= f.tag {
@@ -390,23 +416,28 @@ func (d *reportDetails) insert(f reportField) {
 	}
 }
 
-// What a report says in Text (58), if there is nothing else, of what its version has no field for.
+// The texts for two order terms that the report has no field for. They go into Text (58), unless
+// the report has another text.
 const (
 	slides    = "PriceProtectionScope (1092) 1"
 	selfTrade = "SelfMatchPreventionInstruction (2964) "
 )
 
-// selfMatchInstructions has 0 for every other mode: a refused order may have asked for any.
+// selfMatchInstructions maps a self-trade mode to its SelfMatchPreventionInstruction (2964), or to
+// 0. It has 256 entries, because a rejected order may have any value as its mode.
 var selfMatchInstructions = [256]byte{book.CancelNewest: '1', book.CancelOldest: '2', book.CancelBoth: '3',
 	book.DecrementAndCancel: '4'}
 
-// tellsTerms tells whether a report is about what an order is, and not about what happened to it.
+// tellsTerms reports whether the event's report describes the order's terms. This is true of an
+// acknowledgement, a replace and a status report, but not of a fill or a cancel.
 func tellsTerms(ev *book.Event) bool {
 	return ev.Kind == book.Accepted || ev.Kind == book.Replaced || ev.Kind == book.Told
 }
 
-// detailTerms writes the terms that only details have: those in force, which a replace may have
-// changed.
+// detailTerms writes the terms that are stored in the order's details and not in the event, such as
+// MinQty and the expiry. They are the current terms, after any replace. If the FIX version has no
+// field for self-trade prevention or for a sliding post-only order, it names these terms in Text
+// (58).
 func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	shares := func(tag int, lots int64) {
 		if lots != 0 {
@@ -440,8 +471,8 @@ func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instr
 	}
 }
 
-// expiry writes when an order ends: as ExpireTime (126), and as ExpireDate (432) where it is the
-// end of a day.
+// expiry writes an order's ExpireTime (126), and also ExpireDate (432) if the time is the end of a
+// day. An order that never expires gets only the ExpireDate 99991231.
 func (e *encoder) expiry(ns int64, ctx *EncodeContext) {
 	if ns == book.NoEnd {
 		e.text(tagExpireDate, noEndDate)

@@ -10,11 +10,11 @@ import (
 	"exchange/book"
 )
 
-// asked are fields of which a value asks for what is done anyway, and that no report has.
+// asked lists the fields that an order may have with the value N, but that reports do not return.
 var asked = []int{tagLocateReqd, tagForexReq}
 
-// values gives what a field can have in a version: all values if they are few and listed, else an
-// example.
+// examples returns test values for a field in this FIX version. If the dictionary lists the allowed
+// values, it takes them from that list. Otherwise it returns an example of the field's format.
 func (v *Version) examples(tag int) []string {
 	if at := v.fields[tag].values; at != 0 {
 		var all []string
@@ -40,7 +40,8 @@ func (v *Version) examples(tag int) []string {
 	return []string{"some text", "USD"}
 }
 
-// group writes one instance of a repeating group, with each of its own fields.
+// group returns a repeating group with one instance. The instance has all members except nested
+// groups and data fields.
 func (v *Version) group(count int, g *groupRule) string {
 	fields := fmt.Sprintf("%d=1|%d=%s", count, g.delimiter, v.examples(int(g.delimiter))[0])
 	for tag := range v.fields {
@@ -52,9 +53,10 @@ func (v *Version) group(count int, g *groupRule) string {
 	return fields
 }
 
-// TestNoFieldIsTakenAndDropped sends orders with each field that a version lets a NewOrderSingle
-// have: it comes back in the order's reports, later ones and drop copies too, or the order is
-// refused and says for which field. What is taken is in docs/fix-fields.md.
+// TestNoFieldIsTakenAndDropped sends an order with each field that a FIX version allows in a
+// NewOrderSingle. If the order is rejected, the reject must name the field. If it is accepted, all
+// its reports and its drop copy must return the field, unless the field is one that the exchange
+// ignores. docs/fix-fields.md must list exactly the accepted fields.
 func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	page := readPage(t)["D"]
 	for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
@@ -75,8 +77,8 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 		}
 		for tag := range v.fields {
 			if !rule.allowed.has(tag) || understood.has(tag) || v.fields[tag].format == formatData || v.fields[tag].format == formatLength {
-				// the first have a test of their own, and data fields go with the length
-				// before them
+				// The understood fields have their own test. Data fields and their length fields
+				// are valid only as pairs.
 				continue
 			}
 			for _, value := range v.examples(tag) {
@@ -120,8 +122,8 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	}
 }
 
-// A replace changes what it says again and keeps the rest; the field of a group goes with the
-// group.
+// A replace request overwrites the carried fields that it has, and keeps the others. A repeating
+// group is replaced as a whole.
 func TestReplaceKeepsWhatItDoesNotSay(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	tr.enter("11=x|1=ACC1|58=first|55=ABC|54=2|40=2|44=10.50|38=10|453=2|448=A|447=D|452=1|448=B|452=3|60=<now>")
@@ -140,7 +142,8 @@ func TestReplaceKeepsWhatItDoesNotSay(t *testing.T) {
 	}
 }
 
-// Long fields take several commands; what is longer than an order may carry is refused.
+// A long carried field is split over several commands. An order whose carried fields exceed
+// book.MaxFields is rejected.
 func TestLongFields(t *testing.T) {
 	for _, n := range []int{1, 39, 74, 75, 76, 77, 78, 79, 80, 155, 300, book.MaxFields - 4, book.MaxFields - 3, 5000} {
 		tr := openFloor(t, FIX44)
@@ -154,7 +157,8 @@ func TestLongFields(t *testing.T) {
 	}
 }
 
-// An order's end comes back as it was said, and what no time can say is refused.
+// The report returns the expiry that the order asked for. An expiry too far in the future to be
+// represented is rejected.
 func TestEndsOfOrders(t *testing.T) {
 	for _, c := range []struct{ fields, want string }{
 		{"432=20240301", "150=0 126=20240302-00:00:00.000 432=20240301"},
@@ -175,7 +179,7 @@ func TestEndsOfOrders(t *testing.T) {
 	}
 }
 
-// Where prices are in another currency, that is the one that an order may name.
+// If the market's currency is not USD, an order may name only that currency in Currency (15).
 func TestCurrency(t *testing.T) {
 	a := &Acceptor{dir: euroFloor{newFloor()}}
 	for currency, want := range map[string]bool{"EUR": true, "USD": false} {
@@ -189,7 +193,8 @@ type euroFloor struct{ *floor }
 
 func (euroFloor) Currency() string { return "EUR" }
 
-// An order that was refused for its self-trade mode has that mode in its details.
+// An order that was rejected for an invalid self-trade mode still has that mode in its details. The
+// encoder must cope with any such value.
 func TestReportOfAnUnknownSelfTradeMode(t *testing.T) {
 	for mode, want := range map[book.SelfTrade]string{book.CancelBoth: "2964=3\x01", book.DecrementAndCancel: "", 5: "", 255: ""} {
 		e, ctx := encoderOn(nil), sampleContext()

@@ -9,8 +9,8 @@ import (
 	"exchange/book"
 )
 
-// TestDialectIsWrittenDown holds docs/fix.md to the tables: every reject with its text, and
-// examples that are right.
+// TestDialectIsWrittenDown checks docs/fix.md against the code. The page must list every reject
+// with its text, and its example messages must be valid.
 func TestDialectIsWrittenDown(t *testing.T) {
 	raw, err := os.ReadFile("../docs/fix.md")
 	if err != nil {

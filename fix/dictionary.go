@@ -8,6 +8,13 @@ import (
 
 //go:generate go run ./dictionary
 
+// The dictionary of a FIX version is built in two steps:
+//
+//  1. `go generate` turns dictionary/table.txt into a versionSpec for each version (table_*.go). A
+//     versionSpec is a compact text.
+//  2. When the program starts, newVersion turns each versionSpec into a Version. Its tables are
+//     indexed by tag, so that validate needs no search.
+
 // format is the data type of a field's value.
 type format uint8
 
@@ -23,7 +30,7 @@ const (
 	formatDate
 	formatData
 	formatCount    // NumInGroup
-	formatMultiple // values with blanks between them
+	formatMultiple // several values, separated by spaces
 	formats
 )
 
@@ -36,21 +43,24 @@ const (
 	inTrailer
 )
 
-// fieldRule is what a version says about a tag, ready for the hot path.
+// fieldRule is a FIX version's definition of one tag, in a form that is fast to check.
 type fieldRule struct {
 	defined bool
 	format  format
 	place   place
-	// unread: the field is of the body, and neither terms nor orders.go look at it. reported: an
-	// ExecutionReport may have it.
+	// unread is set for a body field that the order handlers do not read (see understood). reported
+	// is set if an ExecutionReport may have the field.
 	unread, reported bool
-	// values, if not 0, are those allowed, at Version.values[values].
+	// values is the index of the field's allowed values in Version.values. It is 0 if any value is
+	// allowed.
 	values uint16
-	// goodBytes has the values of one byte that badValue allows: half of an order's are such.
+	// goodBytes says for each one-byte value whether badValue accepts it. It is a fast path: half
+	// of an order's values have only one byte.
 	goodBytes *[256]bool
 }
 
-// valueSet is the values that a field may have: those of one byte as a set, the others in a list.
+// valueSet has the allowed values of a field. One-byte values are in a bit set, and longer values
+// in a list.
 type valueSet struct {
 	bytes  [2]uint64
 	longer []string
@@ -75,7 +85,8 @@ type tagSet [indexedTags / 64]uint64
 func (s *tagSet) add(tag int)      { s[tag>>6] |= 1 << (tag & 63) }
 func (s *tagSet) has(tag int) bool { return s[tag>>6]>>(tag&63)&1 != 0 }
 
-// groupRule is a repeating group: its first member starts each instance.
+// groupRule describes a repeating group. delimiter is the tag of its first member, which begins
+// each instance.
 type groupRule struct {
 	delimiter int32
 	members   tagSet
@@ -83,7 +94,7 @@ type groupRule struct {
 	groups    []groupAt
 }
 
-// groupAt says which rule holds for the group that a NumInGroup field counts.
+// groupAt links the tag of a NumInGroup field to the rule of its repeating group.
 type groupAt struct {
 	count int32
 	rule  *groupRule
@@ -98,52 +109,54 @@ func groupOf(groups []groupAt, count int32) *groupRule {
 	return nil
 }
 
-// messageRule is what a version says about a message whose body we know.
+// messageRule is a FIX version's definition of the body of one supported message.
 type messageRule struct {
 	name     string
 	allowed  tagSet
 	required []int
 	groups   []groupAt
-	// fields, if not nil, are the only ones that are known in this message: on FIXT, those of the
-	// transport in its own messages.
+	// fields, if it is not nil, has the only tags that count as defined in this message. It is set
+	// for the session messages of FIXT.1.1, which may use only the tags of FIXT.1.1 itself.
 	fields *tagSet
 }
 
-// Version is a version of FIX as we speak it, with its dictionary. Versions are package variables,
-// made at start and never changed.
+// Version is a supported FIX version, with its dictionary. The versions are package variables,
+// which are built at program start and never change.
 type Version struct {
-	// Name is how the version is called; BeginString is field 8.
+	// Name is the version's name, such as FIX.5.0SP2. BeginString is the value of tag 8.
 	Name, BeginString string
-	// ApplVerID is DefaultApplVerID (1137) on the transport FIXT.1.1, otherwise empty.
+	// ApplVerID is the DefaultApplVerID (1137) if the version runs over FIXT.1.1. Otherwise it is
+	// empty.
 	ApplVerID string
-	// old is FIX.4.2, whose reports are told differently: ExecTransType (20), no ExecType F and I.
+	// old is set for FIX.4.2. Its reports have ExecTransType (20), and it lacks the ExecTypes F and
+	// I.
 	old bool
-	// triggered is the ExecType of a stop that is triggered.
+	// triggered is the ExecType that reports a triggered stop order.
 	triggered byte
 
 	fields [indexedTags]fieldRule
 	values []valueSet
-	// one holds messages with a MsgType of one byte, longer those with more.
+	// one has the rules for one-byte MsgTypes, and longer has the rules for the other MsgTypes.
 	one    [128]*messageRule
 	longer map[string]*messageRule
-	// known holds every MsgType that the version defines.
+	// known has every MsgType that the version defines, including those that we do not support.
 	known        map[string]bool
 	header       []int // required header fields, besides 8, 9 and 35
 	headerGroups []groupAt
-	rejectReason *valueSet // SessionRejectReason
+	rejectReason *valueSet // the values of SessionRejectReason (373) that the version defines
 }
 
-// The versions spoken.
+// The supported FIX versions.
 var (
 	FIX42    = newVersion("FIX.4.2", &fix42)
 	FIX44    = newVersion("FIX.4.4", &fix44)
 	FIX50SP2 = newVersion("FIX.5.0SP2", &fix50SP2)
 )
 
-// VersionNames are the names that VersionNamed knows.
+// VersionNames lists the names of all supported versions.
 var VersionNames = []string{FIX42.Name, FIX44.Name, FIX50SP2.Name}
 
-// VersionNamed finds a version by its name, or by its BeginString.
+// VersionNamed returns the version that has the given name or BeginString.
 func VersionNamed(name string) (*Version, bool) {
 	for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
 		if name == v.Name || name == v.BeginString {
@@ -153,8 +166,9 @@ func VersionNamed(name string) (*Version, bool) {
 	return nil, false
 }
 
-// versionSpec is a version as fix/dictionary writes it down. Elements are tags with blanks between;
-// ! marks what is required, and brackets behind a NumInGroup field hold its group, the delimiter
+// versionSpec is the compact form of a version that the generator in fix/dictionary writes. A
+// header, trailer or body is a list of tags, separated by spaces. A "!" after a tag marks the field
+// as required. Parentheses after a NumInGroup tag enclose the tags of its group, with the delimiter
 // first.
 type versionSpec struct {
 	beginString, applVerID string
@@ -174,7 +188,8 @@ type valueSpec struct{ values, tags string }
 
 type messageSpec struct{ msgType, name, body string }
 
-// newVersion makes the tables; it panics on a specification that contradicts itself.
+// newVersion builds a version's tables from its specification. It panics if the specification has
+// an invalid tag.
 func newVersion(name string, s *versionSpec) *Version {
 	v := &Version{
 		Name: name, BeginString: s.beginString, ApplVerID: s.applVerID, old: s.beginString == "FIX.4.2", triggered: 'D',
@@ -218,19 +233,22 @@ func newVersion(name string, s *versionSpec) *Version {
 	if v.ApplVerID != "" {
 		v.bound("012345A")
 	}
-	goodBytes := make([][formats]*[256]bool, len(v.values)) // fields of one kind share theirs
+	// Fields with the same format and the same allowed values share one table.
+	goodBytes := make([][formats]*[256]bool, len(v.values))
 	for tag := range v.fields {
 		f := &v.fields[tag]
 		shared := &goodBytes[f.values][f.format]
 		if *shared == nil {
 			*shared = v.goodBytes(f)
 		}
-		f.unread, f.reported, f.goodBytes = f.place == inBody && !understood.has(tag), v.has("8", tag), *shared
+		f.unread = f.place == inBody && !understood.has(tag)
+		f.reported = v.has("8", tag)
+		f.goodBytes = *shared
 	}
 	return v
 }
 
-// goodBytes tells which values of one byte a field may have.
+// goodBytes returns a table that says for each one-byte value whether it is valid for the field.
 func (v *Version) goodBytes(f *fieldRule) *[256]bool {
 	good, value := new([256]bool), make([]byte, 1)
 	for c := range good {
@@ -240,7 +258,8 @@ func (v *Version) goodBytes(f *fieldRule) *[256]bool {
 	return good
 }
 
-// bound lets the messages know no fields but their own and those of header and trailer.
+// bound limits the tags that count as defined in the messages with the given one-byte MsgTypes.
+// Only the tags of the header, of the trailer and of these messages remain.
 func (v *Version) bound(msgTypes string) {
 	known := &tagSet{}
 	for tag := range v.fields {
@@ -289,14 +308,15 @@ func newValueSet(list string) (s valueSet) {
 	return s
 }
 
-// bodyReader reads elements. A group that stands in many messages is made once.
+// bodyReader parses the tag lists of a versionSpec. Messages that have the same repeating group
+// share one groupRule.
 type bodyReader struct {
 	version *Version
 	groups  map[string]*groupRule
 	words   string
 }
 
-// envelope reads header and trailer.
+// envelope parses the header and the trailer, and marks the tags that belong to them.
 func (b *bodyReader) envelope(s *versionSpec) {
 	v := b.version
 	b.words = s.header
@@ -317,7 +337,8 @@ func (b *bodyReader) envelope(s *versionSpec) {
 	b.read(func(tag int, required bool) { v.fields[tag].place = inTrailer }, nil)
 }
 
-// read reads elements up to the end, telling of each.
+// read parses tags up to the end of the list or of the current group, and calls tell for each tag.
+// It appends the repeating groups that it finds to groups.
 func (b *bodyReader) read(tell func(tag int, required bool), groups *[]groupAt) {
 	for {
 		for b.words != "" && b.words[0] <= ' ' {
@@ -355,7 +376,7 @@ func (b *bodyReader) group() *groupRule {
 		}
 		rule.members.add(tag)
 	}, &rule.groups)
-	b.words = b.words[1:] // the closing bracket
+	b.words = b.words[1:] // skip the closing parenthesis
 	text := start[:len(start)-len(b.words)]
 	if same := b.groups[text]; same != nil {
 		return same
@@ -364,7 +385,7 @@ func (b *bodyReader) group() *groupRule {
 	return rule
 }
 
-// message gives the rule of a MsgType whose body we know, nil for every other.
+// message returns the rule for a MsgType, or nil if the exchange does not support that MsgType.
 func (v *Version) message(msgType []byte) *messageRule {
 	if len(msgType) == 1 && msgType[0] < 128 {
 		return v.one[msgType[0]]
@@ -372,19 +393,19 @@ func (v *Version) message(msgType []byte) *messageRule {
 	return v.longer[string(msgType)]
 }
 
-// has tells whether a message may have a field.
+// has reports whether the body of a message may have the tag, outside of any repeating group.
 func (v *Version) has(msgType string, tag int) bool {
 	rule := v.message([]byte(msgType))
 	return rule != nil && rule.allowed.has(tag)
 }
 
-// Counts tells whether a field counts a repeating group.
+// Counts reports whether the tag is a NumInGroup field, which starts a repeating group.
 func (v *Version) Counts(tag int) bool {
 	return tag > 0 && tag < indexedTags && v.fields[tag].defined && v.fields[tag].format == formatCount
 }
 
-// InGroup tells whether a field belongs to the group that count counts in a message, or to a group
-// inside it.
+// InGroup reports whether a tag belongs to a repeating group of a message, or to a group nested in
+// it. count is the NumInGroup tag of the group.
 func (v *Version) InGroup(msgType string, count, tag int) bool {
 	rule := v.message([]byte(msgType))
 	if rule == nil {
@@ -393,7 +414,8 @@ func (v *Version) InGroup(msgType string, count, tag int) bool {
 	return inGroup(groupOf(rule.groups, int32(count)), tag)
 }
 
-// groupHas tells whether a group that a message has at its outermost has a field.
+// groupHas reports whether the tag is a direct member of a top-level repeating group of a message.
+// count is the NumInGroup tag of the group.
 func (v *Version) groupHas(msgType string, count, tag int) bool {
 	rule := v.message([]byte(msgType))
 	g := groupOf(rule.groups, int32(count))

@@ -1,64 +1,72 @@
 package fix
 
-// Directory is the view of the exchange that an Acceptor needs: who may log on, and what is traded.
-// The server gives it; its methods are called by many acceptors at once, must not block, and what
-// they return stays true while the acceptor lives, unless the Directory has Listings.
+// Directory tells an Acceptor who may log on and which instruments are traded. The server
+// implements it. Many acceptors call its methods at the same time, and the methods must not block.
+// Their results must stay valid as long as the acceptor lives, unless the Directory also implements
+// Listings.
 type Directory interface {
-	// Session finds the session of a client's SenderCompID (49) and TargetCompID (56). The slices
-	// are not kept.
+	// Session returns the session for a client's SenderCompID (49) and TargetCompID (56). It must
+	// not keep the slices.
 	Session(sender, target []byte) (SessionConfig, bool)
-	// Claim binds the session to the connection that asks; false: another connection has it. The
-	// server gives it free when the acceptor is Over: not sooner, or an answer to the old
-	// connection's Logon could be taken for the new one's.
+	// Claim binds the session to the calling connection. It returns false if another connection has
+	// the session. The server releases the claim when the acceptor's Over returns true. If it did
+	// so earlier, a new connection could mistake the answer to the old connection's Logon for its
+	// own.
 	Claim(session uint16) bool
 	InstrumentTable
 }
 
-// SessionConfig is one session's settings.
+// SessionConfig has the settings of one session.
 type SessionConfig struct {
 	// Number is the session's number in the book.
 	Number uint16
-	// Sender is the client's CompID, Target ours: 49 and 56 of what the client sends.
+	// Sender is the client's CompID and Target is ours, as in tags 49 and 56 of the client's
+	// messages.
 	Sender, Target string
-	// Version is what the session speaks; nil: FIX44.
+	// Version is the session's FIX version. The default is FIX44.
 	Version *Version
-	// Authenticate checks Username (553) and Password (554), nil if absent; it keeps neither. nil:
-	// everyone is let in.
+	// Authenticate reports whether Username (553) and Password (554) are correct. An argument is
+	// nil if the Logon lacks the field. The function must not keep the slices. If Authenticate is
+	// nil, no credentials are checked.
 	Authenticate func(username, password []byte) bool
-	// MinHeartbeat and MaxHeartbeat bound HeartBtInt (108) in seconds. MaxHeartbeat 0: 3,600.
+	// MinHeartbeat and MaxHeartbeat are the limits for HeartBtInt (108), in seconds. MaxHeartbeat
+	// defaults to 3,600.
 	MinHeartbeat, MaxHeartbeat uint16
-	// ResetOnLogon resets the numbers at every Logon. MayReset lets the client do it (141=Y). The
-	// book's session must have MayReset set for either.
+	// ResetOnLogon resets the sequence numbers at every Logon. MayReset lets the client ask for a
+	// reset with 141=Y. Both need the flag book.MayReset on the book's session.
 	ResetOnLogon, MayReset bool
-	// QuietReset leaves ResetSeqNumFlag (141) out of the answer to a Logon that did not have it,
-	// though ResetOnLogon has reset the numbers. Clients that go on with their numbers cannot log
-	// on a second time then; it is for suites that begin each script at 1 and know no 141.
+	// QuietReset omits ResetSeqNumFlag (141) from our Logon if the client's Logon did not have it,
+	// even though ResetOnLogon has reset the sequence numbers. A client that continues its old
+	// sequence numbers then cannot log on a second time. The setting is for test suites that start
+	// each script at 1 and do not expect tag 141.
 	QuietReset bool
 	// SendNextExpected puts NextExpectedMsgSeqNum (789) into our Logon.
 	SendNextExpected bool
-	// DropCopy is a session that gets copies of its participant's reports, and enters nothing. The
-	// book's session must have DropCopy set.
+	// DropCopy makes the session get copies of its participant's reports. Such a session cannot
+	// enter orders. It needs the flag book.DropCopy on the book's session.
 	DropCopy bool
-	// TradeCapture names the participants besides its own whose trades the session may ask for, or
-	// has AllParticipants.
+	// TradeCapture lists the other participants whose trades the session may request. The entry
+	// AllParticipants stands for all of them.
 	TradeCapture []string
-	// Dictionary is that of the client's engine.
+	// Dictionary names the data dictionary of the client's FIX engine.
 	Dictionary ClientDictionary
-	// IgnoreTags and EchoTags are accepted in any message, and not checked. A request's fields with
-	// EchoTags come back in its reports. See Version.CheckTags.
+	// IgnoreTags and EchoTags list tags that are accepted in any message, without a check of their
+	// values. The reports for a request return its fields that are listed in EchoTags.
+	// Version.CheckTags says which tags may be listed.
 	IgnoreTags, EchoTags []int
-	// MessagesPerSecond bounds messages of all kinds, MessageBurst those at once; 0: no bound. What
-	// is too much is refused, and after more than MaxRefused in a row the session is logged out; 0:
-	// never.
+	// MessagesPerSecond limits the rate of messages of all kinds, and 0 means no limit.
+	// MessageBurst is how many messages may arrive at once. Application messages above the rate are
+	// rejected. After more than MaxRefused messages in a row above the rate, the session is logged
+	// out, unless MaxRefused is 0.
 	MessagesPerSecond, MessageBurst, MaxRefused int
-	// Precision of our times.
+	// Precision is the precision of the timestamps that we send.
 	Precision TimePrecision
-	// SendingTimeWindow is how far SendingTime (52) may be from our clock, in ns. 0: 120 s;
-	// negative: not checked.
+	// SendingTimeWindow is how far SendingTime (52) may differ from our clock, in ns. The default
+	// is 120 s. A negative value turns the check off.
 	SendingTimeWindow int64
 }
 
-// Defaults of SessionConfig.
+// The defaults of SessionConfig.
 const (
 	defaultMaxHeartbeat      = 3600
 	defaultSendingTimeWindow = 120 * nanosPerSecond

@@ -6,25 +6,28 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// encoder appends one message to a buffer: begin, fields in ascending order, finish. The buffer is
-// the caller's; finish gives it back.
+// encoder appends one message to the caller's buffer. Call begin, then write the fields, and then
+// call finish, which returns the buffer.
 type encoder struct {
 	buf []byte
-	// start is where the message begins, body where the bytes that BodyLength counts begin.
+	// start is the offset of the message in buf. body is the offset of the first byte that
+	// BodyLength counts.
 	start, body int
 }
 
-// encoderOn starts an encoder that appends to dst.
+// encoderOn returns an encoder that appends to dst.
 func encoderOn(dst []byte) encoder { return encoder{buf: dst} }
 
-// begin leaves three digits for BodyLength; finish moves the body when that guess was wrong.
+// begin writes the fields 8, 9 and 35. It reserves three digits for BodyLength. If the length needs
+// more or fewer digits, finish moves the body.
 func (e *encoder) begin(beginString string, msgType string) {
 	b := append(append(append(e.buf, "8="...), beginString...), "\x019=000\x0135="...)
 	e.start, e.body = len(e.buf), len(b)-len("35=")
 	e.buf = append(append(b, msgType...), soh)
 }
 
-// tag returns the buffer with the beginning of a field. end takes it back with the value.
+// tag returns the buffer with "tag=" appended. The caller appends the value and passes the result
+// to end, which adds the SOH.
 func (e *encoder) tag(tag int) []byte { return append(appendUint(e.buf, uint64(tag)), '=') }
 func (e *encoder) end(b []byte)       { e.buf = append(b, soh) }
 
@@ -33,7 +36,7 @@ func (e *encoder) bytes(tag int, value []byte) { e.end(append(e.tag(tag), value.
 func (e *encoder) char(tag int, c byte)        { e.end(append(e.tag(tag), c)) }
 func (e *encoder) uint(tag int, n uint64)      { e.end(appendUint(e.tag(tag), n)) }
 
-// decimal writes units of 10^-scale with at least min digits after the point.
+// decimal writes the number units x 10^-scale, with at least min digits after the point.
 func (e *encoder) decimal(tag int, units int64, scale, min int) {
 	e.end(fixedpoint.Append(e.tag(tag), units, scale, min))
 }
@@ -42,10 +45,10 @@ func (e *encoder) time(tag int, ns int64, precision TimePrecision, last *secondT
 	e.end(last.append(e.tag(tag), ns, precision))
 }
 
-// fields copies fields that are encoded already.
+// fields appends fields that are already encoded.
 func (e *encoder) fields(encoded []byte) { e.buf = append(e.buf, encoded...) }
 
-// finish writes BodyLength and CheckSum and gives the buffer.
+// finish fills in BodyLength, appends CheckSum, and returns the buffer.
 func (e *encoder) finish() []byte {
 	b, length := e.buf, len(e.buf)-e.body
 	if length >= 100 && length < 1000 {

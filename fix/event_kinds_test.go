@@ -8,15 +8,16 @@ import (
 	"exchange/book"
 )
 
-// messageOfKind has the MsgType of each kind of event that may have a number in a FIX session. The
-// tests' markets fail on a numbered event of another kind.
+// messageOfKind has the MsgType for each kind of event that may get a sequence number in a FIX
+// session. The tests' markets fail if any other kind of event gets a sequence number.
 var messageOfKind = map[book.EventKind]string{
 	book.Accepted: "8", book.Rejected: "8", book.Filled: "8", book.Cancelled: "8", book.Reduced: "8", book.Replaced: "8",
 	book.Triggered: "8", book.Told: "8", book.TradeCancelled: "8", book.CarriedOver: "8", book.CancelRejected: "9",
 	book.MassCancelled: "r", book.ReportsLost: "j", book.SessionMessageSent: "0",
 }
 
-// A number without a message would be a gap that no resend can fill.
+// Every event with a sequence number must be encoded as one message. Otherwise the client would see
+// a gap that no resend can fill.
 func TestEachNumberedEventIsOneMessage(t *testing.T) {
 	unnumbered := []book.EventKind{book.InstrumentListed, book.TradingStateChanged, book.SystemEventOccurred,
 		book.ParticipantAdded, book.SessionAdded, book.Rested, book.SessionClosed, book.CommandDropped, book.Refreshed,
@@ -27,7 +28,7 @@ func TestEachNumberedEventIsOneMessage(t *testing.T) {
 			continue
 		}
 		for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
-			if kind == book.MassCancelled && v == FIX42 { // it has no such request
+			if kind == book.MassCancelled && v == FIX42 { // FIX.4.2 has no mass cancel
 				continue
 			}
 			ev := book.Event{Kind: kind, Session: 7, OutSeq: 2, Instrument: 1, OrderID: 1, Price: 1, Qty: 2, Leaves: 2,

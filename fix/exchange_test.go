@@ -14,29 +14,36 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestExchangeStories plays testdata/exchange: sessions A and B of HOUSE and the drop-copy session
-// C at a real market. Lines are "A D 11=o1|55=ABC|…": session, MsgType, body; number, header and
-// trailer are added. What each session is sent comes back without 8, 9, 49, 52, 56 and 10, and has
-// to be right by the tables of its version.
+// TestExchangeStories runs the golden tests in testdata/exchange against a real book.Market. The
+// market has the sessions A and B and the drop-copy session C, all of the participant HOUSE.
 //
-//	open [a=FIX.4.2] [b=…] [c=…] [rate=N] [burst=N] [refused=N]   versions; FIX.4.4 where none is named
-//	     [silent=BC]                                             what that session is sent is checked, but not told
-//	     [dictionaries]                                          A has quickfixgo's, B the extended one, C QuickFIX's
-//	send                                                         messages
-//	tick DURATION                                                time passes
-//	number SESSION N                                             the session's client goes on with that number
-//	halt SYMBOL | resume SYMBOL
-//	list                                                         lines "SYMBOL TICK LOT [REFERENCE]"; "SYMBOL" removes it
-//	bands COLLAR CORRIDOR                                        of ABC, in basis points
-//	step                                                         lines "PHASE [SYMBOL]", "indicate" and "bust MATCH [PRICE]"; a tick follows
-//	day CODE                                                     a point of the day
-//	behaviour                                                    the newest rules come into force
-//	phase SYMBOL opening|continuous|intraday|closing|closed
-//	record                                                       lines "TYPE JSON", as in recordTypes
-//	resend SESSION FROM TO                                       the session asks for that range again
+// An input line such as "A D 11=o1|55=ABC|…" has the session, the MsgType and the body. The test
+// adds the header and the trailer. The output has the messages that each session receives, without
+// the tags 8, 9, 49, 52, 56 and 10. Each must be valid in the session's FIX version.
 //
-// Together the stories use every message of docs/fix-fields.md in every version that has it, and
-// nothing is sent that the page does not tell of.
+// The commands of a test file:
+//
+//	open [a=FIX.4.2] [b=…] [c=…]     starts the market; the default version is FIX.4.4
+//	     [rate=N] [burst=N]          set the rate limit
+//	     [refused=N]                 sets MaxRefused
+//	     [silent=BC]                 checks the messages to these sessions, but does not print them
+//	     [dictionaries]              A uses quickfixgo's, B the extended one, and C QuickFIX's
+//	send                             sends the input lines
+//	tick DURATION                    advances the clock
+//	number SESSION N                 sets the client's next MsgSeqNum
+//	halt SYMBOL, resume SYMBOL       halts or resumes trading
+//	list                             a line "SYMBOL TICK LOT [REFERENCE]" lists, "SYMBOL" removes
+//	bands COLLAR CORRIDOR            sets the collar and the price band of ABC, in basis points
+//	step                             runs lines "PHASE [SYMBOL]", "indicate" and
+//	                                 "bust MATCH [PRICE]", and then a tick
+//	day CODE                         applies a SystemEvent
+//	behaviour                        raises the cluster version to the newest
+//	phase SYMBOL PHASE               PHASE is opening, continuous, intraday, closing or closed
+//	record                           applies change records: lines "TYPE JSON", see recordTypes
+//	resend SESSION FROM TO           the client sends a ResendRequest
+//
+// Together, the files must use every message of docs/fix-fields.md in every FIX version that has
+// it. The exchange must send no message or field that the page does not list.
 func TestExchangeStories(t *testing.T) {
 	said := usage{}
 	played := 0
@@ -56,22 +63,23 @@ func TestExchangeStories(t *testing.T) {
 		})
 	})
 	if files, err := os.ReadDir("testdata/exchange"); err != nil || played < len(files) {
-		return // some were asked for by name
+		return // -run has selected only some files, so skip the check of coverage
 	}
 	said.check(t)
 	writeSent(t)
 }
 
-// trading is clients at a market, each told at once what concerns it.
+// trading is a real market with connected clients. Commands are applied and events are delivered
+// without delay.
 type trading struct {
 	t       *testing.T
 	hall    *hall
 	now     int64
 	clients []*tradingClient
 	out     strings.Builder
-	said    usage // if not nil, what goes over the connections is noted here
+	said    usage // if not nil, records the fields of all messages in both directions
 	silent  string
-	unknown []int // tags that the clients take although their version lacks them
+	unknown []int // tags that the clients accept although their FIX version lacks them
 }
 
 type tradingClient struct {
@@ -83,7 +91,7 @@ type tradingClient struct {
 	over     bool
 }
 
-// tradingFloor is a Directory that knows what owners said of their orders.
+// tradingFloor is a Directory that reads instruments and order details from the real market.
 type tradingFloor struct {
 	*floor
 	hall *hall
@@ -123,7 +131,7 @@ func (f tradingFloor) Listing(n uint16) Listing {
 	return l
 }
 
-// list adds or changes an instrument, and without a tick removes it.
+// list adds or changes an instrument. If spec has no tick size, it removes the instrument.
 func (tr *trading) list(spec listing.Spec) {
 	m, change := tr.hall.market, book.InstrumentChange{Op: book.OpRemove, InstrumentSpec: book.InstrumentSpec{Name: spec.Symbol}}
 	if spec.Tick != "" {
@@ -137,7 +145,7 @@ func (tr *trading) list(spec listing.Spec) {
 		}
 		change = book.InstrumentChange{InstrumentSpec: t.InstrumentSpec}
 		if _, listed := m.InstrumentBySymbol(t.Name); !listed {
-			change.Symbol = "" // the market derives it
+			change.Symbol = "" // the market derives the feed symbol
 		}
 	}
 	tr.applyRecord(change)
@@ -186,8 +194,8 @@ func openTrading(t *testing.T, d *datadriven.TestData) *trading {
 	})
 }
 
-// startTrading opens a market and logs the three sessions on, each with the settings that it is
-// given.
+// startTrading opens a market and logs on the sessions A, B and C. It calls set for each session,
+// so that the test can change the settings.
 func startTrading(t *testing.T, set func(name string, s *SessionConfig)) *trading {
 	h, configs := newHall(t, 2)
 	drop := book.Command{Kind: book.AddSession, Protocol: book.FIX, Flags: book.DropCopy}
@@ -284,7 +292,7 @@ func (tr *trading) client(name string) *tradingClient {
 	return nil
 }
 
-// send lets a client send a message under its next number.
+// send sends a client's message with its next MsgSeqNum, and processes all that follows from it.
 func (tr *trading) send(c *tradingClient, msgType, body string) {
 	frame := tr.frame(c, msgType, body)
 	if c.acceptor.Receive(tr.now, frame) != len(frame) {
@@ -293,7 +301,7 @@ func (tr *trading) send(c *tradingClient, msgType, body string) {
 	tr.settle()
 }
 
-// frame is a client's next message.
+// frame builds the client's next message, without sending it.
 func (tr *trading) frame(c *tradingClient, msgType, body string) []byte {
 	begin := "FIX.4.4"
 	if v := c.floor.session.Version; v != nil {
@@ -307,7 +315,7 @@ func (tr *trading) frame(c *tradingClient, msgType, body string) []byte {
 	return frame
 }
 
-// settle applies and delivers until nothing more happens.
+// settle applies commands and delivers events until there is nothing left to do.
 func (tr *trading) settle() {
 	for again := true; again; {
 		again = false
@@ -328,7 +336,8 @@ func (tr *trading) settle() {
 	}
 }
 
-// drain serves a resend, and writes and checks what is sent.
+// drain serves a pending resend. It then validates the messages that the client was sent, and
+// prints them to tr.out.
 func (tr *trading) drain(c *tradingClient) {
 	if from, to, ok := c.acceptor.ResendRequest(); ok {
 		for i := range tr.hall.stores[c.floor.session.Number] {
@@ -381,10 +390,10 @@ func (tr *trading) check(c *tradingClient, frame []byte) {
 	tr.out.WriteString("\n")
 }
 
-// message is a message as the stories write it: session, colon, fields with blanks between them.
+// message is one line of the test output: the session, a colon, and the fields separated by spaces.
 type message string
 
-// first is the first message that the session got since out was emptied.
+// first returns the first message that the session has received since tr.out was last reset.
 func (tr *trading) first(session string) message {
 	for _, line := range strings.Split(tr.out.String(), "\n") {
 		if strings.HasPrefix(line, session+":") {
@@ -395,8 +404,8 @@ func (tr *trading) first(session string) message {
 	return ""
 }
 
-// has holds the message to fields; a value may have blanks, a word without = goes on with the one
-// before.
+// has checks that the message has the given fields, which are separated by spaces. A value may
+// contain spaces: a word without "=" continues the previous value.
 func (m message) has(t *testing.T, fields string) {
 	t.Helper()
 	var want []string
@@ -414,12 +423,12 @@ func (m message) has(t *testing.T, fields string) {
 	}
 }
 
-// replaceWord puts a field for another.
+// replaceWord replaces the field old with new in a list of fields that are separated by spaces.
 func replaceWord(fields, old, new string) string {
 	return strings.TrimSpace(strings.ReplaceAll(fields+" ", old+" ", new+" "))
 }
 
-// Depth to State let the hall be a TradeView.
+// Depth and the methods below it make the hall a TradeView.
 func (h *hall) Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel {
 	return h.market.Depth(instrument, side, n, dst)
 }

@@ -2,18 +2,21 @@ package fix
 
 import "exchange/book"
 
-// HistoryTable keeps ExecIDs unique when places in the log are used again, as after the restore of
-// a backup. An Acceptor uses its Directory as one, if that has the method.
+// HistoryTable keeps ExecIDs unique when log indexes are used a second time, as after the restore
+// of a backup. An Acceptor uses its Directory as the HistoryTable if the Directory has this method.
 type HistoryTable interface {
-	// ExecIDSuffix is the end of the ExecIDs that follow from the command with the index; empty:
-	// there is none. It must not block, and must give the same whenever the report is sent.
+	// ExecIDSuffix returns the suffix for the ExecIDs of the reports that the command with this
+	// index caused. The suffix may be empty. The method must not block, and must return the same
+	// suffix each time a report is sent.
 	ExecIDSuffix(index uint64) string
 }
 
-// appendExecID appends the value of ExecID (17): the command's place in the log, the session, the
-// message's number in it, and the suffix of the history. Within a history a place never comes
-// again, on no leader and after no reset of numbers, and one command gives a session's number once.
-// A drop copy has the original's, and a status report has 0.
+// appendExecID appends the value of ExecID (17). It consists of the command's index in the log, the
+// session's number, the report's sequence number, and the suffix of the history.
+//
+// The result is unique. Within one history an index never repeats, even after a change of leader or
+// a reset of the sequence numbers. One command never gives a session the same sequence number
+// twice. A drop copy has the ExecID of its original, and a status report has the ExecID 0.
 func appendExecID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if ev.Kind == book.Told {
 		return append(b, '0')

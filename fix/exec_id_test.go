@@ -7,7 +7,7 @@ import (
 	"exchange/book"
 )
 
-// suffixFrom is a log with a second history, which begins at an index.
+// suffixFrom is a HistoryTable whose second history begins at this log index.
 type suffixFrom uint64
 
 func (s suffixFrom) ExecIDSuffix(index uint64) string {

@@ -5,22 +5,31 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// An AvgPx (6) has up to averageDecimals more digits after the point than the instrument's prices.
+// An ExecutionReport is encoded from one event, in one pass:
+//
+//  1. detailsOf prepares the order's details, such as its carried fields (details.go).
+//  2. executionReport writes the header, and then the body in ascending order of tags. Before each
+//     field of its own, it calls d.before, which inserts the details with lower tags.
+//  3. reportDetails.finish appends the echoed fields and the trailer.
+//
+// Most of the messages that the exchange sends are ExecutionReports. For speed, each tag is
+// therefore a string constant that includes the SOH which ends the previous field. To add a field,
+// insert its line at the right place in the order of tags.
+
+// AvgPx (6) has up to averageDecimals more decimals than the instrument's prices. averageUnit is 10
+// to that power.
 const averageDecimals, averageUnit = 4, 10_000
 
-// encodeExecutionReport appends an ExecutionReport (8). Its body fields are in ascending order,
-// with those of the order's details among them: d.before writes the details that precede a tag.
-//
-// Most of what the exchange sends is this message. So its tags are written as constants, each with
-// the SOH that ends the field before.
-//
-// The header is that of the event sent: ev itself, or the one that carries it over.
+// encodeExecutionReport appends an ExecutionReport (8). ev supplies the body, and sent supplies the
+// sequence number and the time for the header. The two are the same event, except when a report
+// from before a reset is sent again under a new sequence number.
 func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) []byte {
 	e := executionReport(dst, ev, sent, ctx)
 	return ctx.details.finish(&e)
 }
 
-// executionReport is encodeExecutionReport up to the echoed fields and the trailer.
+// executionReport writes an ExecutionReport without its echoed fields and its trailer, and returns
+// the encoder.
 func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encoder {
 	e := encoderOn(dst)
 	in, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
@@ -33,7 +42,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	places := in.Decimals.Price()
 	price := func(b []byte, ticks int64) []byte { return fixedpoint.Append(b, ticks*in.Tick, places, decimals) }
 	shares := func(b []byte, lots int64) []byte { return in.appendQuantity(b, max(lots, 0)) }
-	// The field for which an order was refused comes back as it came.
+	// char appends c. But if the order was rejected because of this field, it appends the value
+	// that the client sent.
 	char := func(b []byte, tag int, c byte) []byte {
 		if refused != nil {
 			if value := asItCame(refused, tag); value != nil {
@@ -43,7 +53,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 		return append(b, c)
 	}
 	execType, status := execTypeOf(ev, v), orderStatus(ev, v)
-	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // otherwise it is not known what the order was
+	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // false if the order, and so its terms, are unknown
 	isTrade := ev.Kind == book.Filled || ev.Kind == book.TradeCancelled
 	if isTrade && ev.Price == 0 {
 		isOrder = ev.KnowsOrder()
@@ -52,7 +62,9 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	b := e.buf[:len(e.buf)-1]
 	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
 		places+averageDecimals, decimals)
-	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder { // the ClOrdID of an order that has ended is not kept
+	// The status report for an ended order that was requested by OrderID has no ClOrdID, because
+	// the book has not kept it.
+	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder {
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
 	if ev.Fee != 0 && v.old {
@@ -74,7 +86,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 		b = shares(append(d.before(b, tagLastQty), "\x0132="...), ev.LastQty)
 	}
 	b = appendOrderID(append(d.before(b, tagOrderID), "\x0137="...), ev)
-	if ev.Qty != 0 || isOrder && (ev.Kind == book.TradeCancelled || ev.Kind == book.Told) { // nothing may be left of it
+	// An OrderQty of 0 is normally omitted. But after trade cancels, 0 can be the real quantity.
+	if ev.Qty != 0 || isOrder && (ev.Kind == book.TradeCancelled || ev.Kind == book.Told) {
 		b = shares(append(d.before(b, tagOrderQty), "\x0138="...), ev.Qty)
 	}
 	b = append(append(d.before(b, tagOrdStatus), "\x0139="...), status)
@@ -93,7 +106,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	case known:
 		b = append(b, in.Symbol...)
 	case ev.Kind != book.Told && ev.OrigID[0] != 0 && ev.ClientID[0] != book.NumberedID:
-		// refused for its symbol, which the command carried here; OUCH has numbers there
+		// The order was rejected for an unknown symbol, which newOrder stored in OrigID. In an OUCH
+		// order, OrigID has binary values instead.
 		b = append(b, trimNULs(ev.OrigID[:])...)
 	default:
 		b = append(b, noSymbol...)
@@ -131,12 +145,12 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	return e
 }
 
-// averagePrice is AvgPx (6) in units of the price divided by averageUnit.
+// averagePrice returns AvgPx (6), in price units divided by averageUnit.
 func averagePrice(ev *book.Event, in *Instrument) int64 {
 	return averageUnits(ev.Notional, uint64(in.Tick)*averageUnit, uint64(ev.Cum))
 }
 
-// appendReportTail appends the fields from 378 on.
+// appendReportTail appends the fields of an ExecutionReport from tag 378 on.
 func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContext) []byte {
 	v, d := ctx.Version, ctx.details
 	massStatus := ev.Kind == book.Told && ev.Code == book.StatusOfAll
@@ -174,8 +188,9 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 	return d.before(b, indexedTags)
 }
 
-// appendLiquidity appends LastLiquidityInd (851) if the version has the fill's value. A fill under
-// rules without the log of trades has none: it was first sent without, perhaps by an older program.
+// appendLiquidity appends LastLiquidityInd (851), if the FIX version defines the value for this
+// fill. It omits the field for a fill from before the cluster version that added the trade log.
+// Such a fill was first sent without the field, and a resend must have the same body.
 func appendLiquidity(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	how := liquidity(ev.Code, ev.Resting)
 	if source, is := ctx.Instruments.(TradeLogSource); is && ctx.Version.fields[tagLastLiquidityInd].goodBytes[how] {
@@ -186,7 +201,9 @@ func appendLiquidity(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return b
 }
 
-// liquidity is LastLiquidityInd (851) of a fill with a Code; 0: it has none.
+// liquidity returns the LastLiquidityInd (851) for a fill whose event has this Code: 1 for the
+// resting order, 2 for the incoming order, and 4 in an auction. It returns 0 for a correction,
+// which has no such field.
 func liquidity(code byte, resting bool) byte {
 	switch {
 	case code == book.Correction:
@@ -199,12 +216,13 @@ func liquidity(code byte, resting bool) byte {
 	return '2'
 }
 
-// amends tells whether a report cancels or corrects a fill.
+// amends reports whether the event cancels or corrects an earlier fill.
 func amends(ev *book.Event) bool {
 	return ev.Kind == book.TradeCancelled || ev.Kind == book.Filled && ev.Code == book.Correction
 }
 
-// appendExecRefID appends ExecRefID (19), the ExecID of the fill that a report amends.
+// appendExecRefID appends ExecRefID (19), which is the ExecID of the fill that the report cancels
+// or corrects.
 func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	was := ev.Amends()
 	if was.Index == 0 {
@@ -215,9 +233,9 @@ func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return appendExecID(append(ctx.details.before(b, tagExecRefID), "\x0119="...), &fill, ctx)
 }
 
-// appendID appends a client order id as text. That of an order which came over another protocol,
-// seen in a drop copy, is its number there, behind its channel and a slash if it has one. A mass
-// status that finds no order has none.
+// appendID appends a client order id as text. An OUCH order, which appears in drop copies, has a
+// numeric id. It is written as "number", or as "channel/number" if the order has a channel. An
+// empty id, as in a mass status that finds no order, is written as NONE.
 func appendID(b []byte, id *book.ClientID) []byte {
 	switch id[0] {
 	case 0:
@@ -231,7 +249,9 @@ func appendID(b []byte, id *book.ClientID) []byte {
 	return append(b, trimNULs(id[:])...)
 }
 
-// appendExecInst appends ExecInst (18), with the values that the version knows, if there are any.
+// appendExecInst appends ExecInst (18) with those of the order's instructions that the FIX version
+// defines. It appends nothing if there are none. If the order was rejected because of its ExecInst,
+// the client's own value is returned.
 func appendExecInst(b []byte, ev *book.Event, refused []byte, ctx *EncodeContext) []byte {
 	list := asItCame(refused, tagExecInst)
 	if list == nil {
@@ -254,7 +274,7 @@ func trails(ev *book.Event) bool {
 	return ev.Type == book.TrailingStop || ev.Type == book.TrailingStopLimit
 }
 
-// execTransType is ExecTransType (20) of FIX.4.2.
+// execTransType returns ExecTransType (20), which only FIX.4.2 has.
 func execTransType(ev *book.Event) byte {
 	switch {
 	case ev.Kind == book.Told:
@@ -299,7 +319,8 @@ func appendOrderID(b []byte, ev *book.Event) []byte {
 	return appendUint(b, ev.OrderID)
 }
 
-// orderSide is the Side (54) of a report's order. A short sale over OUCH is one in a drop copy too.
+// orderSide returns the Side (54) for a report, including the values for short sales. For an OUCH
+// order, it finds the short sale in the order's ClientID.
 func orderSide(ev *book.Event, d *reportDetails) byte {
 	if d.short != 0 {
 		return d.short
@@ -338,7 +359,9 @@ func ordType(t book.OrderType) byte {
 	return '2'
 }
 
-// ordTypeIn is OrdType (40) as far as the version knows it. In FIX.4.2 it also says "on close".
+// ordTypeIn returns the OrdType (40) in a FIX version. FIX.4.2 has no market-to-limit type and no
+// on-close time in force. So it reports the first as a limit order, and expresses the second in
+// OrdType.
 func ordTypeIn(t book.OrderType, tif book.TimeInForce, v *Version) byte {
 	switch c := ordType(t); {
 	case !v.old:
@@ -374,7 +397,7 @@ func timeInForce(t book.TimeInForce, v *Version) byte {
 	return '0'
 }
 
-// reportText gives Text (58), if the report has one of its own.
+// reportText returns the exchange's own Text (58) for a report, or "" if there is none.
 func reportText(ev *book.Event, refused []byte, in *Instrument, v *Version) string {
 	switch {
 	case refused != nil:
@@ -388,7 +411,7 @@ func reportText(ev *book.Event, refused []byte, in *Instrument, v *Version) stri
 		return ev.ReasonText(in.Decimals)
 	case amends(ev):
 		return amendedText(ev)
-	case ev.Kind == book.Reduced && ev.Reason != book.NoReason: // nobody asked
+	case ev.Kind == book.Reduced && ev.Reason != book.NoReason: // a reduction that the client did not request
 		return ev.Reason.String()
 	case ev.Kind == book.Triggered && v.triggered != 'L':
 		return "stop price reached"
@@ -409,11 +432,12 @@ func amendedText(ev *book.Event) string {
 	return text
 }
 
-// reportedRejReason is OrdRejReason (103) of a reject, or of a status report that finds no order.
+// reportedRejReason returns the OrdRejReason (103) for a rejected order, or for a status report
+// that finds no order.
 func reportedRejReason(ev *book.Event, v *Version) uint64 {
 	const unknownOrder, outsidePriceBand = 5, 16
 	why := ev.Reason
-	if ev.Kind != book.Rejected { // refused when it came
+	if ev.Kind != book.Rejected { // a status report gives the original reason if the order was rejected
 		why = ev.Ended()
 		if why == book.NoReason {
 			return unknownOrder

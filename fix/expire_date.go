@@ -7,9 +7,11 @@ import (
 	"exchange/internal/localtime"
 )
 
-// ZoneSource is what a Directory has besides if ExpireDate (432) is not a date of UTC.
+// ZoneSource is an optional interface of a Directory. It supplies the time zone for dates such as
+// ExpireDate (432). Without it, dates are in UTC.
 type ZoneSource interface {
-	// TimeZones returns the time zones that the market has had, the present one last; at least one.
+	// TimeZones returns all time zones that the market has had, with the current one last. The list
+	// must not be empty.
 	TimeZones() []*time.Location
 }
 
@@ -22,14 +24,14 @@ func timeZones(table InstrumentTable) []*time.Location {
 	return onlyUTC
 }
 
-// endOfDate returns when a date ends in a zone. Dates are days since 1970-01-01, times ns since the
-// Unix epoch.
+// endOfDate returns the time at which a date ends in a time zone. date counts days since
+// 1970-01-01, and the result is in ns since the Unix epoch.
 func endOfDate(date int64, zone *time.Location) int64 {
 	return localtime.In(time.Unix((date+1)*secondsPerDay, 0), zone).UnixNano()
 }
 
-// dateEndingAt returns the date that ends at a time. An order may be older than the market's
-// present zone, so earlier zones count too.
+// dateEndingAt returns the date that ends exactly at the time ns, if there is one. It also tries
+// the market's earlier time zones, because an order may be older than the last change of zone.
 func dateEndingAt(ns int64, zones []*time.Location) (date int64, found bool) {
 	for _, zone := range slices.Backward(zones) {
 		last := time.Unix(0, ns-1).In(zone)

@@ -2,14 +2,15 @@ package fix
 
 import "bytes"
 
-// Framing bounds, in bytes.
+// The size limits of frames and buffers, in bytes.
 const (
-	// MaxLogonFrame is the longest frame of a connection that is not logged on.
+	// MaxLogonFrame is the length limit for a message before the connection has logged on.
 	MaxLogonFrame = 4 << 10
-	// MaxFrame is the longest frame of a session.
+	// MaxFrame is the length limit for a message of a logged-on session.
 	MaxFrame = 16 << 10
-	// framerBuffer holds what a session received and did not take yet; logonBuffer before that, so
-	// that connections that never log on cost little. Each must hold the longest frame of its time.
+	// framerBuffer is the size of a session's input buffer. Before the Logon, the buffer has only
+	// logonBuffer bytes, so that connections which never log on cost little memory. Each buffer
+	// must hold the longest frame that is allowed while it is in use.
 	framerBuffer = 64 << 10
 	logonBuffer  = 2 * MaxLogonFrame
 )
@@ -17,32 +18,36 @@ const (
 type frameStatus uint8
 
 const (
-	// frameMore: the next frame is not complete yet.
+	// frameMore means that the next frame is not yet complete.
 	frameMore frameStatus = iota
-	// frameReady: one frame, its end where BodyLength says or after it. Message.Parse checks the
-	// rest.
+	// frameReady means that a frame is returned. It ends where BodyLength says, or later.
+	// Message.parse checks BodyLength and CheckSum.
 	frameReady
-	// frameGarbled: bytes that are no frame were dropped.
+	// frameGarbled means that the framer has dropped bytes that are not a valid frame.
 	frameGarbled
-	// frameOversize: the frame at hand is or claims to be longer than the limit. passOver may pass
-	// over it; otherwise nothing more can be read from this connection.
+	// frameOversize means that the next frame, or its BodyLength, is longer than the limit. Unless
+	// passOver skips the frame, nothing more can be read from the connection.
 	frameOversize
-	// frameOverlong: a message was passed over; what is given is its head.
+	// frameOverlong means that the framer has skipped a message that was too long. Only the first
+	// fields of that message are returned.
 	frameOverlong
 )
 
-// framer cuts the received bytes into frames: find 8=, read 9, skip BodyLength bytes, find SOH 10=
-// at or after that point; the frame ends at the SOH after it. It does not look for another 8=
-// inside a frame: a BodyLength too short costs one message, one too long the next as well.
+// framer cuts the received bytes into frames. It finds "8=", reads BodyLength, skips that many
+// bytes, and then searches for SOH "10=". The frame ends with the next SOH.
+//
+// The framer does not look for another "8=" inside a frame. So if BodyLength is too small, that
+// message is lost. If it is too large, the following message is lost too.
 type framer struct {
 	buf []byte
-	// Invariant: 0 <= r <= w <= len(buf); what was received and not taken is buf[r:w].
+	// buf[r:w] has the received bytes that are not yet returned as frames. Invariant: 0 <= r <= w
+	// <= len(buf).
 	r, w  int
 	limit int
-	// scanned is how far after r the search for the end has come, so that no byte is searched
-	// twice. 0: not begun.
+	// scanned is the offset from r at which the search for the trailer continues, so that no byte
+	// is searched twice. It is 0 before the search begins.
 	scanned int
-	// passing is the message that is being passed over, nil if none is.
+	// passing is the overlong message that is being skipped, or nil.
 	passing *passing
 }
 
@@ -50,7 +55,8 @@ func newFramer(limit, buffer int) framer {
 	return framer{buf: make([]byte, buffer), limit: limit}
 }
 
-// enlarge gives the framer a larger buffer and limit. Frames given out before stay as they are.
+// enlarge gives the framer a larger buffer and a higher limit. Frames that next returned earlier
+// stay valid.
 func (f *framer) enlarge(limit, buffer int) {
 	larger := make([]byte, buffer)
 	f.w = copy(larger, f.buf[f.r:f.w])
@@ -58,7 +64,8 @@ func (f *framer) enlarge(limit, buffer int) {
 	f.buf, f.limit = larger, limit
 }
 
-// write takes as many bytes as there is room for. It invalidates the frames given out before.
+// write copies as many bytes into the buffer as fit, and returns their number. Frames that next
+// returned earlier become invalid.
 func (f *framer) write(b []byte) int {
 	if f.r == f.w {
 		f.r, f.w = 0, 0
@@ -72,13 +79,13 @@ func (f *framer) write(b []byte) int {
 	return n
 }
 
-// room is how many bytes write would take now.
+// room returns how many bytes write can take now.
 func (f *framer) room() int { return len(f.buf) - (f.w - f.r) }
 
-// drop throws away everything received.
+// drop discards all buffered bytes.
 func (f *framer) drop() { f.r, f.w, f.scanned, f.passing = 0, 0, 0, nil }
 
-// next gives the next frame, valid until the next write.
+// next returns the next frame, which is valid until the next call of write.
 func (f *framer) next() ([]byte, frameStatus) {
 	if f.passing != nil {
 		return f.pass()
@@ -98,7 +105,7 @@ func (f *framer) next() ([]byte, frameStatus) {
 	if status != frameReady {
 		return nil, status
 	}
-	// The SOH before 10= is the last byte of the body.
+	// Start the search at the last byte of the body, which is the SOH before "10=".
 	from := max(body+length-1, f.scanned)
 	if body+length+len("10=000\x01") > f.limit {
 		return nil, frameOversize
@@ -107,7 +114,7 @@ func (f *framer) next() ([]byte, frameStatus) {
 		return nil, frameMore
 	}
 	if total := from + 8; total <= min(len(in), f.limit) && string(in[from:from+4]) == "\x0110=" &&
-		min(in[from+4], in[from+5], in[from+6]) > soh && in[from+7] == soh { // as it should be
+		min(in[from+4], in[from+5], in[from+6]) > soh && in[from+7] == soh { // fast path: the trailer is in its place
 		f.scanned, f.r = 0, f.r+total
 		return in[:total], frameReady
 	}
@@ -137,7 +144,8 @@ func (f *framer) next() ([]byte, frameStatus) {
 	return in[:total], frameReady
 }
 
-// bodyLength reads 8 and 9 at the start of in: where the body starts and how long it says it is.
+// bodyLength parses the fields 8 and 9 at the start of in. It returns the offset of the body and
+// the value of BodyLength. If the fields are garbled, it drops the bytes that it has read.
 func (f *framer) bodyLength(in []byte) (body, length int, status frameStatus) {
 	const maxBeginString, maxLengthDigits = 16, 9
 	first := bytes.IndexByte(in[:min(len(in), maxBeginString)], soh)
@@ -176,7 +184,7 @@ func (f *framer) bodyLength(in []byte) (body, length int, status frameStatus) {
 	}
 }
 
-// skipJunk drops what lies before the next 8=.
+// skipJunk drops the bytes before the next "8=".
 func (f *framer) skipJunk(in []byte) frameStatus {
 	at := bytes.Index(in, []byte("8="))
 	switch {

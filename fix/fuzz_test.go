@@ -7,8 +7,8 @@ import (
 	"exchange/book"
 )
 
-// FuzzFramer: any bytes in any two pieces end in the same frames as at once, every frame fits its
-// limit, and nothing stalls.
+// FuzzFramer checks that any input gives the same frames whether it arrives at once or in two
+// parts. No frame may exceed the limit, and the framer must never stall.
 func FuzzFramer(f *testing.F) {
 	f.Add(sampleOrder(), 20)
 	f.Add([]byte("8=FIX.4.4\x019=5\x0135=0\x0110=161\x018=FIX.4.4\x019=999999\x0135=0\x01"), 7)
@@ -63,8 +63,8 @@ func FuzzFramer(f *testing.F) {
 	})
 }
 
-// FuzzParse: a parsed frame has a table that adds up to the frame, and the validator has an answer
-// to it.
+// FuzzParse checks that the fields of a parsed message cover the whole frame, and that validate can
+// handle any parsed message.
 func FuzzParse(f *testing.F) {
 	f.Add(sampleOrder())
 	f.Add(EncodeEvent(nil, sampleFill(), sampleContext()))
@@ -73,7 +73,7 @@ func FuzzParse(f *testing.F) {
 	f.Add(seal("8=FIX.4.4|9=?|35=0|-1=|0=|99999999=|10=?|"))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		var m Message
-		// Repair the envelope, or hardly anything gets past it.
+		// Correct BodyLength and CheckSum first, or almost every input would be garbled.
 		frame := reseal(in)
 		if m.parse(frame) != notGarbled {
 			if len(m.fields) != 0 {
@@ -107,7 +107,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// reseal gives a frame its right BodyLength and CheckSum, as far as it has the shape of one.
+// reseal corrects the BodyLength and the CheckSum of the input, if it looks like a frame.
 func reseal(in []byte) []byte {
 	end := bytes.LastIndex(in, []byte("\x0110="))
 	length := bytes.Index(in, []byte("\x019="))
@@ -128,9 +128,9 @@ func reseal(in []byte) []byte {
 	return append(out, '1', '0', '=', '0'+sum/100, '0'+sum/10%10, '0'+sum%10, soh)
 }
 
-// FuzzAcceptor: whatever a client sends after its Logon, and whenever what it caused is decided,
-// the venue's numbers and commands hold: each command that consumes a number has the one that is
-// expected, what is sent is well formed, and nothing grows without bound.
+// FuzzAcceptor sends arbitrary messages after a Logon, and applies the commands with arbitrary
+// delays. Each command that uses up a MsgSeqNum must have the one that the venue expects. The
+// acceptor's messages must be well formed, and its buffers must stay bounded.
 func FuzzAcceptor(f *testing.F) {
 	f.Add([]byte("D2\x0111=a\x0138=1\x00242\x017=1\x0116=0\x001A1\x01141=Y\x01"), uint64(1))
 	f.Add([]byte("05\x00043\x00442\x01123=Y\x0136=9\x0023\x017=1\x0116=2\x0051\x00"), uint64(7))
@@ -230,15 +230,15 @@ func clientFrame(msgType, seq, body string) []byte {
 	return e.finish()
 }
 
-// FuzzInitiator: whatever a venue sends, the client's numbers only rise, what it takes in order has
-// no hole that it does not know of, and what it sends is well formed.
+// FuzzInitiator sends arbitrary messages to a client. The client's sequence numbers must never
+// fall, and it must report every message that it accepts. Its own messages must be well formed.
 func FuzzInitiator(f *testing.F) {
 	f.Add([]byte("82\x0111=a\x01150=0\x00242\x017=1\x0116=0\x001A3\x01112=x\x00"), uint64(1))
 	f.Add([]byte("05\x00043\x00442\x01123=Y\x0136=9\x0023\x017=1\x0116=2\x0051\x00"), uint64(7))
 	f.Add([]byte("02\x0143=Y\x01122=20240101-00:00:00\x0009\x0008\x0052\x00"), uint64(99))
-	// of a tag twice, one was applied and the other told of
+	// Regression: with a repeated tag, the client acted on one value and reported the other.
 	f.Add([]byte("4423\x0136=9\x0136=\x00"), uint64(3))
-	// a Logon inside the session was taken without being told of
+	// Regression: the client accepted a Logon within the session without reporting it.
 	f.Add([]byte("A2"), uint64(24))
 	f.Fuzz(func(t *testing.T, script []byte, pace uint64) {
 		now := storyStart

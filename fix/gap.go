@@ -2,66 +2,79 @@ package fix
 
 import "strconv"
 
-// Bounds of what is kept of messages that came too early. What does not fit is forgotten: the other
-// side sends it again, or its number is found missing once the gap before it is closed.
+// When a message arrives with a MsgSeqNum that is too high, the messages before it are missing.
+// Both the Acceptor and the Initiator handle such a gap in these steps:
+//
+//  1. keep buffers the early message, and ask says whether to send a ResendRequest.
+//  2. As the resent messages arrive, take returns the buffered messages in order.
+//  3. If the gap makes no progress (stuck, leftOut), the ResendRequest is sent a second time. If
+//     that fails too, the session ends.
+
+// The limits of the buffer for messages that arrive after a gap. A message that does not fit is
+// dropped. Either the other side resends it anyway, or it causes a new gap later.
 const (
 	maxGapMessages = 1024
 	maxGapBytes    = 1 << 20
 )
 
-// A gap that stays as it is for 1.2 x HeartBtInt is asked for again, and after as long once more
-// the session ends.
+// If a gap makes no progress for 1.2 x HeartBtInt, a second ResendRequest is sent. If the same time
+// passes again without progress, the session ends.
 const (
-	// maxGapRequests is how often the same number is asked for.
+	// maxGapRequests is how many ResendRequests are sent for the same sequence number.
 	maxGapRequests = 2
-	// unpacedPatience takes the place of 1.2 x HeartBtInt where there are no heartbeats, in ns.
+	// unpacedPatience is the timeout that replaces 1.2 x HeartBtInt if heartbeats are off, in ns.
 	unpacedPatience = 36 * nanosPerSecond
-	// promptPatience is for a client that has sent again at once what was asked for, and left out a
-	// number: it does so at once again, or never. It is also for one that may not have taken our
-	// ResendRequest. ns.
+	// promptPatience is a shorter timeout for a gap, in ns. It applies if the client has resent
+	// messages but left one out: such a client answers the next request at once or never. It also
+	// applies if the client may have dropped our ResendRequest.
 	promptPatience = nanosPerSecond
 )
 
-// gap is a hole in the inbound numbers and what has come above it.
+// gap tracks the missing inbound sequence numbers, and buffers the messages that arrived after
+// them.
 type gap struct {
-	// open tells that a ResendRequest is out; until is the last number of the hole. Invariant: open
-	// implies expected <= until.
+	// open is set while we wait for missing messages. until is the last missing sequence number.
+	// Invariant: if open is set, then expected <= until.
 	open  bool
 	until uint64
-	// frames holds copies by number, bytes their length together.
+	// frames has copies of the buffered messages, by sequence number. bytes is their total length.
 	frames map[uint64]keptFrame
 	bytes  int
 
-	// missing is the number that was asked for again, requests how often it was asked for.
+	// missing is the sequence number for which the ResendRequest was last repeated. requests counts
+	// the ResendRequests for that sequence number.
 	missing  uint64
 	requests int
-	// resent is the highest number above the hole that has come again since the other side began to
-	// send again, 0: none. prompt: it has left out the expected one.
+	// resent is the sequence number of the last resent message that arrived too early, or 0. prompt
+	// is set if a resend has left out the expected message.
 	resent uint64
 	prompt bool
-	// request is the number of our last ResendRequest. passedOver: it was filled over, since the
-	// client had not taken it, and nothing has come since.
+	// request is the sequence number of our last ResendRequest. passedOver is set if our own resend
+	// replaced that request with a GapFill, and the gap has made no progress since. The client may
+	// then never have processed the request.
 	request    uint64
 	passedOver bool
-	// still is the number that was expected when the gap was looked at last, since is when that or
-	// a request was new.
+	// still is the expected sequence number at the last check for progress. since is the start of
+	// the timeout: the time of the last progress or of the last request.
 	still uint64
 	since int64
-	// logon is the number of the Logon, if the client fills the gap below it without being asked:
-	// it may stop before that one. 0: none.
+	// logon is the MsgSeqNum of the client's Logon if the client resends because of our
+	// NextExpectedMsgSeqNum (789), and 0 otherwise. Such a resend may stop just before the Logon's
+	// sequence number.
 	logon uint64
 }
 
-// keptFrame is a message above the hole. refused tells that it was one too many when it came: the
-// rate is that of its coming, not that at which the filled hole lets all of them through.
+// keptFrame is a buffered message that arrived after a gap. refused is set if the message exceeded
+// the rate limit on arrival. The rate is not checked later, because all buffered messages are
+// processed at once when the gap closes.
 type keptFrame struct {
 	frame   []byte
 	fault   fault
 	refused bool
 }
 
-// ask opens a hole of which until is the last number, and tells whether a ResendRequest must be
-// sent: one for each hole.
+// ask opens a gap that ends with the sequence number until. It reports whether the caller must send
+// a ResendRequest, which is not the case if a gap is already open.
 func (g *gap) ask(until uint64) bool {
 	if g.open {
 		return false
@@ -71,11 +84,12 @@ func (g *gap) ask(until uint64) bool {
 	return true
 }
 
-// again counts one more request for the expected number; false: it has been asked for as often as
-// it may be.
+// again counts another ResendRequest for the expected sequence number, and restarts the timeout. It
+// returns false if that request would exceed maxGapRequests.
 func (g *gap) again(now int64, expected uint64) bool {
 	if g.missing != expected {
-		// the request that opened the gap asked for all that follows
+		// The ResendRequest that opened the gap counts as the first, because it asked for all later
+		// messages.
 		g.missing, g.requests = expected, 1
 	}
 	g.requests++
@@ -83,23 +97,23 @@ func (g *gap) again(now int64, expected uint64) bool {
 	return g.requests <= maxGapRequests
 }
 
-// sentAgain takes the range of our numbers that the client has asked for and got. If our
-// ResendRequest was in it, the client may have dropped that as too early, and will not see it
-// again.
+// sentAgain is called after we have resent our messages in the range from..to. If our own
+// ResendRequest was in that range, a GapFill has replaced it. The client may have dropped the
+// original request as too early, so sentAgain shortens the timeout for repeating the request.
 func (g *gap) sentAgain(now int64, expected, from, to uint64) {
 	if g.open && from <= g.request && g.request <= to {
 		g.still, g.since, g.passedOver = expected, now, true
 	}
 }
 
-// neverCame is the text of the Logout that ends a session for a gap.
+// neverCame returns the text of the Logout that ends a session because a gap stays open.
 func neverCame(expected uint64) string {
 	return "MsgSeqNum " + strconv.FormatUint(expected, 10) + " was asked for twice and did not come in order"
 }
 
-// leftOut takes the number of a message above the hole that was sent again. It tells whether that
-// shows that the expected one was left out, or came and could not be read: once for each time that
-// the other side goes through the numbers.
+// leftOut is called for a resent message whose sequence number is higher than expected. This shows
+// that the resend left out the expected message, or that the message was garbled. leftOut returns
+// true only for the first such message of each resend, so that the caller asks again only once.
 func (g *gap) leftOut(seq uint64) bool {
 	first := seq <= g.resent || g.resent == 0
 	g.resent = seq
@@ -107,8 +121,8 @@ func (g *gap) leftOut(seq uint64) bool {
 	return first
 }
 
-// stuck tells whether nothing has come of what is missing for so long that it has to be asked for
-// again. heartbeat is HeartBtInt in ns.
+// stuck reports whether the gap has made no progress for so long that the ResendRequest must be
+// repeated. heartbeat is HeartBtInt in ns.
 func (g *gap) stuck(now int64, expected uint64, heartbeat int64) bool {
 	if !g.open {
 		return false
@@ -116,17 +130,17 @@ func (g *gap) stuck(now int64, expected uint64, heartbeat int64) bool {
 	if g.still != expected {
 		g.still, g.since, g.prompt, g.passedOver = expected, now, false, false
 	}
-	patience := heartbeat * 6 / 5
+	timeout := heartbeat * 6 / 5
 	switch {
 	case g.prompt, g.passedOver:
-		patience = promptPatience
+		timeout = promptPatience
 	case heartbeat == 0:
-		patience = unpacedPatience
+		timeout = unpacedPatience
 	}
-	return now-g.since >= patience
+	return now-g.since >= timeout
 }
 
-// keep stores a copy of a frame above the hole.
+// keep buffers a copy of a frame that arrived after the gap, if there is room.
 func (g *gap) keep(seq uint64, kept keptFrame) {
 	if len(g.frames) >= maxGapMessages || g.bytes+len(kept.frame) > maxGapBytes {
 		return
@@ -142,8 +156,8 @@ func (g *gap) keep(seq uint64, kept keptFrame) {
 	g.bytes += len(kept.frame)
 }
 
-// take removes and gives the frame kept under the expected number, if there is one, and closes the
-// hole when expected has passed it.
+// take removes and returns the buffered frame with the expected sequence number, if there is one.
+// It also closes the gap if no message is missing any more.
 func (g *gap) take(expected uint64) (kept keptFrame, ok bool) {
 	if g.open && expected > g.until {
 		g.open = false
@@ -156,14 +170,15 @@ func (g *gap) take(expected uint64) (kept keptFrame, ok bool) {
 	return kept, ok
 }
 
-// onlyLogon tells whether the expected number is the Logon's, which has been dealt with, and what
-// follows it has come.
+// onlyLogon reports whether the only message missing before the next buffered one is the client's
+// Logon. The Logon was handled on arrival, so the caller can skip its sequence number.
 func (g *gap) onlyLogon(expected uint64) bool {
 	_, follows := g.frames[expected+1]
 	return follows && g.logon == expected
 }
 
-// passed forgets what lies below expected, after a reset or gap fill that jumped.
+// passed is called after a SequenceReset has raised the expected sequence number. It drops the
+// buffered frames below that number, and closes the gap if nothing is missing any more.
 func (g *gap) passed(expected uint64) {
 	for seq, kept := range g.frames {
 		if seq < expected {
@@ -176,5 +191,4 @@ func (g *gap) passed(expected uint64) {
 	}
 }
 
-// clear forgets everything.
 func (g *gap) clear() { *g = gap{} }

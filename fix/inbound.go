@@ -6,13 +6,24 @@ import (
 	"exchange/book"
 )
 
-// reads tells whether the next frame may be taken.
+// The way of a received frame:
+//
+//  1. readFrames takes the next frame from the framer, unless input is paused.
+//  2. readFrame tries the fast path (pattern.go). Otherwise it parses and validates the frame.
+//  3. sessionFrame applies the session rules. A MsgSeqNum that is too high opens a gap
+//     (tooHigh). A MsgSeqNum that is too low is a duplicate or ends the session (alreadySeen).
+//  4. dispatch handles a valid message with the expected MsgSeqNum, and submits the command that
+//     uses up that sequence number.
+//  5. readKept continues with any messages that were buffered after a gap and are now in order.
+
+// reads reports whether the acceptor may process the next frame. It returns false while input is
+// paused, and after the connection is closed.
 func (a *Acceptor) reads() bool {
 	return a.state != stateClosed && a.state != stateLogonPending && a.state != stateContesting && !a.resend.active &&
 		a.asking == 0 && a.captures.awaited == 0
 }
 
-// readFrames takes frames from the buffer for as long as the state allows.
+// readFrames processes the buffered frames until none is left or input is paused.
 func (a *Acceptor) readFrames(now int64) {
 	for a.reads() {
 		frame, status := a.framer.next()
@@ -45,8 +56,8 @@ func (a *Acceptor) dropGarbled(why string) {
 	}
 }
 
-// oversize ends a session whose client sends a message that no buffer holds, and whose length is
-// not to be believed.
+// oversize ends the connection because of a message that is too long and cannot be skipped. Either
+// its BodyLength is not plausible, or the session is not active.
 func (a *Acceptor) oversize(now int64) {
 	switch a.state {
 	case stateActive:
@@ -78,9 +89,9 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 	}
 }
 
-// afterLogout serves a ResendRequest, looks for the client's Logout and passes over everything
-// else; what was passed over keeps its number free, so that the client is asked for it at the next
-// Logon.
+// afterLogout handles a message that arrives after we have submitted our Logout. It answers a
+// ResendRequest, and accepts the client's Logout. It ignores any other message and does not use up
+// its MsgSeqNum, so the client will be asked to resend that message after its next Logon.
 func (a *Acceptor) afterLogout(now int64, m *Message) {
 	switch {
 	case a.closeOnLogout:
@@ -90,7 +101,7 @@ func (a *Acceptor) afterLogout(now int64, m *Message) {
 			a.expected++
 			a.sessionMessage(0, seq)
 		}
-		a.timers.logoutBy = now + a.logoutPatience() // it has yet to read what it asks for
+		a.timers.logoutBy = now + a.logoutPatience() // the client needs time to read the resend
 		a.startResend(&inbound{m: m})
 		return
 	case !m.is(tagMsgType, '5'):
@@ -109,18 +120,20 @@ func (a *Acceptor) afterLogout(now int64, m *Message) {
 	a.close(a.reason)
 }
 
-// inbound is one message of a session on its way through the rules.
+// inbound is a received message while the session rules are applied to it.
 type inbound struct {
 	m     *Message
 	fault fault
 	seq   uint64
-	// possDup is 43=Y. kept: it was kept above a gap, and its time, CompIDs and rate have been
-	// looked at; refused: it was one too many.
+	// possDup is set if the message has 43=Y. kept is set if the message was buffered after a gap,
+	// so that its time, CompIDs and rate were checked on arrival. refused is set if the message
+	// exceeded the rate limit.
 	possDup, kept, refused bool
 }
 
-// sessionFrame applies the session rules in this order: BeginString, fields, CompIDs, times,
-// number, MsgType. f is the fault of its fields.
+// sessionFrame applies the session rules to a message of an active session. It checks, in this
+// order: BeginString, the fields, the CompIDs, the times, MsgSeqNum and MsgType. f is the result of
+// validating the fields.
 func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 	if string(m.valueAt(0)) != a.session.Version.BeginString {
 		a.logout(now, "Incorrect BeginString")
@@ -137,7 +150,8 @@ func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 	a.readKept(now)
 }
 
-// readKept applies what was kept above a gap and is expected now.
+// readKept processes the messages that were buffered after a gap, for as long as the next expected
+// message is among them.
 func (a *Acceptor) readKept(now int64) {
 	for a.state == stateActive && !a.resend.active && a.asking == 0 && a.captures.awaited == 0 {
 		if a.gap.onlyLogon(a.expected) {
@@ -155,6 +169,9 @@ func (a *Acceptor) readKept(now int64) {
 	}
 }
 
+// numbered compares the message's MsgSeqNum with the expected one, and passes the message to the
+// handler for that case. It checks the CompIDs and times first. An invalid message is rejected when
+// its MsgSeqNum is the expected one.
 func (a *Acceptor) numbered(now int64, in *inbound) {
 	if in.fault.found && in.seq == a.expected {
 		if a.admitted(now, in) {
@@ -179,12 +196,13 @@ func (a *Acceptor) numbered(now int64, in *inbound) {
 	}
 }
 
-// resent tells whether the message answers a ResendRequest.
+// resent reports whether the message is part of a resend: it has 43=Y, or it is a GapFill.
 func (in *inbound) resent() bool {
 	return in.possDup || in.m.is(tagMsgType, '4') && in.m.is(tagGapFillFlag, 'Y')
 }
 
-// identityAndTime checks CompIDs and SendingTime; a fault is answered with Reject and Logout.
+// identityAndTime reports whether the CompIDs and SendingTime are valid. If they are not, it
+// submits a Reject and a Logout.
 func (a *Acceptor) identityAndTime(now int64, in *inbound) bool {
 	m := in.m
 	if string(m.get(tagSenderCompID)) != a.session.Sender || string(m.get(tagTargetCompID)) != a.session.Target {
@@ -203,15 +221,17 @@ func (a *Acceptor) inWindow(now int64, m *Message) bool {
 	return ok && a.sentInWindow(now, sent)
 }
 
-// sentInWindow checks a SendingTime, and notes it for the next receipt.
+// sentInWindow reports whether a SendingTime is close enough to our clock. It also records the
+// time, which confirm needs for the next receipt.
 func (a *Acceptor) sentInWindow(now, sent int64) bool {
 	a.clientClock.note(now, sent)
 	window := a.session.SendingTimeWindow
 	return window < 0 || now-sent <= window && sent-now <= window
 }
 
-// ownRules handles messages to which the number rules do not apply: SequenceReset-Reset, and a
-// Logon that resets the numbers.
+// ownRules handles the two messages whose MsgSeqNum is not compared with the expected one: a
+// SequenceReset without GapFillFlag, and a Logon that resets the sequence numbers. It reports
+// whether it has handled the message.
 func (a *Acceptor) ownRules(now int64, in *inbound) bool {
 	m := in.m
 	reset := m.is(tagMsgType, '4') && !m.is(tagGapFillFlag, 'Y')
@@ -245,11 +265,11 @@ func (a *Acceptor) ownRules(now int64, in *inbound) bool {
 	return false
 }
 
-// unconsumed marks a number that a Reject is about but that is not consumed even if it is the
-// expected one.
+// unconsumed marks a MsgSeqNum so that a Reject refers to it without using it up. The marked value
+// never equals the expected sequence number.
 func unconsumed(seq uint64) uint64 { return seq | unconsumedBit }
 
-// unconsumedBit is above every number that parseUint gives.
+// unconsumedBit is higher than any value that parseUint returns, so no real MsgSeqNum has it.
 const unconsumedBit = 1 << 63
 
 func (a *Acceptor) jumpTo(next uint64) {
@@ -257,8 +277,9 @@ func (a *Acceptor) jumpTo(next uint64) {
 	a.gap.passed(next)
 }
 
-// tooHigh opens a gap. A ResendRequest is served at once, since the other side may be waiting for
-// it before it fills ours; a Logout is answered.
+// tooHigh handles a message whose MsgSeqNum is higher than expected. It buffers the message, and
+// asks the client to resend the missing messages. A Logout is answered at once. So is a
+// ResendRequest, because the client may wait for our resend before it starts its own.
 func (a *Acceptor) tooHigh(now int64, in *inbound) {
 	if !in.fault.found && in.m.is(tagMsgType, '5') {
 		a.answerLogout(now, in.m)
@@ -275,8 +296,8 @@ func (a *Acceptor) tooHigh(now int64, in *inbound) {
 	}
 }
 
-// askAgain asks once more for what is missing, and ends the session when that has been in vain: the
-// client has something to put right, and must know what.
+// askAgain submits a second ResendRequest for the gap. If the second request has failed too, it
+// logs the client out, with a text that names the missing sequence number.
 func (a *Acceptor) askAgain(now int64) {
 	if a.gap.again(now, a.expected) {
 		a.sessionMessage(book.MsgResendRequest, 0)
@@ -285,16 +306,17 @@ func (a *Acceptor) askAgain(now int64) {
 	a.logout(now, neverCame(a.expected))
 }
 
-// answerLogout answers a Logout that does not come in order: the session is over, whatever is
-// missing, and its number stays free.
+// answerLogout answers a Logout whose MsgSeqNum is not the expected one. The session ends even if
+// messages are missing, and the Logout's MsgSeqNum is not used up.
 func (a *Acceptor) answerLogout(now int64, logout *Message) {
-	if c := a.sessionMessage(book.MsgLogout, 0); saysTooLow(logout) {
+	c := a.sessionMessage(book.MsgLogout, 0)
+	if saysTooLow(logout) {
 		c.Reason = book.NumberTooLow
 	}
 	a.loggedOut(now)
 }
 
-// logoutPatience is how long the client may take after our Logout.
+// logoutPatience returns how long we wait for the client after we have sent our Logout, in ns.
 func (a *Acceptor) logoutPatience() int64 {
 	if a.answered {
 		return a.cfg.LogoutLinger
@@ -302,15 +324,17 @@ func (a *Acceptor) logoutPatience() int64 {
 	return a.cfg.LogoutTimeout
 }
 
-// loggedOut waits for a client whose Logout is being answered to disconnect.
+// loggedOut is called when the answer to the client's Logout is submitted. From then on, the
+// acceptor waits for the client to disconnect.
 func (a *Acceptor) loggedOut(now int64) {
 	a.state, a.answered, a.reason = stateLogoutPending, true, "Logout received"
 	a.closeOnLogout = a.cfg.LogoutLinger == 0
 	a.timers.logoutBy = now + a.cfg.LogoutTimeout
 }
 
-// alreadySeen handles a number below the expected one. A Logout ends the session and a
-// ResendRequest is served all the same: neither changes anything that its number protects.
+// alreadySeen handles a message whose MsgSeqNum is lower than expected. With 43=Y the message is a
+// duplicate, and is not executed. A Logout or a ResendRequest is answered as usual, because
+// handling it twice does no harm. Any other message ends the session.
 func (a *Acceptor) alreadySeen(now int64, in *inbound) {
 	switch {
 	case in.possDup:
@@ -324,9 +348,10 @@ func (a *Acceptor) alreadySeen(now int64, in *inbound) {
 	}
 }
 
-// originalTime checks OrigSendingTime of a message with 43=Y and answers what is wrong with it. The
-// Reject uses up the number if that is the expected one: a client that leaves the field out does so
-// each time, and its gap would never close. A gap fill was never sent before and may do without.
+// originalTime reports whether a message with 43=Y has a valid OrigSendingTime. If not, it submits
+// a Reject. The Reject uses up the MsgSeqNum if that is the expected one. Otherwise a client that
+// always omits the field could never close its gap. A GapFill may omit the field, because it was
+// never sent before.
 func (a *Acceptor) originalTime(now int64, in *inbound) bool {
 	if !in.m.has(tagOrigSendingTime) {
 		if in.m.is(tagMsgType, '4') {
@@ -342,14 +367,16 @@ func (a *Acceptor) originalTime(now int64, in *inbound) bool {
 	return true
 }
 
-// sentLater tells whether OrigSendingTime is later than SendingTime.
+// sentLater reports whether OrigSendingTime is later than SendingTime.
 func (m *Message) sentLater() bool {
 	first, ok := m.time(tagOrigSendingTime)
 	sent, also := m.time(tagSendingTime)
 	return ok && also && first > sent
 }
 
-// dispatch applies a message that has the expected number and no fault. Every branch consumes it.
+// dispatch handles a valid message that has the expected MsgSeqNum. The MsgSeqNum is used up even
+// if the message is rejected. The exceptions are a GapFill whose NewSeqNo is too low, and a message
+// that ends the session by exceeding the rate.
 func (a *Acceptor) dispatch(now int64, in *inbound) {
 	m := in.m
 	msgType := m.msgType()
@@ -400,8 +427,8 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 	}
 }
 
-// consume submits the SessionMessage of a message that changes nothing but its number; code is the
-// answer, 0: none.
+// consume submits a SessionMessage command that uses up the message's MsgSeqNum. code is the
+// MsgType of the answer, or 0 if there is no answer.
 func (a *Acceptor) consume(in *inbound, code byte) *book.Command {
 	a.expected++
 	c := a.sessionMessage(code, in.seq)

@@ -6,36 +6,50 @@ import (
 	"exchange/book"
 )
 
-// InitiatorConfig is a client's settings. Zero values mean the defaults given.
+// The life of a client's session:
+//
+//  1. Connect sends the Logon on a new connection.
+//  2. Receive handles the venue's answer, and then all later messages (initiator_inbound.go). The
+//     caller gets them from Received.
+//  3. Send gives each application message its sequence number, and keeps it for resends (sent.go).
+//  4. Tick sends Heartbeats, and closes the connection if the venue stays silent.
+//  5. After Logout or Hangup, the next Connect continues with the same sequence numbers.
+
+// InitiatorConfig has a client's settings. A field that is 0 gets its default.
 type InitiatorConfig struct {
-	// Sender is our CompID (49), Target the venue's (56).
+	// Sender is our CompID (49), and Target is the venue's CompID (56).
 	Sender, Target string
-	// Username and Password (553, 554) are sent unless they are empty.
+	// Username (553) and Password (554) are sent in the Logon, unless they are empty.
 	Username, Password string
-	// Version spoken; nil: FIX44.
+	// Version is the session's FIX version. The default is FIX44.
 	Version *Version
-	// HeartBtInt in seconds. 0: 30. NoHeartbeats asks for 108=0.
+	// HeartBtInt is in seconds, and defaults to 30. To turn heartbeats off (108=0), leave it at 0
+	// and set NoHeartbeats.
 	HeartBtInt   uint16
 	NoHeartbeats bool
-	// ResetOnLogon resets the numbers (141=Y) with every Logon.
+	// ResetOnLogon resets the sequence numbers (141=Y) with every Logon.
 	ResetOnLogon bool
-	// SendNextExpected puts 789 into the Logon and relies on the venue to send what is missing from
-	// there.
+	// SendNextExpected puts NextExpectedMsgSeqNum (789) into the Logon. The client then expects the
+	// venue to resend missed messages without a ResendRequest.
 	SendNextExpected bool
-	// AdoptNumbers is for a client that has lost its numbers: when a Logon is refused with
-	// "MsgSeqNum too low, expecting N", it takes N, and the refusal's own number, so that the next
-	// Connect goes on from there. When the venue says that it has reset them, it begins at 1.
+	// AdoptNumbers is for a client that has lost its sequence numbers. If a Logon is refused with
+	// "MsgSeqNum too low, expecting N", the next Connect uses N, and expects the sequence number
+	// after that of the refusal. If the venue says that it has reset the sequence numbers, the next
+	// Connect starts at 1.
 	AdoptNumbers bool
-	// Silence is how long the venue may send nothing before the connection counts as lost, in ns: a
-	// host that vanishes says nothing. After half of it the venue is asked for a sign of life.
-	// Default 1.6 s; negative: 2.4 x HeartBtInt, after a question at 1.2 x. Without heartbeats
-	// there is no bound.
+	// Silence is how long the venue may send nothing before the connection counts as lost, in ns.
+	// It detects a host that has failed without closing the connection. After half of this time,
+	// the client sends a TestRequest. The default is 1.6 s. A negative value selects FIX's usual
+	// times: a TestRequest after 1.2 x HeartBtInt, and the end after 2.4 x HeartBtInt. If
+	// heartbeats are off, there is no limit.
 	Silence int64
-	// Precision of our times.
+	// Precision is the precision of the timestamps that the client sends.
 	Precision TimePrecision
-	// LogonTimeout and LogoutTimeout in ns. Defaults 10 s and 5 s.
+	// LogonTimeout and LogoutTimeout limit the wait for the venue's answer, in ns. The defaults are
+	// 10 s and 5 s.
 	LogonTimeout, LogoutTimeout int64
-	// SentMessages and SentBytes bound what is kept for sending again. Defaults 16,384 and 4 MiB.
+	// SentMessages and SentBytes limit the store of messages for resends. The defaults are 16,384
+	// messages and 4 MiB.
 	SentMessages, SentBytes int
 }
 
@@ -55,13 +69,14 @@ const (
 	initiatorLogoutSent
 )
 
-// Initiator is the client's side of a session, over any number of connections one after another:
-// Connect when a connection is up, Hangup when it is gone. Numbers go on from one to the next. All
-// its methods are called by one goroutine at a time; after each call the caller takes Bytes,
-// Received and Closed.
+// Initiator is the client's side of a FIX session. The session can use many connections, one after
+// another, and its sequence numbers continue across them. Call Connect when a connection is
+// established, and Hangup when it is lost. An Initiator is not safe for concurrent use. After each
+// call, the caller checks Bytes, Received and Closed.
 //
-// An application message may be sent at any time. Without a session it gets its number and waits:
-// it is sent with the next Logon, or when the venue asks for it.
+// An application message may be sent at any time. While the session is not logged on, the message
+// gets its sequence number and is stored. It goes out after the next Logon, or when the venue asks
+// for a resend.
 type Initiator struct {
 	cfg InitiatorConfig
 
@@ -69,10 +84,11 @@ type Initiator struct {
 	reason  string
 	nextIn  uint64
 	nextOut uint64
-	// logonSeq is the number of the present connection's Logon, answerSeq of the venue's.
+	// logonSeq is the MsgSeqNum of our last Logon, and answerSeq is that of the venue's answer on
+	// this connection.
 	logonSeq, answerSeq uint64
-	// resetting: the venue was asked to reset the numbers, and has not answered. nextOut is of the
-	// new numbers then, nextIn still of the old ones.
+	// resetting is set while our request to reset the sequence numbers is unanswered. nextOut has
+	// then already restarted at 1, but nextIn has not.
 	resetting bool
 	sent      sentStore
 	gap       gap
@@ -88,7 +104,7 @@ type Initiator struct {
 	decimals map[string]book.Decimals // by symbol
 }
 
-// NewInitiator makes a client whose numbers both start at 1.
+// NewInitiator returns a client whose inbound and outbound sequence numbers start at 1.
 func NewInitiator(cfg InitiatorConfig) *Initiator {
 	if cfg.Version == nil {
 		cfg.Version = FIX44
@@ -119,44 +135,47 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 	}
 }
 
-// Numbers are the next number expected from the venue and the next one given out.
+// Numbers returns the sequence number that is expected next from the venue, and the one that our
+// next message will have.
 func (i *Initiator) Numbers() (nextIn, nextOut uint64) { return i.nextIn, i.nextOut }
 
-// SetNumbers sets both numbers, between connections; what was kept for sending again is forgotten.
+// SetNumbers sets both sequence numbers, and drops the messages that were kept for resends. Call it
+// only between connections.
 func (i *Initiator) SetNumbers(nextIn, nextOut uint64) {
 	i.nextIn, i.nextOut = max(nextIn, 1), max(nextOut, 1)
 	i.resetting = false
 	i.sent.clear()
 }
 
-// Active tells that the session is logged on.
+// Active reports whether the session is logged on.
 func (i *Initiator) Active() bool { return i.state == initiatorActive }
 
-// Closed tells that there is no session and the connection, if there is one, is to be closed after
-// Bytes have been sent, and why.
+// Closed reports whether the session is down, and gives the reason. If so, the caller writes the
+// rest of Bytes and closes the connection, if it has one.
 func (i *Initiator) Closed() (bool, string) { return i.state == initiatorDown, i.reason }
 
-// GapOpen tells that messages of the venue are missing and have been asked for.
+// GapOpen reports whether the client is waiting for the venue to resend missing messages.
 func (i *Initiator) GapOpen() bool { return i.gap.open }
 
-// Garbled counts frames dropped.
+// Garbled returns how many garbled frames were dropped.
 func (i *Initiator) Garbled() uint64 { return i.garbled }
 
-// Bytes are what is to be sent, valid until the next call; Sent tells how many of them were.
+// Bytes returns the bytes to write to the connection. They are valid until the next call of any
+// method. The caller passes the number of bytes that it has written to Sent.
 func (i *Initiator) Bytes() []byte { return i.out }
 
-// Sent forgets the first n of Bytes.
+// Sent removes the first n bytes from Bytes, after the caller has written them.
 func (i *Initiator) Sent(n int) { i.out = i.out[:copy(i.out, i.out[n:])] }
 
-// Received gives what came in, in the order it was taken, and forgets it; valid until the next
-// call.
+// Received returns the messages that were processed since its last call, in order. The slice is
+// valid until the next call of Receive.
 func (i *Initiator) Received() []Received {
 	r := i.received
 	i.received = i.received[:0]
 	return r
 }
 
-// Connect starts the session on a connection that is up: it sends the Logon.
+// Connect sends the Logon. Call it when a new connection is established.
 func (i *Initiator) Connect(now int64) {
 	i.framer.drop()
 	i.gap.clear()
@@ -171,15 +190,18 @@ func (i *Initiator) Connect(now int64) {
 	i.logon(now, i.cfg.ResetOnLogon || i.resetting)
 }
 
-// ResetNumbers asks the venue to set both sequence numbers to 1 inside the session (141=Y); without
-// a session it does nothing. It is for a client without unanswered requests: those sent before
-// cannot be sent again, nor those sent before the answer if the connection is lost. What the venue
-// sent before its answer still comes under the old numbers.
+// ResetNumbers asks the venue to reset both sequence numbers to 1 within the running session
+// (141=Y). It does nothing unless the session is logged on. Until its answer, the venue's messages
+// still have the old sequence numbers.
 //
-// If the connection is lost before the answer, nobody knows whether the numbers were reset. The
-// next Connect asks for it again. Reports may be missing then, and the client has to ask for its
-// orders. A venue that does not let this client reset its numbers ends the session; the next one
-// goes on with the old numbers.
+// Call it only when all requests are answered, because earlier messages cannot be resent
+// afterwards. If the connection is lost before the venue's answer, the messages sent since this
+// call cannot be resent either. The client then does not know whether the reset took place, so the
+// next Connect asks for it again. Reports may be missing after that, and the caller should request
+// the status of its orders.
+//
+// A venue that does not allow the reset ends the session. The next session then continues with the
+// old sequence numbers.
 func (i *Initiator) ResetNumbers(now int64) {
 	if i.state != initiatorActive || i.resetting {
 		return
@@ -190,8 +212,9 @@ func (i *Initiator) ResetNumbers(now int64) {
 	i.logon(now, true)
 }
 
-// resetRefused takes the text of a Logout. If it says that the venue has kept the numbers, the
-// client does so too: it would ask in vain for ever.
+// resetRefused checks the text of a Logout that arrives while a reset is unanswered. If the text
+// says "MsgSeqNum too low", the venue has not reset. The client then returns to the venue's
+// sequence number, because otherwise every later Logon would fail too.
 func (i *Initiator) resetRefused(text string) {
 	if expected, ok := expectedIn(text); ok && i.resetting {
 		i.resetting = false
@@ -199,13 +222,14 @@ func (i *Initiator) resetRefused(text string) {
 	}
 }
 
-// giveUpSent forgets what was sent, and goes on under another number.
+// giveUpSent drops the messages that were kept for resends, and sets the next outbound sequence
+// number.
 func (i *Initiator) giveUpSent(nextOut uint64) {
 	i.nextOut = nextOut
 	i.sent.clear()
 }
 
-// logon sends a Logon under the next number.
+// logon sends a Logon with the next sequence number.
 func (i *Initiator) logon(now int64, reset bool) {
 	i.logonSeq = i.nextOut
 	nextIn := i.nextIn
@@ -233,7 +257,8 @@ func (i *Initiator) logon(now int64, reset bool) {
 	})
 }
 
-// Logout ends the session in order: the venue's answer, or the time-out, closes.
+// Logout sends a Logout. The session closes when the venue answers, or after LogoutTimeout. If the
+// session is not logged on, it closes at once.
 func (i *Initiator) Logout(now int64) {
 	if i.state != initiatorActive {
 		i.close("logged out")
@@ -243,7 +268,7 @@ func (i *Initiator) Logout(now int64) {
 	i.reason = "logged out"
 }
 
-// Hangup tells that the connection is gone.
+// Hangup notifies the Initiator that the connection is lost.
 func (i *Initiator) Hangup(int64) { i.close("connection lost") }
 
 func (i *Initiator) close(reason string) {
@@ -258,7 +283,8 @@ func (i *Initiator) close(reason string) {
 	i.framer.drop()
 }
 
-// Tick lets time pass: at least five times a second if a vanished venue is to be noticed in time.
+// Tick runs the timers. With the default Silence, call it at least five times a second, so that a
+// failed venue is noticed in time.
 func (i *Initiator) Tick(now int64) {
 	t := &i.timers
 	switch i.state {
@@ -290,8 +316,8 @@ func (i *Initiator) Tick(now int64) {
 	}
 }
 
-// silent asks a venue that has sent nothing for a while for a sign of life, and ends the connection
-// if none comes; then it is true.
+// silent sends a TestRequest if the venue has sent nothing for a while. If the venue then stays
+// silent, it closes the connection and returns true.
 func (i *Initiator) silent(now int64) bool {
 	t := &i.timers
 	ask, end, why := i.cfg.Silence/2, i.cfg.Silence, "the venue has sent nothing, though it was asked: it is gone"
@@ -304,7 +330,8 @@ func (i *Initiator) silent(now int64) bool {
 		t.testing, t.asked = true, now
 		i.admin(now, "1", func(e *encoder) { e.text(tagTestReqID, "TEST") })
 	case t.testing && silence >= end && now-t.asked >= ask:
-		// whoever did not get to ask in time has to wait for the answer
+		// The check of t.asked gives the venue its full time to answer, even if a late Tick delayed
+		// the TestRequest.
 		i.close(why)
 		return true
 	}
@@ -316,7 +343,8 @@ func (i *Initiator) context(now int64, possDup bool) *EncodeContext {
 	return &i.ctx
 }
 
-// admin sends a session message under the next number. Session messages are not kept.
+// admin sends a session message with the next sequence number. Session messages are not kept for
+// resends.
 func (i *Initiator) admin(now int64, msgType string, body func(*encoder)) {
 	e := encoderOn(i.out)
 	header(&e, i.context(now, false), msgType, i.nextOut, 0, nil)
@@ -326,8 +354,8 @@ func (i *Initiator) admin(now int64, msgType string, body func(*encoder)) {
 	i.timers.lastOut = now
 }
 
-// Send sends an application message and gives its number. body is its fields after the header, each
-// tag=value SOH.
+// Send sends an application message, and returns its sequence number. body has the fields after the
+// header, each as tag=value SOH.
 func (i *Initiator) Send(now int64, msgType string, body []byte) uint64 {
 	seq := i.nextOut
 	i.nextOut++
@@ -338,17 +366,18 @@ func (i *Initiator) Send(now int64, msgType string, body []byte) uint64 {
 	return seq
 }
 
-// transmit writes an application message, as new or as sent again.
+// transmit encodes an application message into Bytes, either for the first time or as a resend.
 func (i *Initiator) transmit(now int64, seq uint64, msgType string, body []byte, possDup bool, origTime int64) {
 	e := encoderOn(i.out)
-	// the clock may have been set back
+	// SendingTime must not be earlier than OrigSendingTime, even if the clock was set back.
 	header(&e, i.context(max(now, origTime), possDup), msgType, seq, origTime, nil)
 	e.fields(body)
 	i.out = e.finish()
 	i.timers.lastOut = now
 }
 
-// resend sends begin to end again: what is kept with 43=Y and 122, the rest filled over.
+// resend answers a request for the sequence numbers from begin to end. It sends the stored messages
+// again with 43=Y and OrigSendingTime, and GapFills for all others.
 func (i *Initiator) resend(now int64, begin, end uint64) {
 	if end == 0 || end >= i.nextOut {
 		end = i.nextOut - 1
@@ -381,7 +410,7 @@ func (i *Initiator) sendLogout(now int64, text string) {
 	i.timers.logoutBy = now + i.cfg.LogoutTimeout
 }
 
-// expectedIn reads N from "MsgSeqNum too low, expecting N but received M".
+// expectedIn returns N from the text "MsgSeqNum too low, expecting N but received M".
 func expectedIn(text string) (uint64, bool) {
 	rest, ok := strings.CutPrefix(text, "MsgSeqNum too low, expecting ")
 	if !ok {

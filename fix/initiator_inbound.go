@@ -2,7 +2,15 @@ package fix
 
 import "exchange/book"
 
-// Receive takes bytes from the venue, all of them.
+// The way of a message from the venue:
+//
+//  1. readFrames cuts and parses the frames. It does not validate them against the dictionary.
+//  2. message checks the header and the MsgSeqNum. The first message of a connection goes to
+//     logonAnswer. A message after a gap is buffered until it is in order (gap.go).
+//  3. report adds the message to the list that Received returns, and dispatch answers session
+//     messages.
+
+// Receive processes bytes from the venue. Unlike Acceptor.Receive, it always takes all of them.
 func (i *Initiator) Receive(now int64, b []byte) {
 	for len(b) > 0 && i.state != initiatorDown {
 		n := i.framer.write(b)
@@ -50,7 +58,8 @@ func (i *Initiator) readKept(now int64) {
 	}
 }
 
-// message applies the number rules to one message. kept: it was kept above a gap.
+// message applies the rules for sequence numbers to one message. kept is true if the message was
+// buffered after a gap.
 func (i *Initiator) message(now int64, m *Message, kept bool) {
 	seq, ok := parseUint(m.get(tagMsgSeqNum))
 	if !ok || string(m.valueAt(0)) != i.cfg.Version.BeginString || string(m.get(tagSenderCompID)) != i.cfg.Target ||
@@ -88,7 +97,7 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	case seq < i.nextIn:
 		i.tooLow(now, m, seq)
 	default:
-		if !kept || seq != i.answerSeq { // a Logon's answer above a gap was told of when it came
+		if !kept || seq != i.answerSeq { // a buffered answer to the Logon was already reported on arrival
 			i.report(m, seq)
 		}
 		i.nextIn++
@@ -96,7 +105,7 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	}
 }
 
-// tooLow ends the session for a message whose number was seen before.
+// tooLow ends the session because a message without 43=Y repeats an earlier sequence number.
 func (i *Initiator) tooLow(now int64, m *Message, seq uint64) {
 	i.report(m, seq).Duplicate = true
 	text := tooLow(i.nextIn, seq)
@@ -110,8 +119,9 @@ func (i *Initiator) jumpTo(next uint64) {
 	i.gap.passed(next)
 }
 
-// tooHigh keeps the message and asks for what is missing. A ResendRequest is served at once: both
-// sides may have a gap.
+// tooHigh buffers a message that arrived after a gap, and asks for the missing messages. It answers
+// a ResendRequest at once, because both sides may have a gap and would otherwise wait for each
+// other.
 func (i *Initiator) tooHigh(now int64, m *Message, seq uint64, kind byte) {
 	i.gap.keep(seq, keptFrame{frame: m.frame})
 	if i.gap.ask(seq - 1) {
@@ -132,7 +142,8 @@ func (i *Initiator) askFor(now int64) {
 	})
 }
 
-// askAgain asks once more for what is missing, and ends the session when that has been in vain.
+// askAgain sends a second ResendRequest for the gap. If the second request has failed too, it logs
+// out.
 func (i *Initiator) askAgain(now int64) {
 	if i.gap.again(now, i.nextIn) {
 		i.askFor(now)
@@ -144,7 +155,7 @@ func (i *Initiator) askAgain(now int64) {
 
 func (i *Initiator) serve(now int64, m *Message) {
 	if i.resetting {
-		return // it asks for old numbers, which are given up
+		return // the request is for messages from before our reset, which are dropped
 	}
 	begin, ok := parseUint(m.get(tagBeginSeqNo))
 	end, also := parseUint(m.get(tagEndSeqNo))
@@ -153,7 +164,7 @@ func (i *Initiator) serve(now int64, m *Message) {
 	}
 }
 
-// logonAnswer takes the first message of a connection.
+// logonAnswer handles the first message of a connection, which must be a Logon or a Logout.
 func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	switch kind {
 	case 'A':
@@ -178,16 +189,18 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	case seq == i.nextIn:
 		i.nextIn++
 	case i.cfg.SendNextExpected:
-		// The venue fills the gap unasked, up to the number before its Logon's.
+		// Because of our tag 789, the venue resends the messages before its Logon without a
+		// ResendRequest.
 		i.gap.ask(seq - 1)
 		i.gap.keep(seq, keptFrame{frame: m.frame})
 	default:
-		// The Logon's own number belongs to the gap: it is filled over with the rest.
+		// The gap includes the Logon's own sequence number. The venue's resend will cover it with a
+		// GapFill.
 		i.gap.ask(seq)
 		i.askFor(now)
 	}
 	if next, ok := parseUint(m.get(tagNextExpectedMsgSeqNum)); ok && i.cfg.SendNextExpected && next < i.logonSeq {
-		i.resend(now, next, i.logonSeq) // the venue does not ask for it
+		i.resend(now, next, i.logonSeq) // the venue has sent tag 789 in place of a ResendRequest
 	}
 	for k := i.sent.from(i.logonSeq); k < i.sent.count; k++ {
 		r := i.sent.at(k)
@@ -195,13 +208,14 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	}
 }
 
-// refused takes a Logout in place of the Logon's answer.
+// refused handles a Logout with which the venue refuses our Logon.
 func (i *Initiator) refused(m *Message, seq uint64) {
 	i.report(m, seq)
 	text := string(m.get(tagText))
 	if text == book.NumbersWereReset && i.cfg.AdoptNumbers {
 		i.SetNumbers(1, 1)
-	} else if text != book.NumbersWereReset && seq == i.nextIn { // that refusal has no number of its own
+	} else if text != book.NumbersWereReset && seq == i.nextIn {
+		// A refusal uses up a sequence number, unless its text is NumbersWereReset.
 		i.nextIn++
 	}
 	i.resetRefused(text)
@@ -211,7 +225,7 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	i.close("Logon refused: " + text)
 }
 
-// dispatch answers a session message that came in order.
+// dispatch handles the session messages among those that have the expected sequence number.
 func (i *Initiator) dispatch(now int64, m *Message, kind byte, kept bool) {
 	switch kind {
 	case '1':

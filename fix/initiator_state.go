@@ -7,25 +7,29 @@ import (
 	"hash/crc32"
 )
 
-// The saved state of an Initiator, little endian: magic, next in, next out, count; then for each
-// message kept its number, time, MsgType, length and body; then a CRC-32 (Castagnoli) of all
-// before.
+// The format of an Initiator's saved state. All numbers are little endian.
+//
+//  1. The header: the magic value, nextIn, nextOut and the number of messages, with 8 bytes each.
+//  2. For each stored message: its sequence number (8 bytes), time (8), MsgType (2), body length
+//     (4) and body.
+//  3. A CRC-32 (Castagnoli) of all the bytes before it.
 const (
 	stateMagic      = uint64(0x31305354_43584946) // "FIXCTS01"
 	stateHeaderLen  = 8 * 4
 	stateMessageLen = 8 + 8 + 2 + 4
-	// stateResetting is set in next in if a reset of the numbers was not answered.
+	// stateResetting is a bit in the saved nextIn. It is set if a reset of the sequence numbers was
+	// still unanswered.
 	stateResetting = uint64(1) << 63
 )
 
 var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	// ErrState: a saved state cannot be used.
+	// ErrState means that a saved state is damaged or has an unknown format.
 	ErrState = errors.New("fix: saved session state is damaged or of another version")
 )
 
-// AppendState appends what must outlive the program for the session to go on: both numbers and the
-// messages kept for sending again.
+// AppendState appends the state that is needed to continue the session after a restart of the
+// program: both sequence numbers, and the messages that are kept for resends.
 func (i *Initiator) AppendState(dst []byte) []byte {
 	start := len(dst)
 	le := binary.LittleEndian
@@ -48,8 +52,9 @@ func (i *Initiator) AppendState(dst []byte) []byte {
 	return le.AppendUint32(dst, crc32.Checksum(dst[start:], castagnoli))
 }
 
-// RestoreState takes back what AppendState gave, between connections. Messages beyond this
-// Initiator's own bounds are forgotten, the oldest first. On ErrState nothing has changed.
+// RestoreState loads a state that AppendState has written. Call it only between connections. If the
+// messages exceed this Initiator's SentMessages or SentBytes, the oldest are dropped. An error
+// wraps ErrState, and leaves the Initiator unchanged.
 func (i *Initiator) RestoreState(src []byte) error {
 	le := binary.LittleEndian
 	if len(src) < stateHeaderLen+4 || le.Uint64(src) != stateMagic {

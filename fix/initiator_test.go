@@ -11,8 +11,8 @@ import (
 	"exchange/book"
 )
 
-// TestInitiatorStories plays testdata/initiator: what the venue sends, what the client takes and
-// answers.
+// TestInitiatorStories runs the golden tests in testdata/initiator. Each file has the venue's
+// messages, and what the client reports and answers.
 func TestInitiatorStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/initiator", func(t *testing.T, path string) {
 		var s *clientStory
@@ -33,7 +33,7 @@ type clientStory struct {
 	now    int64
 	client *Initiator
 	told   bool
-	venue  story // for the clock of its frames
+	venue  story // used only to build the venue's frames
 }
 
 func newClientStory(t *testing.T, d *datadriven.TestData) *clientStory {
@@ -71,7 +71,8 @@ func (s *clientStory) play(t *testing.T, d *datadriven.TestData) string {
 	case "recv":
 		s.venue.now = s.now
 		frames := s.venue.frames(t, d)
-		// The stories' frames are the client's own; here they come from the venue.
+		// story.frames builds a client's messages. Swap the CompIDs so that they come from the
+		// venue, and correct the checksums.
 		text := strings.NewReplacer("\x0149=TW", "\x0149=ISLD", "\x0156=ISLD", "\x0156=TW").Replace(string(frames))
 		for _, frame := range strings.SplitAfter(strings.ReplaceAll(text, "8=FIX", "\n8=FIX"), "\n") {
 			frame = strings.TrimSuffix(frame, "\n")
@@ -105,7 +106,7 @@ func (s *clientStory) play(t *testing.T, d *datadriven.TestData) string {
 		}
 	case "reset":
 		s.client.ResetNumbers(s.now)
-	case "restart": // the program, with its saved state
+	case "restart": // the client's program restarts from its saved state
 		state := s.client.AppendState(nil)
 		s.client = NewInitiator(s.client.cfg)
 		if err := s.client.RestoreState(state); err != nil {
@@ -134,7 +135,7 @@ func (s *clientStory) play(t *testing.T, d *datadriven.TestData) string {
 	return b.String()
 }
 
-// describeReceived writes what is not zero.
+// describeReceived formats a received message, without the fields that are zero.
 func describeReceived(r *Received) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d %s", r.Seq, trimNULs(r.MsgType[:]))

@@ -7,41 +7,46 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// InstrumentTable is what is traded. What a number means never changes: a new tick or lot gives
-// the instrument a new number.
+// InstrumentTable looks up the traded instruments. The meaning of an instrument number never
+// changes: an instrument gets a new number when its tick size or lot size changes.
 type InstrumentTable interface {
-	// Instrument finds an instrument by its symbol, which is not kept. It gives the newest number.
+	// Instrument returns the instrument with the symbol, under its newest number. It must not keep
+	// the slice.
 	Instrument(symbol []byte) (Instrument, bool)
-	// InstrumentByNumber finds an instrument by its number in the book. It knows every instrument
-	// that an event can name.
+	// InstrumentByNumber returns the instrument that has this number in the book. It must know
+	// every number that can occur in an event, including old numbers.
 	InstrumentByNumber(number uint16) (Instrument, bool)
 }
 
-// Listings is what an InstrumentTable has besides if instruments change while clients are
-// connected, or have currencies and feed symbols of their own.
+// Listings is an optional interface of an InstrumentTable. It is needed if instruments change while
+// clients are connected, or if they have their own currencies or feed symbols.
 type Listings interface {
-	// ListingRevision changes after an instrument was listed, changed or removed.
+	// ListingRevision returns a value that changes whenever an instrument is listed, changed or
+	// removed.
 	ListingRevision() uint64
-	// Listing gives the other names of the instrument with a number.
+	// Listing returns the additional reference data of the instrument with this number.
 	Listing(number uint16) Listing
 }
 
-// Listing is what orders seldom need of an instrument.
+// Listing has the reference data of an instrument that most orders do not need.
 type Listing struct {
-	// FeedSymbol is its name on ITCH and OUCH; empty: its Symbol.
+	// FeedSymbol is the instrument's name in ITCH and OUCH. It is empty if that name equals Symbol.
 	FeedSymbol string
-	// Base is what is traded, if that is a currency or a coin. Quote is the currency of prices;
-	// empty: the market's.
+	// Base is the currency or coin that is traded, and is empty for other instruments. Quote is the
+	// currency of prices, and is empty if that is the market's currency.
 	Base, Quote string
-	// ReferencePrice is a usual price, in units of the price; 0: none.
+	// ReferencePrice is a typical price, in the units of the instrument's Decimals, or 0 if there
+	// is none.
 	ReferencePrice int64
 
-	// bare: it was listed with a short symbol, the decimals of shares and no currencies. Orders for
-	// such a pair have always been accepted with the market's currency, and clients rely on that.
+	// bare is set if the instrument was listed like a share: with a short symbol, the default
+	// decimals and no currencies. Even if it is a currency pair, its orders may name the market's
+	// currency in Currency (15), because clients rely on that.
 	bare bool
 }
 
-// ListingOf returns the Listing of an instrument of the book. Base and Quote are as it was listed.
+// ListingOf returns the Listing for one of the book's instruments. It copies Base and Quote as they
+// were listed, without filling in defaults.
 func ListingOf(in book.InstrumentSpec) Listing {
 	l := Listing{Base: in.Base, Quote: in.Quote, ReferencePrice: in.ReferencePrice}
 	if in.Symbol != in.Name {
@@ -51,34 +56,38 @@ func ListingOf(in book.InstrumentSpec) Listing {
 	return l
 }
 
-// Instrument is what the codec needs to know of an instrument.
+// Instrument has the data of an instrument that is needed to parse and encode its orders.
 type Instrument struct {
 	Symbol string
 	// Number is the instrument's number in the book, from 1.
 	Number uint16
-	// Tick is the tick size in units of the price, at least 1.
+	// Tick is the tick size in the price units of Decimals. It is at least 1.
 	Tick int64
-	// Lot is the lot size in units of the quantity, at least 1.
+	// Lot is the lot size in the quantity units of Decimals. It is at least 1.
 	Lot int64
-	// Decimals gives those units; by default they are 1/10,000 and shares.
+	// Decimals defines the units of prices and quantities. The defaults are 1/10,000 and one share.
 	Decimals book.Decimals
-	// Removed: the instrument is no longer listed. Its orders go to the book, which says so.
+	// Removed is set if the instrument is no longer listed. Orders for it still go to the book,
+	// which rejects them.
 	Removed bool
 }
 
-// appendPrice appends a price in ticks with the decimals of the tick.
+// appendPrice appends a price that is given in ticks. It writes as many decimals as the tick size
+// has.
 func (i *Instrument) appendPrice(dst []byte, ticks int64) []byte {
 	return i.appendPriceUnits(dst, ticks*i.Tick)
 }
 
-// appendPriceUnits appends a price in units, with more decimals if it is off the tick.
+// appendPriceUnits appends a price that is given in price units. It writes more decimals than the
+// tick size has if the price needs them.
 func (i *Instrument) appendPriceUnits(dst []byte, units int64) []byte {
 	return fixedpoint.Append(dst, units, i.Decimals.Price(), i.tickDecimals())
 }
 
 func (i *Instrument) tickDecimals() int { return fixedpoint.Needed(i.Tick, i.Decimals.Price()) }
 
-// appendQuantity appends a quantity in lots, without zeros at the end of a fraction.
+// appendQuantity appends a quantity that is given in lots. It writes no trailing zeros after the
+// decimal point.
 func (i *Instrument) appendQuantity(dst []byte, lots int64) []byte {
 	if places := i.Decimals.Quantity(); places != 0 {
 		return fixedpoint.Append(dst, lots*i.Lot, places, 0)
@@ -94,7 +103,7 @@ func (e *encoder) quantity(tag int, in *Instrument, lots int64) {
 	e.end(in.appendQuantity(e.tag(tag), lots))
 }
 
-// listed finds an instrument that has not been removed.
+// listed returns the instrument with the symbol, unless it is unknown or removed.
 func (a *Acceptor) listed(symbol []byte) (Instrument, bool) {
 	if in, known := a.dir.Instrument(symbol); known && !in.Removed {
 		return in, true
@@ -102,7 +111,7 @@ func (a *Acceptor) listed(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
-// present gives the instrument that had a number, as it is now.
+// present returns the current definition of the instrument that has or once had this number.
 func (a *Acceptor) present(number uint16) Instrument {
 	was, _ := a.dir.InstrumentByNumber(number)
 	now, _ := a.dir.Instrument([]byte(was.Symbol))
@@ -116,7 +125,8 @@ func (a *Acceptor) listingRevision() uint64 {
 	return a.listings.ListingRevision()
 }
 
-// listingOf gives an instrument's other names, with the market's currency where it has no other.
+// listingOf returns the Listing of an instrument. If the instrument has no quote currency, Quote is
+// the market's currency.
 func listingOf(table InstrumentTable, number uint16) (l Listing) {
 	if listings, ok := table.(Listings); ok {
 		l = listings.Listing(number)
@@ -125,7 +135,8 @@ func listingOf(table InstrumentTable, number uint16) (l Listing) {
 	return l
 }
 
-// describes tells whether a Currency (15) or SecurityType (167) is true of an instrument.
+// describes reports whether the value of Currency (15) or SecurityType (167) matches the
+// instrument.
 func (a *Acceptor) describes(in *Instrument, tag int, value []byte) bool {
 	l := listingOf(a.dir, in.Number)
 	if tag == tagSecurityType {
@@ -133,5 +144,5 @@ func (a *Acceptor) describes(in *Instrument, tag int, value []byte) bool {
 			l.Base != "" && (string(value) == "FOR" || string(value) == "FXSPOT")
 	}
 	return string(value) == l.Quote || l.bare && string(value) == currencyOf(a.dir) ||
-		l.Base != "" && string(value) == l.Base // currency traders name the base
+		l.Base != "" && string(value) == l.Base // in FX trading, Currency usually names the base currency
 }

@@ -5,24 +5,28 @@ import (
 	"slices"
 )
 
-// A session may list tags that its client sends and the exchange would reject, custom ones too.
-// Such fields are taken out of each message before it is checked. Those to be echoed are kept with
-// the order like carried fields (details.go), and stand at the end of its reports.
+// A session's settings IgnoreTags and EchoTags list tags that the exchange would otherwise reject,
+// including custom tags. Fields with these tags are removed from each message before it is
+// validated. Echoed fields are stored with the order like carried fields (details.go), and come
+// last in the body of its reports.
 
-// Bounds of a session's lists.
+// The limits for IgnoreTags and EchoTags: how many tags they may list together, and the highest
+// tag.
 const (
 	maxListedTags = 256
 	highestTag    = 999_999_999
 )
 
 var (
-	// actedOn are the tags whose fields the exchange reads, in any message.
+	// actedOn has the tags that the exchange reads in any inbound message.
 	actedOn = setOf(tagsIn(inboundTags)...)
-	// reportsOwn are those that it writes in its answers to orders.
+	// reportsOwn has the tags that the exchange itself writes in the answers to orders (8, 9 and
+	// r).
 	reportsOwn = setOf(tagsIn(reportTags)...)
 )
 
-// CheckTags says what is wrong with the IgnoreTags and EchoTags of a session of the version.
+// CheckTags returns an error if a session of this FIX version cannot have these IgnoreTags and
+// EchoTags.
 func (v *Version) CheckTags(ignore, echo []int) error {
 	all := slices.Concat(ignore, echo)
 	if len(all) > maxListedTags {
@@ -59,7 +63,8 @@ func (v *Version) whyNotListed(tag int, echoed bool) string {
 	return ""
 }
 
-// setAside takes the fields with listed tags out of the table, and keeps those to be echoed.
+// setAside removes the fields with ignored or echoed tags from the table, and collects the echoed
+// fields in m.echoed.
 func (m *Message) setAside() {
 	m.echoed = m.echoed[:0]
 	if len(m.ignore)+len(m.echo) == 0 || len(m.fields) < 3 {

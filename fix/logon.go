@@ -8,8 +8,16 @@ import (
 	"exchange/internal/planted"
 )
 
-// firstMessage takes the Logon that must come first. What is wrong with it is answered by closing,
-// without a message.
+// A Logon takes these steps:
+//
+//  1. firstMessage checks the fields and the credentials, and claims the session.
+//  2. submitLogon submits a Logon command. The book checks the sequence numbers, and answers with
+//     an event for a Logon or a Logout.
+//  3. Deliver passes that event to onAnswer, which activates the session or ends the connection.
+//  4. Deliver passes each later event to send, which encodes it for the client.
+
+// firstMessage handles the first message of a connection, which must be a Logon. If the message is
+// invalid, it closes the connection without an answer.
 func (a *Acceptor) firstMessage(now int64, m *Message) {
 	if !m.is(tagMsgType, 'A') {
 		a.close("first message is not a Logon")
@@ -68,9 +76,9 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 	a.submitLogon(now, m, seq)
 }
 
-// wrongTerm is the field in which a Logon asks for what the session does not have, 0 if there is
-// none. A Logon that resets the numbers inside of a session is held to it too: otherwise it would
-// be a way around the bounds.
+// wrongTerm returns the tag of a Logon field whose value the session does not allow, or 0 if all
+// values are allowed. A Logon that resets the sequence numbers within a session is checked too, so
+// that a client cannot use it to get around the limits.
 func (c *SessionConfig) wrongTerm(m *Message) int32 {
 	if id := c.Version.ApplVerID; id != "" && string(m.get(tagDefaultApplVerID)) != id {
 		return tagDefaultApplVerID
@@ -85,9 +93,9 @@ func (c *SessionConfig) wrongTerm(m *Message) int32 {
 	return 0
 }
 
-// submitLogon submits the Logon command; input waits for its answer. The session's numbers are
-// checked where it is applied, in book/session.go. It is also how numbers are reset inside a
-// session.
+// submitLogon submits the Logon command, and pauses the input until the answer arrives. The book
+// checks the sequence numbers when it applies the command (book/session.go). A reset of the
+// sequence numbers within a session takes the same way.
 func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	heartbeat, _ := parseUint(m.get(tagHeartBtInt))
 	next, _ := parseUint(m.get(tagNextExpectedMsgSeqNum))
@@ -95,7 +103,7 @@ func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	if m.is(tagResetSeqNumFlag, 'Y') && a.session.MayReset || a.session.ResetOnLogon {
 		c.Flags |= book.ResetNumbers
 		if !m.is(tagResetSeqNumFlag, 'Y') {
-			next = 0 // the client does not know of the reset: it means a number from before
+			next = 0 // the client does not know of the reset, so its tag 789 is out of date
 		}
 	}
 	c.SetLogonTerms(book.LogonTerms{Heartbeat: uint16(heartbeat), NextExpected: next})
@@ -114,9 +122,12 @@ func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	a.state = stateLogonPending
 }
 
-// Deliver takes the next event of the session's stream: those with an outbound number in their
-// order, and SessionClosed and CommandDropped where they lie between them. Not between a range
-// given by ResendRequest and its ResendDone: what is resent must not be mixed with what is live.
+// Deliver takes the session's next event, and appends its message, if any, to Bytes. Events with a
+// sequence number must come in the order of these numbers. Events without one, such as
+// SessionClosed and CommandDropped, must come in their places between them.
+//
+// Deliver panics if it is called after ResendRequest has returned a range and before ResendDone,
+// because new messages must not be mixed into a resend.
 func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	if a.resend.asked {
 		panic("fix: Deliver between a ResendRequest and ResendDone")
@@ -128,7 +139,8 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		a.onSessionClosed(now, ev)
 	case ev.Kind == book.CommandDropped:
 		a.onCommandDropped(ev)
-	case ev.OutSeq == 0 && a.logon.inSeq != 0 && a.answersLogon(ev): // a refusal that uses no number
+	case ev.OutSeq == 0 && a.logon.inSeq != 0 && a.answersLogon(ev):
+		// The book has refused our Logon with a Logout that gets no new sequence number.
 		refusal := *ev
 		refusal.OutSeq = ev.LastOutbound()
 		a.onAnswer(now, &refusal)
@@ -141,15 +153,17 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	case a.logon.inSeq != 0 && a.answersLogon(ev):
 		a.onAnswer(now, ev)
 	case a.logon.inSeq != 0 && a.epoch == 0:
-		// What precedes the answer is for the client to ask for.
+		// Skip the events before the answer to our Logon. The client can ask for them with a
+		// ResendRequest.
 	case a.state == stateLogonPending, a.state == stateActive, a.state == stateLogoutPending:
 		a.send(now, ev)
 		a.answeredAll(now, ev)
 	}
 }
 
-// answeredAll goes on with the input when the last report of a mass status has come, or its
-// refusal, or the last of a list of instruments.
+// answeredAll resumes the input if the event completes the long answer that paused it. That is the
+// last report of a mass status, the reject of that request, or the last message of a list of
+// instruments.
 func (a *Acceptor) answeredAll(now int64, ev *book.Event) {
 	if a.asking == 0 {
 		return
@@ -172,15 +186,17 @@ func (a *Acceptor) onSessionClosed(now int64, ev *book.Event) {
 	}
 	a.sessionClosed = true
 	if ev.Flags&book.ResetNumbers != 0 && a.state == stateLogoutSent && a.cfg.LogoutLinger > 0 {
-		// The client's Logout shows that it has the last reports of the old numbers.
-		a.reason, a.timers.logoutBy = cmp.Or(a.reason, "session closed"), now+a.cfg.LogoutLinger
+		// The sequence numbers were reset. Wait for the client's Logout, which confirms that the
+		// client has received the last reports before the reset.
+		a.reason = cmp.Or(a.reason, "session closed")
+		a.timers.logoutBy = now + a.cfg.LogoutLinger
 	} else if a.state != stateClosed {
 		a.close(cmp.Or(a.reason, "session closed"))
 	}
 }
 
-// onCommandDropped: our numbers and the replicated ones are no longer the same, which a client that
-// reconnects puts right.
+// onCommandDropped closes the connection if the book has dropped one of its commands. The acceptor
+// and the book then disagree about the sequence numbers, and only a new Logon can correct that.
 func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	switch {
 	case a.logon.inSeq != 0 && ev.InSeq == a.logon.inSeq:
@@ -195,19 +211,24 @@ func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	}
 }
 
-// answersLogon tells whether the event is the answer to our Logon.
+// answersLogon reports whether the event is the book's answer to the Logon command that we
+// submitted.
 func (a *Acceptor) answersLogon(ev *book.Event) bool {
-	return ev.Kind == book.SessionMessageSent && (ev.Code == book.MsgLogon || ev.Code == book.MsgLogout) && ev.InSeq == a.logon.inSeq &&
-		ev.Epoch > a.epoch
+	return ev.Kind == book.SessionMessageSent && (ev.Code == book.MsgLogon || ev.Code == book.MsgLogout) &&
+		ev.InSeq == a.logon.inSeq && ev.Epoch > a.epoch
 }
 
+// onAnswer handles the book's answer to our Logon command. If the answer is a Logon, the session
+// becomes active. If it is a Logout, the acceptor sends it and closes the connection.
 func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	seen := a.logon
 	a.logon.inSeq = 0
 	a.epoch, a.sessionClosed = ev.Epoch, false
-	a.lastOut, a.receipts = ev.OutSeq-1, receipts{from: ev.OutSeq}
+	a.lastOut = ev.OutSeq - 1
+	a.receipts = receipts{from: ev.OutSeq}
 	if a.state == stateClosed {
-		// The client went away in the meantime. A Logon refused has no connection to end.
+		// The client disconnected while the Logon was pending. The book needs a Disconnect command
+		// only if it has accepted the Logon.
 		a.sessionClosed = ev.Code == book.MsgLogout
 		a.disconnect()
 		return
@@ -221,8 +242,10 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 		return
 	}
 	a.state = stateActive
-	a.expected, a.began = ev.NextInbound(), ev.FIXLogon().ResetAt
-	if ev.OutSeq > 1 || seen.reset { // reports of an earlier connection or stream may be in doubt
+	a.expected = ev.NextInbound()
+	a.began = ev.FIXLogon().ResetAt
+	// There may be unconfirmed reports from an earlier connection, or from before the reset.
+	if ev.OutSeq > 1 || seen.reset {
 		a.receipts.written(now, ev.OutSeq)
 	}
 	a.gap.clear()
@@ -233,8 +256,9 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.context(now, false).ResetUnasked = !seen.reset && a.session.QuietReset
 	a.send(now, ev)
 	if seen.inSeq >= ev.NextInbound() {
-		// The client fills the gap because of our 789, or the book asks for it, under the number
-		// after the answer's.
+		// The Logon's MsgSeqNum was too high. Open the gap without a ResendRequest of our own:
+		// either the client resends because of our tag 789, or the book's next event is a
+		// ResendRequest.
 		a.gap.ask(seen.inSeq)
 		if seen.nextExpected != 0 && a.session.SendNextExpected {
 			a.gap.logon = seen.inSeq
@@ -247,15 +271,16 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.readFrames(now)
 }
 
-// send writes an event with an outbound number.
+// send appends the message for an event that has a sequence number, and updates the session's
+// state.
 func (a *Acceptor) send(now int64, ev *book.Event) {
 	if ev.OutSeq != a.lastOut+1 {
-		a.close("outbound events out of order: " + string(appendUint(nil,
-			ev.OutSeq)) + " after " + string(appendUint(nil, a.lastOut)))
+		a.close("outbound events out of order: " + string(appendUint(nil, ev.OutSeq)) +
+			" after " + string(appendUint(nil, a.lastOut)))
 		return
 	}
 	a.lastOut = ev.OutSeq
-	sent := max(now, ev.Time) // the event may have been stamped by a leader whose clock was ahead
+	sent := max(now, ev.Time) // the leader that stamped the event may have a clock that is ahead
 	switch {
 	case IsMarketData(ev) && a.cfg.Application == nil:
 		a.sendMarketData(sent, ev)
@@ -294,7 +319,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	a.timers.logoutBy = now + a.logoutPatience()
 }
 
-// context is the encoding's context at this moment.
+// context returns the session's EncodeContext, prepared for a message that is sent at the time now.
 func (a *Acceptor) context(now int64, possDup bool) *EncodeContext {
 	c := &a.ctx
 	if c.Version == nil {
@@ -305,7 +330,9 @@ func (a *Acceptor) context(now int64, possDup bool) *EncodeContext {
 		}
 		c.details = &reportDetails{echo: a.session.EchoTags, copies: a.session.DropCopy}
 		c.dictionary = a.session.Dictionary
-		if len(a.session.EchoTags) == 0 && c.dictionary != ExtendedDictionary { // they change a body's fields
+		// Echoed tags and the extended dictionary change the body of a report. A session with
+		// either setting cannot use the cache of bodies that the sessions share.
+		if len(a.session.EchoTags) == 0 && c.dictionary != ExtendedDictionary {
 			c.originals = a.cfg.Originals
 		}
 		c.Histories, _ = a.dir.(HistoryTable)

@@ -5,68 +5,76 @@ import (
 	"exchange/internal/planted"
 )
 
-// A Logon for a session that has a connection already is a contest. Mostly that connection is dead
-// and nobody has noticed: the client's host or its network is gone, or the client has just closed
-// it. So it is asked for a sign of life, and the new one waits:
+// A session can have only one connection. When a second connection sends a Logon, the two
+// connections "contest" the session. Usually the old connection is dead and nobody has noticed: the
+// client's host or network has failed, or the client has just closed it.
 //
-//  1. The new connection's Logon is complete and its credentials are right; Claim fails. It keeps
-//     the Logon and asks its Directory for the other's state.
-//  2. The other connection's acceptor is challenged: a TestRequest. Without an answer it ends, and
-//     the new one goes on as if it had come later.
-//  3. If the other one answers, the new one is refused with a Logout that says so. Its number is
-//     one of the session, as of every message we send; the other connection fills it over.
+//  1. The new connection's Logon is valid, but Claim fails. The new acceptor keeps the Logon, and
+//     asks its Directory about the old connection.
+//  2. The old acceptor is "challenged": it sends a TestRequest. If no answer comes in time, it
+//     closes, and the new acceptor submits its Logon.
+//  3. If the old connection answers, the new connection gets a Logout that says so. Like every
+//     message that we send, this Logout uses up a sequence number of the session. The old
+//     connection gets a GapFill for that sequence number.
 //
-// If the other connection is at another replica, the book takes steps 2 and 3, while the new
-// connection repeats its Logon (acrossGateways).
+// If the old connection is at another replica, the book performs steps 2 and 3. Meanwhile the new
+// acceptor repeats its Logon command (see acrossGateways).
 
 const (
-	// challengePatience is how long a connection may take to show that it lives, in ns.
+	// challengePatience is how long the old connection may take to answer the TestRequest, in ns.
 	challengePatience = nanosPerSecond
-	// contestPatience bounds the whole, in ns.
+	// contestPatience is how long the new connection waits for the outcome of a contest, in ns.
 	contestPatience = 2 * nanosPerSecond
-	// repeatAfter is the least time between two Logon commands for one Logon, in ns.
+	// repeatAfter is how long the acceptor waits before Tick repeats a Logon command, in ns.
 	repeatAfter  = nanosPerSecond / 20
 	sessionInUse = book.RivalAnswered
 	sessionTaken = "the session is in use: another connection has logged on meanwhile"
 	refusedRival = book.ForRival
 )
 
-// Rival is what is known of the connection that has a session which another one asks for.
+// Rival is the state of the connection that holds a session which a new connection wants.
 type Rival struct {
-	// Alive: it has answered. Epoch is its epoch, 0 while it is not logged on.
+	// Alive is set if the connection has answered the TestRequest. Epoch is the connection's epoch,
+	// or 0 if it is not logged on.
 	Alive bool
 	Epoch uint32
-	// AskedAt is when it was asked, if that was later than the caller has said.
+	// AskedAt is the time at which the connection was really challenged, if that was later than the
+	// time that the caller passed.
 	AskedAt int64
 }
 
-// Contest is a Directory that can tell whether a session's connection lives. Without it the second
-// connection is closed at once, without a message.
+// Contest is a Directory that can check whether a session's connection is still alive. If the
+// Directory does not implement Contest, a second connection is closed at once, without a message.
 type Contest interface {
 	Directory
-	// Rival challenges the connection that has the session on behalf of one that asks for it since
-	// an instant. If that has an epoch, the caller gives what follows now in the session's stream
-	// to the one that asks.
+	// Rival calls Challenge on the acceptor that holds the session, and returns the result. since
+	// is the time at which the new connection's Logon arrived. If the result has an Epoch, the
+	// server must deliver the session's next events to the new acceptor too, so that it sees the
+	// Logout that may refuse it.
 	Rival(session uint16, now, since int64) Rival
 }
 
-// contested is a Logon that waits for the end of another connection.
+// contested is a Logon that waits for the session's old connection to end.
 type contested struct {
 	frame []byte
 	since int64
-	// until is when the contest is lost; 0: the other connection has not been asked yet.
+	// until is the time at which the new connection gives up. It is 0 until the old connection has
+	// been challenged.
 	until int64
-	// refused: a Logout is on its way; mark is what it is known by.
+	// refused is set once the Logout for the new connection is submitted. mark is a value in that
+	// command by which the acceptor recognizes the event.
 	refused bool
 	mark    uint16
-	// elsewhere: the other connection is at another replica, as the book said at since.
+	// elsewhere is set if the book has answered that the old connection is at another replica.
+	// since is then the time of that answer.
 	elsewhere bool
 }
 
-// Contests tells whether the connection waits for another one's end.
+// Contests reports whether the Logon is waiting for another connection of the session to end.
 func (a *Acceptor) Contests() bool { return a.state == stateContesting }
 
-// contest begins when Claim has failed.
+// contest keeps the Logon and starts the wait for the session's old connection. It is called when
+// Claim has failed.
 func (a *Acceptor) contest(now int64, m *Message) {
 	if _, can := a.dir.(Contest); !can {
 		a.close("the session already has a connection")
@@ -78,7 +86,8 @@ func (a *Acceptor) contest(now int64, m *Message) {
 	a.contestOn(now)
 }
 
-// contestOn looks how the contest stands.
+// contestOn continues a contest. It submits the Logon if the session has become free. It refuses
+// the Logon if the old connection is alive or the time is up.
 func (a *Acceptor) contestOn(now int64) {
 	c := &a.contested
 	if c.elsewhere {
@@ -108,14 +117,15 @@ func (a *Acceptor) contestOn(now int64) {
 	switch {
 	case rival.Alive:
 		a.refuseRival(now, &rival, sessionInUse)
-	case late && rival.Epoch != 0: // the one that was there is gone, and one of several has its place
+	case late && rival.Epoch != 0: // the old connection has ended, but a third connection got the session
 		a.refuseRival(now, &rival, sessionTaken)
 	case late:
 		a.close("the session already has a connection, which did not close in time")
 	}
 }
 
-// refuseRival has this connection's client told why it is not let in.
+// refuseRival submits the Logout that refuses this connection because another connection has the
+// session. The command must carry the other connection's epoch, or the book would drop it.
 func (a *Acceptor) refuseRival(now int64, rival *Rival, why string) {
 	c := &a.contested
 	c.refused, c.mark, c.since = true, uint16(now>>10), now
@@ -125,7 +135,8 @@ func (a *Acceptor) refuseRival(now int64, rival *Rival, why string) {
 	setText(m, []byte(why))
 }
 
-// refusal takes the Logout that refuses this connection.
+// refusal checks whether the event is the Logout that refuseRival submitted. If so, it sends the
+// Logout and closes the connection.
 func (a *Acceptor) refusal(now int64, ev *book.Event) {
 	if !a.contested.refused || !forRival(ev) || rivalMark(ev) != a.contested.mark {
 		return
@@ -134,8 +145,8 @@ func (a *Acceptor) refusal(now int64, ev *book.Event) {
 	a.close(sessionInUse)
 }
 
-// acrossGateways takes the events by which the book decides between connections at two replicas. It
-// tells whether the event was one of them.
+// acrossGateways handles the events with which the book decides between two connections at
+// different replicas. It returns false if Deliver must still handle the event.
 func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
 	if ev.ForOtherGateway(a.cfg.Gateway) && !planted.Bug("the answer to a Logon elsewhere is taken") {
 		if a.epoch != 0 && ev.Kind == book.SessionMessageSent && ev.Epoch > a.epoch {
@@ -165,7 +176,8 @@ func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
 	return true
 }
 
-// repeatLogon submits the Logon again, unless its time is over.
+// repeatLogon submits the Logon command again. If the Logon has waited too long, it closes the
+// connection instead.
 func (a *Acceptor) repeatLogon(now int64) {
 	if now-a.logon.arrived >= max(a.cfg.LogonTimeout, contestPatience) {
 		a.close("the session has a connection at another replica, which did not close in time")
@@ -173,18 +185,21 @@ func (a *Acceptor) repeatLogon(now int64) {
 	}
 	a.logon.command.Code = book.SessionInUse
 	a.cmds = append(a.cmds, a.logon.command)
-	a.state, a.logon.inSeq, a.contested = stateLogonPending, a.logon.command.InSeq, contested{}
+	a.state = stateLogonPending
+	a.logon.inSeq = a.logon.command.InSeq
+	a.contested = contested{}
 }
 
-// forRival tells whether an event is a Logout for a connection that was refused, and not for the
-// session's own.
+// forRival reports whether the event is a Logout that refuses a second connection. Such a Logout
+// must not be sent on the connection that holds the session.
 func forRival(ev *book.Event) bool {
 	return ev.Kind == book.SessionMessageSent && ev.Code == book.MsgLogout && ev.Reason == refusedRival
 }
 
-// Challenge asks the client for a sign of life, for another connection that wants the session since
-// an instant; it ends the connection if none comes in time. It tells whether one has come, and the
-// connection's epoch.
+// Challenge checks whether this connection is alive, because a new connection has wanted the
+// session since the given time. The first call sends a TestRequest. Later calls report whether the
+// client has sent anything since then, and close the connection if it has been silent for a second.
+// A connection that is logging out is closed at once.
 func (a *Acceptor) Challenge(now, since int64) Rival {
 	t := &a.timers
 	switch {
@@ -192,8 +207,8 @@ func (a *Acceptor) Challenge(now, since int64) Rival {
 		a.close("replaced by another connection")
 	case a.state != stateActive:
 	case t.challenged < since && (t.challenged == 0 || t.lastIn > t.challenged):
-		// one that is unanswered stays: a client that tries again and again in less time than the
-		// answer may take would never get in
+		// Do not restart a challenge that is still unanswered. Otherwise a client that reconnects
+		// faster than the timeout would never get the session.
 		t.challenged = now
 		setText(a.sessionMessage(book.MsgTestRequest, 0), []byte("TEST"))
 	case t.lastIn > t.challenged:

@@ -7,7 +7,7 @@ import (
 	"exchange/book"
 )
 
-// arena is a venue at which several connections ask for one session.
+// arena is a fake venue at which several connections try to log on to the same session.
 type arena struct {
 	t     *testing.T
 	now   int64
@@ -16,7 +16,7 @@ type arena struct {
 	all   []*corner
 }
 
-// corner is one of the connections, and the directory as it sees it.
+// corner is one of these connections. It is also the Directory of its own acceptor.
 type corner struct {
 	*floor
 	arena    *arena
@@ -52,7 +52,7 @@ func (a *arena) receive(c *corner, frame []byte) {
 	a.settle()
 }
 
-// pass lets time go by, in steps as the server's.
+// pass advances the clock by ns, and calls Tick on every acceptor after each 100 ms.
 func (a *arena) pass(ns int64) {
 	const step = nanosPerSecond / 10
 	for end := a.now + ns; a.now < end; {
@@ -87,7 +87,7 @@ func (a *arena) settle() {
 	}
 }
 
-// took is what the client has been sent since it was asked last.
+// took returns the messages that the client was sent since the last call.
 func (c *corner) took() string {
 	s := c.sent
 	c.sent = ""
@@ -107,8 +107,8 @@ func (c *corner) expect(parts ...string) {
 	}
 }
 
-// TestDeadConnectionIsReplaced: a client whose old connection died silently is let in within two
-// seconds.
+// TestDeadConnectionIsReplaced checks that a client whose old connection has died silently can log
+// on again within two seconds.
 func TestDeadConnectionIsReplaced(t *testing.T) {
 	a := newArena(t)
 	old := a.connect("1")
@@ -124,8 +124,9 @@ func TestDeadConnectionIsReplaced(t *testing.T) {
 	}
 }
 
-// TestImpatientClientIsLetIn: a client whose old connection died silently, and which waits for the
-// answer to its Logon for less time than the old one has to show that it lives, gets in as well.
+// TestImpatientClientIsLetIn has a client whose old connection has died silently. The client gives
+// up each Logon before the old connection's TestRequest times out. One of its retries must still
+// succeed.
 func TestImpatientClientIsLetIn(t *testing.T) {
 	a := newArena(t)
 	a.connect("1").took()
@@ -141,8 +142,9 @@ func TestImpatientClientIsLetIn(t *testing.T) {
 	t.Error("three Logons within two seconds were not answered")
 }
 
-// TestOneOfSeveralIsLetIn: when several programs log on as a client whose connection is dead, one
-// gets its place, and the others are told so, though nobody answers a TestRequest.
+// TestOneOfSeveralIsLetIn has two new connections that log on while the old connection is dead.
+// Exactly one must get the session. The other must get a Logout, although no TestRequest was
+// answered.
 func TestOneOfSeveralIsLetIn(t *testing.T) {
 	a := newArena(t)
 	a.connect("1")
@@ -159,8 +161,8 @@ func TestOneOfSeveralIsLetIn(t *testing.T) {
 	second.expect("35=5", "58="+sessionTaken)
 }
 
-// TestLivingConnectionStays: the second one is told why it is refused, and no number is missing
-// afterwards.
+// TestLivingConnectionStays checks that a connection which answers the TestRequest keeps its
+// session. The second connection gets a Logout with the reason, and no sequence number is skipped.
 func TestLivingConnectionStays(t *testing.T) {
 	a := newArena(t)
 	old := a.connect("1")
@@ -178,7 +180,7 @@ func TestLivingConnectionStays(t *testing.T) {
 	a.receive(old, clientFrame("1", "3", "112=still"))
 	old.expect("35=0", "34=4", "112=still")
 
-	// An answer of long ago is no sign of life.
+	// The answer to an earlier TestRequest does not prove that the connection is still alive.
 	a.pass(5 * nanosPerSecond)
 	fresh = a.connect("4")
 	a.pass(nanosPerSecond * 3 / 2)
@@ -187,13 +189,13 @@ func TestLivingConnectionStays(t *testing.T) {
 	}
 }
 
-// TestClosedConnectionIsNotInTheWay: a client that disconnects and comes back at once is let in as
-// soon as the state machine knows of the end.
+// TestClosedConnectionIsNotInTheWay checks that a client which disconnects and reconnects at once
+// can log on as soon as the book has applied the Disconnect.
 func TestClosedConnectionIsNotInTheWay(t *testing.T) {
 	a := newArena(t)
 	old := a.connect("1")
 	old.acceptor.Hangup(a.now)
-	fresh := a.connect("2") // the Disconnect is decided with the next commands
+	fresh := a.connect("2") // the Disconnect command is committed with the next commands
 	a.pass(nanosPerSecond / 10)
 	fresh.expect("35=A", "34=2")
 }

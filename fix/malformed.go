@@ -7,20 +7,21 @@ import (
 	"exchange/book"
 )
 
-// A message is malformed when its frame is sound (8, 9 and 35 first, BodyLength and CheckSum right)
-// and its fields are not all tag=value. It came whole, so it is not garbled: it uses its number and
-// is rejected. If it were ignored the client would be asked for it, and would send the same bytes
-// again, for ever.
+// A message is malformed if its framing is correct but some of its fields are not tag=value.
+// Correct framing means that 8, 9 and 35 come first, and that BodyLength and CheckSum are right.
+// Such a message arrived intact, so it is not garbled: it is rejected, and uses up its sequence
+// number. If we ignored it, we would ask for it again and get the same bytes forever.
 
-// Tags of faults that are about no tag that could be named.
+// Placeholders for fault.tag, for faults that have no real tag.
 const (
-	// unreadableTag: a field's tag is no number, or there is none.
+	// unreadableTag means that a field's tag is missing or is not a number.
 	unreadableTag int32 = math.MinInt32 + iota
-	// overlongTag: the message is too long, or has too many fields.
+	// overlongTag means that the message is too long or has too many fields.
 	overlongTag
 )
 
-// readMalformed takes a frame that parse refuses, for the reason given.
+// readMalformed handles a frame that parse has refused for the reason why. It rejects a malformed
+// message of an active session, and drops any other frame as garbled.
 func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 	if a.state != stateActive || !sound(frame) {
 		a.dropGarbled(string(why))
@@ -35,7 +36,7 @@ func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 	a.sessionFrame(now, &a.msg, f)
 }
 
-// answerFault rejects a message for its fault.
+// answerFault submits the Reject for in.fault.
 func (a *Acceptor) answerFault(in *inbound) {
 	switch in.fault.tag {
 	case unreadableTag:
@@ -47,7 +48,7 @@ func (a *Acceptor) answerFault(in *inbound) {
 	}
 }
 
-// sound tells whether a frame ends with its CheckSum, and that and BodyLength are right.
+// sound reports whether the frame has a correct BodyLength and ends with a correct CheckSum.
 func sound(frame []byte) bool {
 	trailer := len(frame) - len("10=000\x01")
 	if trailer < 1 || frame[trailer-1] != soh || !bytes.HasPrefix(frame[trailer:], []byte("10=")) {
@@ -63,9 +64,9 @@ func sound(frame []byte) bool {
 	return ok && also && length == uint64(trailer-second-1) && sum == uint64(checkSum(frame[:trailer]))
 }
 
-// salvage fills the table with the fields of a frame that can be read, and gives the first fault of
-// the others. There is none if the header cannot be trusted either: 8, 9 and 35 are not the first
-// three.
+// salvage fills the table with the readable fields of a frame. It returns the fault for which the
+// message must be rejected, if the fields cannot all be read. It returns no fault if the frame does
+// not begin with 8, 9 and 35, because such a frame is garbled.
 func (m *Message) salvage(frame []byte) (f fault) {
 	if m.split(frame) == garbledTag {
 		f = faultOf(rejectInvalidTag, unreadableTag)
@@ -79,7 +80,7 @@ func (m *Message) salvage(frame []byte) (f fault) {
 	case !f.found && len(m.fields) == maxFields:
 		return faultOf(rejectOther, overlongTag)
 	case !f.found && m.fields[len(m.fields)-1].tag != tagCheckSum:
-		// a data field's length takes the trailer in
+		// The length of a data field was so large that the field has swallowed the trailer.
 		return faultOf(rejectDataFormat, m.fields[len(m.fields)-2].tag)
 	}
 	return f

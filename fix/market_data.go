@@ -6,89 +6,107 @@ import (
 	"exchange/book"
 )
 
-// MarketView is the market as it is now, for MarketDataRequest and SecurityStatusRequest. Its
-// methods may wait for the state machine, and are called under Deliver and Tick of one acceptor.
+// Market data uses the session's sequence numbers, but its content does not pass through the log:
+//
+//  1. A request adds a subscription for each instrument, and submits a command that only takes a
+//     sequence number for the first message (askMarketData).
+//  2. When Deliver gets that event, sendMarketData reads the current market from the MarketView and
+//     encodes it (market_messages.go).
+//  3. On each Tick, followMarket compares the market with what each subscription sent last. If they
+//     differ, it submits a command for the next message.
+//
+// A resend never repeats market data, because the data would be out of date.
+
+// MarketView gives an acceptor the current state of the market, for market data and status
+// requests. The acceptor calls its methods from Deliver and Tick. They may block while they wait
+// for the state machine.
 type MarketView interface {
-	// Depth appends the side's best levels that are shown, best first, at most n.
+	// Depth appends the n best visible price levels of a side to dst, the best level first.
 	Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel
-	// Last is the last trade in ticks and lots, 0 before the first.
+	// Last returns the price of the last trade in ticks, and its quantity in lots. Both are 0
+	// before the first trade.
 	Last(instrument uint16) (price, qty int64)
-	// State is the instrument's trading state ('T' or 'H') and the point of the day, the code of
-	// the last SystemEvent.
+	// State returns the instrument's trading state, which is 'T' for trading or 'H' for halted.
+	// phase is the code of the market's last SystemEvent, such as book.StartOfMarketHours.
 	State(instrument uint16) (state, phase byte)
 }
 
-// TradeView is a MarketView that has every trade. With a plain MarketView, a subscription gets only
-// the last trade, and only when its price or size has changed.
+// TradeView is a MarketView that can supply every trade. With a plain MarketView, a subscription
+// gets only the last trade, and only when its price or size has changed.
 type TradeView interface {
 	MarketView
-	// FollowTrades is Last, and a cursor that stands behind that trade.
+	// FollowTrades returns the same values as Last, and a cursor for the trades after that one.
 	FollowTrades(instrument uint16) (price, qty int64, cursor uint64)
-	// Trades gives the instrument's next trades behind a cursor, the oldest first, at most n, and
-	// the cursor behind them. kept is false if the next one is gone. The caller owns the slice.
+	// Trades returns up to n trades of the instrument from the cursor on, the oldest first, and the
+	// cursor for the trades after them. kept is false if the next trade is no longer stored. The
+	// caller owns the slice.
 	Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool)
 }
 
-// RevisionView is a MarketView that remembers an instrument's last trade over a change of its tick
-// or lot.
+// RevisionView is a MarketView that remembers an instrument's last trade when its tick size or lot
+// size changes.
 type RevisionView interface {
 	MarketView
-	// EarlierTrade is the last trade in units, if it was under an earlier tick or lot; else 0.
+	// EarlierTrade returns the last trade if it took place under an earlier tick or lot size, and
+	// zeros otherwise. The values are in the units of the instrument's Decimals.
 	EarlierTrade(instrument uint16) (price, qty int64)
 }
 
-// MarketTrade is one trade: its match number, its price in ticks, its quantity in lots, and its
-// time in ns since the Unix epoch.
+// MarketTrade is one trade, with its match number. The price is in ticks, the quantity in lots, and
+// the time in ns since the Unix epoch.
 type MarketTrade struct {
 	Match      uint64
 	Price, Qty int64
 	Time       int64
-	// Code is that of its events: 0, the cross type of an auction, or book.Correction.
+	// Code is 0 for a normal trade, the cross type (such as book.OpeningCross) for an auction
+	// trade, or book.Correction.
 	Code byte
-	// Cancelled: this is the cancel of the trade Match, at Time.
+	// Cancelled is set if this entry cancels the trade with the number Match. Time is then the time
+	// of the cancel.
 	Cancelled bool
-	// InUnits: the trade is from before a new tick or lot, so Price and Qty are in the units of the
-	// instrument's Decimals.
+	// InUnits is set if the trade took place before a change of the tick or lot size. Price and Qty
+	// are then in the units of the instrument's Decimals, not in ticks and lots.
 	InUnits bool
 }
 
-// IsMarketTrade tells whether an event is the one that stands for a trade, or for its cancel. Each
-// fill of an auction is a trade.
+// IsMarketTrade reports whether the event represents a trade or a trade cancel in market data. It
+// is true for only one of a trade's events. In an auction, each match of two orders counts as a
+// trade.
 func IsMarketTrade(e *book.Event) bool {
-	if e.Kind == book.Filled && e.Code != 0 { // the feed has only the shown shares of an auction
+	// An auction's fills cannot be selected by FeedSeq, because the feed has only their visible
+	// part.
+	if e.Kind == book.Filled && e.Code != 0 {
 		return e.Resting && e.Flags&book.DropCopy == 0
 	}
 	return e.FeedSeq != 0 && (e.Kind == book.Filled || e.Kind == book.TradeCancelled)
 }
 
-// MarketTradeOf takes such an event.
+// MarketTradeOf converts an event for which IsMarketTrade is true into a MarketTrade.
 func MarketTradeOf(e *book.Event) MarketTrade {
 	return MarketTrade{Match: e.Match, Price: e.LastPrice, Qty: e.LastQty, Time: e.Time, Code: e.Code,
 		Cancelled: e.Kind == book.TradeCancelled}
 }
 
-// Bounds of market data over a session.
+// The limits of market data for one session.
 const (
-	// MaxSubscriptions is how many instruments a session may follow at a time, over all its
-	// requests.
+	// MaxSubscriptions is how many subscriptions a session may have at a time. Each instrument of
+	// each request counts as one subscription.
 	MaxSubscriptions = 256
-	// MaxLevels is how many price levels a side an answer has at most, whatever MarketDepth (264)
-	// asks for.
+	// MaxLevels is the largest number of price levels on each side of an answer, even if
+	// MarketDepth (264) asks for more.
 	MaxLevels = 100
-	// maxTrades is how many trades one message has at most.
+	// maxTrades is the largest number of trades in one message.
 	maxTrades = 100
 )
 
-// marketData is what one connection follows. It ends with the connection. What is sent of it takes
-// numbers of the session, but it is never sent again: it would be old, so a ResendRequest fills
-// over it.
+// marketData has the subscriptions of one connection. They end when the connection ends.
 type marketData struct {
 	subscriptions []*subscription
 	lists         []*listSubscription
-	revision      uint64 // of the Listings, when all subscriptions had the present numbers
+	revision      uint64 // the last ListingRevision that all subscriptions were updated to
 }
 
-// entryKinds are the kinds of MDEntryType (269) that are given.
+// entryKinds is the set of MDEntryTypes (269) that a subscription has asked for.
 type entryKinds uint8
 
 const (
@@ -103,7 +121,8 @@ const (
 	ofCall = openingPrice | closingPrice | auctionPrice | imbalance
 )
 
-// topic is what a subscription follows. That of a status is its MsgType.
+// topic says whether a subscription is for prices, for an instrument's status, or for the status of
+// the trading session. The value of a status topic is the MsgType of its messages.
 type topic byte
 
 const (
@@ -112,43 +131,48 @@ const (
 	ofTradingSession topic = codeSessionStatus
 )
 
-// subscription is one instrument that is followed, or asked for once.
+// subscription is a request for the market data of one instrument, or for a status. A request for a
+// single snapshot is also a subscription, until it is answered.
 type subscription struct {
 	id         string
 	instrument uint16
 	levels     int
 	kinds      entryKinds
 	topic      topic
-	// tradingSession is the client's name for it, if that is the topic.
+	// tradingSession is the TradingSessionID (336) to send, if the topic is ofTradingSession.
 	tradingSession string
-	// incremental: only what changed is sent. once: the answer ends it.
+	// incremental is set if updates contain only the changes. once is set if the subscription ends
+	// with its first message.
 	incremental, once bool
-	// under: a message is on its way through the log.
+	// under is set while the command for the next message is submitted, but the message is not yet
+	// sent.
 	under bool
-	// revised: the instrument has a new tick or lot since what was sent.
+	// revised is set if the instrument's tick or lot size has changed since the last message.
 	revised bool
 	sent    marketState
 }
 
-// marketState is what was sent last.
+// marketState is the part of the market that a subscription covers, at one moment. known is set in
+// subscription.sent once a message was sent.
 type marketState struct {
 	known      bool
 	sides      [2][]book.PriceLevel
-	price, qty int64      // of the last trade
-	day        TradingDay // of a status
+	price, qty int64      // the last trade
+	day        TradingDay // set only for a status subscription
 	call       []callEntry
 	removed    bool
-	// earlier is the last trade in units, if a snapshot has none under the present tick and lot.
+	// earlier is the last trade before a change of the tick or lot size, in the units of Decimals.
+	// It is set only for a snapshot that has no newer trade.
 	earlier struct{ price, qty int64 }
-	// trades are those that are new since the message before, and cursor stands behind them. lost:
-	// the next one is gone.
+	// trades has the trades since the previous message, and cursor is the position after them. lost
+	// is set if the next trade is no longer stored.
 	trades []MarketTrade
 	cursor uint64
 	lost   bool
 }
 
-// marketDataRequest answers a MarketDataRequest (V): a MarketDataSnapshotFullRefresh for each
-// instrument, or one MarketDataRequestReject.
+// marketDataRequest handles a MarketDataRequest (V). The answer is a snapshot (W) for each
+// instrument, or one MarketDataRequestReject (Y). A request to unsubscribe gets no answer.
 func (a *Acceptor) marketDataRequest(in *inbound) {
 	m := in.m
 	if a.cfg.Market == nil {
@@ -181,21 +205,22 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 	}
 }
 
-// askMarketData fills the command that takes the number for what is sent of the subscription.
+// askMarketData fills in the command that takes the sequence number for the subscription's next
+// message.
 func (a *Acceptor) askMarketData(c *book.Command, s *subscription) {
 	s.under = true
 	setSubscribed(c, s.instrument)
 	setText(c, []byte(s.id))
 }
 
-// wanted reads what a MarketDataRequest asks for; why is its MDReqRejReason (281) if it cannot be
-// had, otherwise 0.
+// wanted returns a subscription for each instrument of a MarketDataRequest. why is the
+// MDReqRejReason (281) if the request must be rejected, and 0 otherwise.
 func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why byte) {
 	levels, ok := parseUint(m.get(tagMarketDepth))
 	switch {
-	case !ok: // below 0
+	case !ok: // MarketDepth is negative
 		why = '5'
-	case m.is(tagAggregatedBook, 'N'): // order by order; what is given are prices
+	case m.is(tagAggregatedBook, 'N'): // the client wants single orders, but only price levels are available
 		why = '7'
 	}
 	if levels == 0 || levels > MaxLevels {
@@ -265,8 +290,8 @@ func (a *Acceptor) unsubscribe(id string, of topic) {
 	a.market.subscriptions = kept
 }
 
-// securityStatusRequest answers a SecurityStatusRequest (e) with a SecurityStatus, and one for a
-// symbol that is not known with a BusinessMessageReject.
+// securityStatusRequest answers a SecurityStatusRequest (e) with a SecurityStatus (f). If the
+// symbol is unknown, the answer is a BusinessMessageReject.
 func (a *Acceptor) securityStatusRequest(in *inbound) {
 	m := in.m
 	if a.cfg.Market == nil {
@@ -287,7 +312,8 @@ func (a *Acceptor) securityStatusRequest(in *inbound) {
 	}
 }
 
-// endsSubscription tells whether a request for a status ends the subscription, and then does that.
+// endsSubscription reports whether a status request asks to unsubscribe (263=2). If so, it also
+// ends the subscription.
 func (a *Acceptor) endsSubscription(in *inbound, s *subscription) bool {
 	ends := in.m.is(tagSubscriptionRequestType, '2')
 	if ends {
@@ -297,7 +323,8 @@ func (a *Acceptor) endsSubscription(in *inbound, s *subscription) bool {
 	return ends
 }
 
-// subscribeToStatus answers a request for a status, and follows that if the request asks for it.
+// subscribeToStatus answers a status request, and keeps the subscription if the request asks for
+// updates. idInUse is the reject text for a duplicate request id.
 func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse string) {
 	switch {
 	case a.follows(s.id, s.topic):
@@ -311,8 +338,9 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 	}
 }
 
-// followMarket asks for numbers for what has changed. Each change waits for the one before it to be
-// sent, so a slow client gets fewer and newer books. It gets every trade, or its request is ended.
+// followMarket submits a command for each subscription whose data has changed. A subscription has
+// at most one message in progress, so a slow client skips states of the book and gets the newest
+// one. Trades are never skipped: if a trade is no longer stored, the request is ended.
 func (a *Acceptor) followMarket() {
 	a.followRevisions()
 	for _, s := range a.market.subscriptions {
@@ -322,7 +350,7 @@ func (a *Acceptor) followMarket() {
 		now := a.look(s)
 		if now.lost {
 			a.endSlowRequest(s)
-			return // the list has changed
+			return // endSlowRequest has changed the slice that this loop reads
 		}
 		if s.revised || now.differs(&s.sent) {
 			a.askUpdate(s)
@@ -330,8 +358,9 @@ func (a *Acceptor) followMarket() {
 	}
 }
 
-// followRevisions gives subscriptions the present numbers of their instruments. A subscription
-// first gets the remaining trades of the old number, and then all of the new one.
+// followRevisions moves each subscription to its instrument's new number after a change of the tick
+// or lot size. A subscription moves only when it has sent all trades of the old number, so no trade
+// is lost.
 func (a *Acceptor) followRevisions() {
 	revision := a.listingRevision()
 	if revision == a.market.revision {
@@ -365,8 +394,9 @@ func (a *Acceptor) askUpdate(s *subscription) {
 	a.askMarketData(a.sessionMessage(code, 0), s)
 }
 
-// endSlowRequest ends all subscriptions of a request with a MarketDataRequestReject. Only such a
-// reject names an instrument in its command.
+// endSlowRequest ends all subscriptions of a request whose client has fallen too far behind, with a
+// MarketDataRequestReject. The command names an instrument, which is how marketDataRejectText
+// recognizes this kind of reject.
 func (a *Acceptor) endSlowRequest(s *subscription) {
 	const insufficientBandwidth = '2'
 	c := a.sessionMessage(codeMarketDataReject, 0)
@@ -376,7 +406,7 @@ func (a *Acceptor) endSlowRequest(s *subscription) {
 	a.unsubscribe(s.id, ofPrices)
 }
 
-// look reads the market as the subscription sees it.
+// look returns the current state of the part of the market that the subscription covers.
 func (a *Acceptor) look(s *subscription) (now marketState) {
 	view := a.cfg.Market
 	if s.topic != ofPrices {
@@ -418,7 +448,7 @@ func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
 	}
 }
 
-// differs tells whether the market has news since what was sent.
+// differs reports whether the current state has anything that the last message did not have.
 func (now *marketState) differs(sent *marketState) bool {
 	if now.day != sent.day || !slices.Equal(now.call, sent.call) || now.price != sent.price || now.qty != sent.qty ||
 		now.removed != sent.removed || len(now.trades) > 0 {
@@ -441,13 +471,14 @@ func sameLevel(a, b book.PriceLevel) bool {
 	return a.Price == b.Price && a.Qty == b.Qty && a.Orders == b.Orders
 }
 
-// IsMarketData tells whether an event's content is the market at the time it is sent. Deliver then
-// calls the MarketView, which may wait.
+// IsMarketData reports whether the event stands for a market data message (W, X, f or h). Deliver
+// reads the content of such a message from the MarketView, which may block.
 func IsMarketData(ev *book.Event) bool {
-	return ev.Kind == book.SessionMessageSent && (ev.Code == codeMarketSnapshot || ev.Code == codeMarketIncrement || topicOf(ev) != ofPrices)
+	return ev.Kind == book.SessionMessageSent &&
+		(ev.Code == codeMarketSnapshot || ev.Code == codeMarketIncrement || topicOf(ev) != ofPrices)
 }
 
-// topicOf is the topic of market data.
+// topicOf returns the topic of a market data event.
 func topicOf(ev *book.Event) topic {
 	if of := topic(ev.Code); of == ofSecurity || of == ofTradingSession {
 		return of
@@ -455,8 +486,8 @@ func topicOf(ev *book.Event) topic {
 	return ofPrices
 }
 
-// sendMarketData writes market data under the event's number. If nobody follows it any more, the
-// number is filled over.
+// sendMarketData encodes the current market data under the event's sequence number. If the
+// subscription has ended in the meantime, it sends a GapFill instead.
 func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 	id := string(eventText(ev))
 	for i, s := range a.market.subscriptions {
@@ -464,14 +495,15 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 			continue
 		}
 		state := a.look(s)
-		if view, ok := a.cfg.Market.(RevisionView); ok && ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0 {
+		lacksLastTrade := ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0
+		if view, ok := a.cfg.Market.(RevisionView); ok && lacksLastTrade {
 			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)
 		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
 		s.sent, s.under, s.revised = state, false, false
 		s.sent.known, s.sent.trades = true, nil
 		if len(state.trades) == maxTrades && a.state == stateActive {
-			a.askUpdate(s) // more may wait, and they come faster than Ticks
+			a.askUpdate(s) // more trades may be waiting, and the next Tick could be too late
 		}
 		if s.once {
 			a.market.subscriptions = append(a.market.subscriptions[:i], a.market.subscriptions[i+1:]...)

@@ -33,21 +33,22 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 	return e.finish()
 }
 
-// entryWriter writes the entries of W and X. Their number comes first, so they are counted before
-// they are written.
+// entryWriter writes the entries of a snapshot (W) or an incremental refresh (X). NoMDEntries comes
+// before the entries, so its methods count the entries first.
 type entryWriter struct {
 	e          *encoder
 	instrument *Instrument
 	ctx        *EncodeContext
 }
 
-// MDEntryType (269) by side, and of trades.
+// entryTypes has the MDEntryType (269) of bids and of offers, indexed by Side.
 var entryTypes = [2]byte{'0', '1'}
 
 const entryTrade = '2'
 
 func (w *entryWriter) full(s *subscription, state *marketState) {
-	// A snapshot cannot take a trade back: a client would count the entry as another trade.
+	// Leave out trade cancels. A snapshot cannot express them, and a client would count such an
+	// entry as another trade.
 	trades := slices.DeleteFunc(slices.Clone(state.trades), func(t MarketTrade) bool { return t.Cancelled })
 	count := len(state.sides[0]) + len(state.sides[1]) + len(trades) + len(state.call)
 	onlyLast := state.qty != 0 && len(trades) == 0
@@ -78,7 +79,8 @@ func (w *entryWriter) full(s *subscription, state *marketState) {
 	}
 }
 
-// newTrade writes a trade with its time, which tells it from a last trade that a snapshot repeats.
+// newTrade writes the fields of a trade, including its date and time. The date and time let the
+// client tell a new trade from the last trade that a snapshot repeats.
 func (w *entryWriter) newTrade(t MarketTrade) {
 	if t.InUnits {
 		w.priceAndSizeInUnits(t.Price, t.Qty)
@@ -97,7 +99,7 @@ func (w *entryWriter) newTrade(t MarketTrade) {
 	}
 }
 
-// tradeKinds has the TradingSessionSubID (625) and the Text (58) for a MarketTrade's Code.
+// tradeKinds maps the Code of a MarketTrade to its TradingSessionSubID (625) and its Text (58).
 var tradeKinds = map[byte]struct {
 	subSession byte
 	text       string
@@ -108,7 +110,7 @@ var tradeKinds = map[byte]struct {
 	book.Correction:    {0, "correction"},
 }
 
-// MDUpdateAction (279).
+// The values of MDUpdateAction (279).
 const (
 	entryNew     = '0'
 	entryChanged = '1'
@@ -118,8 +120,9 @@ const (
 // tradeBust is the DeleteReason (285) of a cancelled trade.
 const tradeBust = '0'
 
-// changes writes the levels that are new, changed or gone since what was sent, twice: once to count
-// them. The new and the cancelled trades follow, and the entries of a call.
+// changes writes the entries of an incremental refresh. First come the price levels that are new,
+// changed or gone since the last message. Then come the new and the cancelled trades, and last the
+// indicative price and the imbalance.
 func (w *entryWriter) changes(s *subscription, state *marketState) {
 	count := len(state.trades)
 	w.eachChange(s, state, func(byte, byte, book.PriceLevel) { count++ })
@@ -169,7 +172,8 @@ func (w *entryWriter) eachChange(s *subscription, state *marketState, tell func(
 			}
 		}
 	}
-	if len(state.trades) == 0 && (state.price != s.sent.price || state.qty != s.sent.qty) { // no TradeView
+	// Without a TradeView, a change of the last price or size is the only sign of a new trade.
+	if len(state.trades) == 0 && (state.price != s.sent.price || state.qty != s.sent.qty) {
 		tell(entryNew, entryTrade, book.PriceLevel{Price: state.price, Qty: state.qty})
 	}
 }
@@ -183,7 +187,8 @@ func levelAt(levels []book.PriceLevel, price int64) (book.PriceLevel, bool) {
 	return book.PriceLevel{}, false
 }
 
-// priceAndSizeInUnits writes a trade that may be off the present tick and lot.
+// priceAndSizeInUnits writes a price and a size that are given in the units of Decimals. It is for
+// old trades, which may not be multiples of the current tick and lot size.
 func (w *entryWriter) priceAndSizeInUnits(price, qty int64) {
 	w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), price))
 	w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, qty)

@@ -6,37 +6,42 @@ import (
 	"exchange/book"
 )
 
-// PhaseView is a MarketView that has phases, auctions and price bands. With a plain MarketView all
-// instruments trade continuously.
+// PhaseView is a MarketView that also knows phases, auctions and price bands. With a plain
+// MarketView, all instruments are reported as trading continuously.
 type PhaseView interface {
 	MarketView
-	// TradingDays gives TradingDayOf each of the instruments, all of one moment.
+	// TradingDays returns the result of TradingDayOf for each instrument, all from the same state
+	// of the market.
 	TradingDays(instruments ...uint16) []TradingDay
 }
 
-// TradingDay is where an instrument is in its day. Prices are in ticks, and quantities in lots.
+// TradingDay is an instrument's current trading state and phase, with its indicative price
+// (Indication) and its price limits. Prices are in ticks, and quantities in lots.
 type TradingDay struct {
-	// State and Point are those of MarketView.State.
+	// State and Point are the two results of MarketView.State: the trading state, and the code of
+	// the market's last SystemEvent.
 	State, Point byte
 	Phase        book.TradingPhase
-	// Extended tells that the call was extended.
+	// Extended is set if the current call phase was extended.
 	Extended   bool
 	Indication book.Indication
-	// Low and High are the collar, or without one the corridors, around Reference. All three are 0
-	// if the instrument has neither.
+	// Low and High are the edges of the collar, or of the price bands if there is no collar.
+	// Reference is the reference price. All three are 0 if the instrument has no collar and no
+	// price band.
 	Low, High, Reference int64
 }
 
-// TradingDayOf reads an instrument's day. Instrument 0 is the market as a whole, which has only
-// Point and Phase.
+// TradingDayOf reads an instrument's TradingDay from the market. Instrument 0 stands for the whole
+// market, for which only Point and Phase are set.
 func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	if instrument == 0 {
 		return TradingDay{Point: m.Phase(), Phase: marketPhase(m)}
 	}
 	present := m.Current(instrument)
 	status := m.PhaseStatus(present)
-	d := TradingDay{State: m.Instrument(present).State, Point: m.Phase(), Phase: status.Phase, Extended: status.Extensions > 0}
-	if present != instrument { // the ticks of an old number are others
+	d := TradingDay{State: m.Instrument(present).State, Point: m.Phase(), Phase: status.Phase,
+		Extended: status.Extensions > 0}
+	if present != instrument { // an old number has another tick size, so leave out all prices
 		return d
 	}
 	if d.inCall() {
@@ -51,10 +56,11 @@ func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	return d
 }
 
-// marketPhase is continuous while any instrument is between its opening and its closing call.
-// Otherwise it is the closing call, the opening call or closed: the first that an instrument has.
+// marketPhase returns the phase of the whole market. It is continuous trading if any instrument is
+// between its opening and its closing call phase. Otherwise it is the first of these that any
+// instrument is in: closing call, opening call, closed.
 func marketPhase(m *book.Market) book.TradingPhase {
-	phase := book.PhaseContinuous // of a market without instruments
+	phase := book.PhaseContinuous // the result if the market has no instruments
 	for n := 1; n <= m.NumInstruments(); n++ {
 		switch own := m.PhaseStatus(uint16(n)).Phase; {
 		case m.InstrumentEntry(uint16(n)).Retired:
@@ -71,7 +77,8 @@ func (d *TradingDay) inCall() bool {
 	return d.Phase.IsCall() && d.Point == book.StartOfMarketHours && d.State == book.StateTrading
 }
 
-// tradingDay reads a subscription's instrument, without the bands, which no update has.
+// tradingDay returns the TradingDay for a subscription. It clears the price limits, because updates
+// do not contain them, and a change of the limits must not cause an update.
 func (a *Acceptor) tradingDay(instrument uint16) (d TradingDay) {
 	if view, ok := a.cfg.Market.(PhaseView); ok {
 		d = view.TradingDays(instrument)[0]
@@ -82,13 +89,13 @@ func (a *Acceptor) tradingDay(instrument uint16) (d TradingDay) {
 	return d
 }
 
-// SecurityTradingStatus (326).
+// The values of SecurityTradingStatus (326).
 const (
 	statusHalted          = 2
-	statusPriceIndication = 5 // a call in FIX.4.2
+	statusPriceIndication = 5 // a call phase in FIX.4.2
 	statusReady           = 17
 	statusNotAvailable    = 18
-	statusPreOpen         = 21 // a call in later versions
+	statusPreOpen         = 21 // a call phase in later versions
 )
 
 func tradingStatus(state *marketState, v *Version) uint64 {
@@ -107,13 +114,13 @@ func tradingStatus(state *marketState, v *Version) uint64 {
 	return statusPreOpen
 }
 
-// subSessions has the TradingSessionSubID (625) of each phase in which orders are taken.
+// subSessions has the TradingSessionSubID (625) for each phase in which orders are accepted.
 var subSessions = [...]byte{book.PhaseContinuous: '3', book.PhaseOpeningCall: '2', book.PhaseClosingCall: '4',
 	book.PhaseIntradayCall: '6', book.PhaseVolatilityCall: '6'}
 
 // securityStatusBody writes the body of a SecurityStatus (f).
 func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *marketState, ctx *EncodeContext) {
-	const auctionExtended, volatilityInterruption = '1', '3' // SecurityTradingEvent (1174)
+	const auctionExtended, volatilityInterruption = '1', '3' // values of SecurityTradingEvent (1174)
 	in, _ := ctx.Instruments.InstrumentByNumber(s.instrument)
 	v, d, status := ctx.Version, &state.day, tradingStatus(state, ctx.Version)
 	call := d.inCall() && !state.removed
@@ -138,7 +145,7 @@ func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *mark
 		e.quantity(tagBuyVolume, &in, d.Indication.Volume+max(d.Indication.Surplus, 0))
 		e.quantity(tagSellVolume, &in, d.Indication.Volume-min(d.Indication.Surplus, 0))
 	}
-	standard := v.ApplVerID != "" // FIX.4.4 has the field, but no values for it
+	standard := v.ApplVerID != "" // FIX.4.4 has tag 625, but defines no values for it
 	if call && !v.old || status == statusReady && standard {
 		e.char(tagTradingSessionSubID, subSessions[d.Phase])
 	}
@@ -151,7 +158,7 @@ func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *mark
 	}
 }
 
-// MDEntryType (269) of a call.
+// The values of MDEntryType (269) for the indicative price and the imbalance of a call phase.
 const (
 	entryOpening   = '4'
 	entryClosing   = '5'
@@ -159,18 +166,18 @@ const (
 	entryAuction   = 'Q'
 )
 
-// callKinds gives the kinds of these entries.
+// callKinds maps each MDEntryType of a call phase to its bit in entryKinds.
 var callKinds = map[string]entryKinds{"4": openingPrice, "5": closingPrice, "A": imbalance, "Q": auctionPrice}
 
-// callEntry is an indicative price with the volume, or the imbalance at that price. A qty below 0
-// is a surplus of sells.
+// callEntry is a market data entry of a call phase. It has the indicative price, with either the
+// volume or the imbalance at that price. A negative qty is a sell imbalance.
 type callEntry struct {
 	kind       byte
 	price, qty int64
 }
 
-// callEntries are those of a call that a subscription has asked for. There are none without an
-// indicative price.
+// callEntries returns the entries of a call phase that a subscription has asked for. It returns
+// none if there is no indicative price.
 func callEntries(d *TradingDay, kinds entryKinds) (entries []callEntry) {
 	in := d.Indication
 	if in.Volume == 0 {
@@ -190,7 +197,8 @@ func callEntries(d *TradingDay, kinds entryKinds) (entries []callEntry) {
 	return entries
 }
 
-// callEntry writes what follows the type, and in X the symbol.
+// callEntry writes the price, size and condition of an entry. The caller has written the entry's
+// type, and in an incremental refresh also its id and symbol.
 func (w *entryWriter) callEntry(c callEntry) {
 	const moreBuyers, moreSellers, theoretical = 'P', 'Q', '5'
 	w.priceAndSize(c.price, max(c.qty, -c.qty), 0)
@@ -204,7 +212,8 @@ func (w *entryWriter) callEntry(c callEntry) {
 	}
 }
 
-// eachCallChange tells the entries of a call that are gone, new or changed.
+// eachCallChange compares two lists of call entries, and calls tell for each entry that is gone,
+// new or changed.
 func eachCallChange(before, after []callEntry, tell func(action byte, c callEntry)) {
 	of := func(entries []callEntry, kind byte) (callEntry, bool) {
 		for _, c := range entries {
@@ -229,22 +238,26 @@ func eachCallChange(before, after []callEntry, tell func(action byte, c callEntr
 	}
 }
 
-// ReadsMarket tells whether Deliver calls the MarketView for an event, which may wait.
+// ReadsMarket reports whether Deliver will call the MarketView for this event, and so may block.
 func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return IsMarketData(ev) || a.listsBands(ev) }
 
-// listsBands tells whether an event is a SecurityList whose version has price bands.
+// listsBands reports whether the event is a SecurityList that gets the current price limits. Only
+// FIX.5.0SP2 has fields for them, and only a PhaseView supplies them.
 func (a *Acceptor) listsBands(ev *book.Event) bool {
-	if ev.Kind != book.SessionMessageSent || ev.Code != codeSecurityList || listRangeOf(ev).first == 0 || a.session.Version == nil {
+	if ev.Kind != book.SessionMessageSent || ev.Code != codeSecurityList || listRangeOf(ev).first == 0 ||
+		a.session.Version == nil {
 		return false
 	}
 	_, known := a.cfg.Market.(PhaseView)
 	return known && a.session.Version.ApplVerID != ""
 }
 
-// sendSecurityList writes a SecurityList with the bands of the moment. They move with each trade,
-// so the list has none when it is sent again.
+// sendSecurityList encodes a SecurityList with the current price limits. The limits move with each
+// trade, so a resent SecurityList does not have them.
 func (a *Acceptor) sendSecurityList(now int64, ev *book.Event) {
-	days, ctx := a.cfg.Market.(PhaseView).TradingDays(fragmentOf(ev)...), a.context(now, false)
+	days := a.cfg.Market.(PhaseView).TradingDays(fragmentOf(ev)...)
+	ctx := a.context(now, false)
 	ctx.days = &days
-	a.out, ctx.days = EncodeEvent(a.out, ev, ctx), nil
+	a.out = EncodeEvent(a.out, ev, ctx)
+	ctx.days = nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TradingDays lets the hall be a PhaseView.
+// TradingDays makes the hall a PhaseView.
 func (h *hall) TradingDays(instruments ...uint16) (days []TradingDay) {
 	for _, n := range instruments {
 		days = append(days, TradingDayOf(h.market, n))
@@ -18,7 +18,7 @@ func (h *hall) TradingDays(instruments ...uint16) (days []TradingDay) {
 	return days
 }
 
-// playPhases plays the words bands and step of TestExchangeStories.
+// playPhases runs the commands "bands" and "step" of TestExchangeStories.
 func (tr *trading) playPhases(d *datadriven.TestData) {
 	m := tr.hall.market
 	apply := func(commands []book.Command, err error) {

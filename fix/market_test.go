@@ -9,17 +9,17 @@ import (
 
 var hallLimits = book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 1024, Participants: 4, Sessions: 8}
 
-// hall is a real market as a machine: the book decides, and every session's events are filed as a
-// server files them.
+// hall implements machine with a real book.Market. It stores the events by session, as a server
+// does.
 type hall struct {
 	t       *testing.T
 	market  *book.Market
 	buf     []book.Event
 	streams map[uint16][]book.Event
 	stores  map[uint16][]book.Event
-	trades  []book.Event        // the resting orders' fills
-	logged  []book.Event        // the logs of trades of all days
-	applied func(*book.Command) // is told of each command
+	trades  []book.Event        // the events for which IsMarketTrade is true
+	logged  []book.Event        // the trade logs of all days
+	applied func(*book.Command) // if not nil, called for each command before it is applied
 }
 
 func newHall(t *testing.T, sessions int) (*hall, []SessionConfig) {
@@ -84,9 +84,9 @@ func (h *hall) numbers(session uint16) (in, out uint64) {
 	return s.NextIn, s.NextOut
 }
 
-// TestConversationsWithTheBook: three clients trade with each other at a real market, through cuts
-// and dying leaders. Besides what every conversation holds to, the clients' reports add up to the
-// book.
+// TestConversationsWithTheBook lets three clients trade with each other at a real market, while
+// connections break and leaders die. In addition to the checks of TestConversations, the open
+// orders that follow from the clients' reports must match the book.
 func TestConversationsWithTheBook(t *testing.T) {
 	traded := uint64(0)
 	for seed := int64(1); seed <= 25; seed++ {
@@ -117,8 +117,8 @@ func TestConversationsWithTheBook(t *testing.T) {
 	}
 }
 
-// BenchmarkPipeline is an order from a client to the book and its reports back, 256 at a time,
-// without sockets or replication.
+// BenchmarkPipeline measures the way of an order from the client to the book, and of its reports
+// back. It uses batches of 256 orders, and no sockets or replication.
 func BenchmarkPipeline(b *testing.B) {
 	const batch = 256
 	m := book.NewMarket(book.DefaultLimits())

@@ -8,7 +8,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	header(&e, ctx, "r", ev.OutSeq, ev.Time, d.routing)
 	e.bytes(tagClOrdID, trimNULs(ev.ClientID[:]))
 	place := ev.Index
-	if ev.OrderID != 0 { // sent again
+	if ev.OrderID != 0 { // the request is a repetition, and OrderID has the index of the first answer
 		place = ev.OrderID
 	}
 	e.uint(tagOrderID, place)
@@ -21,11 +21,12 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 		asked = '1'
 		e.text(tagSymbol, instrument.Symbol)
 	}
-	// refused for what it asked for, which the command carried there
+	// The event of a rejected request has the client's MassCancelRequestType in Code.
 	if ev.Code != book.CancelOfSession && ev.Code != book.CancelOfParticipant {
 		asked = ev.Code
 	}
-	if text := d.value(tagText); text != nil && ev.Reason == book.UnsupportedOrder { // it names the field
+	// This text names the unsupported field (see massCancelRequest).
+	if text := d.value(tagText); text != nil && ev.Reason == book.UnsupportedOrder {
 		e.bytes(tagText, text)
 	} else if ev.Reason != book.NoReason {
 		e.text(tagText, ev.Reason.String())
@@ -34,7 +35,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	e.char(tagMassCancelRequestType, asked)
 	if ev.Reason != book.NoReason {
 		e.char(tagMassCancelResponse, '0')
-		// In FIX.4.4 the field is one character, so most dictionaries refuse its value 99.
+		// In FIX.4.4 this field is one character, so most dictionaries reject the value 99.
 		if why := massCancelRejectReason(ev.Reason); why < 10 || ctx.Version.ApplVerID != "" {
 			e.uint(tagMassCancelRejectReason, why)
 		}
@@ -48,7 +49,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	return d.finish(&e)
 }
 
-// massCancelRejectReason is MassCancelRejectReason (532).
+// massCancelRejectReason maps the book's reject reason to MassCancelRejectReason (532).
 func massCancelRejectReason(r book.Reason) uint64 {
 	switch r {
 	case book.UnsupportedOrder:

@@ -7,16 +7,18 @@ import (
 	"exchange/book"
 )
 
-// A request for many orders selects them by Symbol, Side and Account. Its other fields are taken if
-// they would leave no order out, and refuse the request if they might.
+// A mass cancel or a mass status request selects orders by Symbol, Side and Account. Any other
+// field that might be meant as a filter causes a reject, because ignoring a filter would select too
+// many orders. Fields that cannot narrow the selection are ignored.
 
-// selection is the orders that such a request is about.
+// selection is the filter of a mass cancel or a mass status request.
 type selection struct {
-	instrument uint16 // 0: all
+	instrument uint16 // 0 for all instruments
 	side       book.Side
-	flags      uint8 // book.OneSide, if there is a side
+	flags      uint8 // book.OneSide if the request selects by side
 	account    book.ClientID
-	// why the request is refused, and for which field if the reason is book.UnsupportedOrder.
+	// why is the reject reason, or NoReason. If it is book.UnsupportedOrder, tag is the unsupported
+	// field.
 	why book.Reason
 	tag int
 }
@@ -28,10 +30,12 @@ func (s *selection) refuse(why book.Reason, tag int) {
 }
 
 func (s *selection) fill(c *book.Command) {
-	c.Instrument, c.Side, c.Flags, c.OrigID, c.Reason = s.instrument, s.side, c.Flags|s.flags, s.account, s.why
+	c.Instrument, c.Side, c.OrigID = s.instrument, s.side, s.account
+	c.Flags |= s.flags
+	c.Reason = s.why
 }
 
-// text says why the request is refused.
+// text returns the Text (58) for the reject of the request.
 func (s *selection) text() string {
 	if s.why != book.UnsupportedOrder {
 		return s.why.String()
@@ -39,8 +43,9 @@ func (s *selection) text() string {
 	return s.why.String() + ": " + refusedPrefix + strconv.Itoa(s.tag)
 }
 
-// massStatusRequest turns an OrderMassStatusRequest (AF) into Status of all open orders. It refuses
-// with a BusinessMessageReject: a report without an order would say that none is open.
+// massStatusRequest turns an OrderMassStatusRequest (AF) into a Status command for all open orders.
+// It refuses an invalid request with a BusinessMessageReject, because an ExecutionReport without an
+// order would mean that no order is open.
 func (a *Acceptor) massStatusRequest(in *inbound) {
 	if !a.clientIDs(in, tagMassStatusReqID) || !a.shortIDs(in, book.ClientIDLen, tagAccount) {
 		return
@@ -57,19 +62,22 @@ func (a *Acceptor) massStatusRequest(in *inbound) {
 	}
 	described := a.submitFields(a.requestFields(m))
 	c := a.orderCommand(book.Status, in)
-	c.Code, c.Conditions, a.asking = book.StatusOfAll, described, in.seq
+	c.Code, c.Conditions = book.StatusOfAll, described
+	a.asking = in.seq
 	copy(c.ClientID[:], m.get(tagMassStatusReqID))
 	s.fill(c)
 }
 
-// massCancelRequest turns an OrderMassCancelRequest (q) into MassCancel of the session's orders.
+// massCancelRequest turns an OrderMassCancelRequest (q) into a MassCancel command for the session's
+// orders.
 func (a *Acceptor) massCancelRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID) || !a.shortIDs(in, book.ClientIDLen, tagAccount) {
 		return
 	}
 	m := in.m
-	s, fields := a.selectOrders(m, tagMassCancelRequestType, tagClOrdID), a.requestFields(m)
-	if m.has(tagNoPartyIDs) { // some venues select by it, and a cancel cannot be undone
+	s := a.selectOrders(m, tagMassCancelRequestType, tagClOrdID)
+	fields := a.requestFields(m)
+	if m.has(tagNoPartyIDs) { // some venues filter by parties, and cancelling too much cannot be undone
 		s.refuse(book.UnsupportedOrder, tagNoPartyIDs)
 	}
 	if s.why == book.UnsupportedOrder {
@@ -80,19 +88,22 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 	c.Code, c.Conditions = book.CancelOfSession, described
 	s.fill(c)
 	if s.why != book.NoReason {
-		c.Code = m.get(tagMassCancelRequestType)[0] // for the answer: nothing is cancelled by it
+		// The command cancels nothing, so Code can carry the request type, which the reject must
+		// return.
+		c.Code = m.get(tagMassCancelRequestType)[0]
 	}
 }
 
-// noSymbol is what FIX writes as Symbol where there is none.
+// noSymbol is the FIX placeholder for a missing Symbol.
 const noSymbol = "[N/A]"
 
-// namesInstrument are the carried fields that tell one instrument from the others.
+// namesInstrument lists the carried fields that identify one particular instrument.
 var namesInstrument = []int{tagSecurityID, tagIssuer, tagSecurityDesc}
 
-// selectOrders reads a request with its tags for the scope and for its id. The scope is all orders
-// (7), or those of one symbol (1). A request for all that names an instrument says two things; the
-// wider one may be more than was meant.
+// selectOrders reads the filter of a mass request. scope is the tag of the request type, which must
+// be 7 (all orders) or 1 (one symbol). id is the tag of the request's id. A request for all orders
+// that also names an instrument is rejected, because the client may have meant only that
+// instrument.
 func (a *Acceptor) selectOrders(m *Message, scope, id int) (s selection) {
 	all, v := m.is(scope, '7'), a.session.Version
 	switch symbol := m.get(tagSymbol); {

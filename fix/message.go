@@ -5,33 +5,37 @@ import (
 	"math/bits"
 )
 
-// indexedTags bounds the tags that Message finds without searching.
+// indexedTags is the size of the tables that are indexed by tag. Message finds a lower tag without
+// a search.
 const indexedTags = 3072
 
-// field is one tag=value of a frame: the value is frame[start:end].
+// field is one tag=value of a frame. Its value is frame[start:end].
 type field struct {
 	tag        int32
 	start, end int32
 }
 
-// Message is one parsed frame: a flat table of its fields in the order received. It is used again
-// for every frame; values are slices of the frame and live as long as that does.
+// Message is a parsed frame: a flat table of its fields, in the order received. One Message is
+// reused for all frames of a connection. Its values are slices of the frame, so they are valid only
+// as long as the frame is.
 type Message struct {
 	frame  []byte
 	fields []field
-	// first is the position + 1 in fields of a tag's first occurrence, for tags 1..indexedTags-1.
+	// first is indexed by tag. It has 1 + the index in fields of the first field with that tag, or
+	// 0 if there is no such field.
 	first   [indexedTags]uint16
-	highest int // no higher tag has a position
+	highest int // first has no entry above this tag, so clear can stop there
 	seconds secondsRead
-	// Fields with a tag of ignore or echo are not in the table; the latter are in echoed.
+	// ignore and echo are the session's listed tags (listed_tags.go). Fields with these tags are
+	// removed from fields. Those with a tag in echo are moved to echoed.
 	ignore, echo []int
 	echoed       []field
 }
 
-// maxTagDigits bounds a tag as it is written.
+// maxTagDigits is the largest number of digits in a tag.
 const maxTagDigits = 9
 
-// garbledFrame says why a frame counts as not received; empty: it does not.
+// garbledFrame is the reason why a frame is garbled. It is empty if the frame is not garbled.
 type garbledFrame string
 
 const (
@@ -44,11 +48,12 @@ const (
 	garbledTooManyOf garbledFrame = "too many fields"
 )
 
-// maxFields bounds the fields of a frame: the shortest is 1=x SOH.
+// maxFields is the largest number of fields in a frame. The shortest valid field, such as "1=x"
+// with its SOH, has 4 bytes.
 const maxFields = MaxFrame / 4
 
-// parse fills the table from a frame and checks BodyLength and CheckSum. After anything but
-// notGarbled the table is empty.
+// parse fills the table from a frame, and checks BodyLength and CheckSum. If the frame is garbled,
+// the table is empty afterwards.
 func (m *Message) parse(frame []byte) garbledFrame {
 	why := m.split(frame)
 	if why == notGarbled {
@@ -60,15 +65,15 @@ func (m *Message) parse(frame []byte) garbledFrame {
 	return why
 }
 
-// split fills the table with the fields of a frame that can be read, and gives the first reason why
-// there are others.
+// split fills the table with the readable fields of a frame. If it cannot read all fields, it
+// returns the reason.
 func (m *Message) split(frame []byte) garbledFrame {
 	m.clear()
 	m.frame = frame
 	pos, unreadable := 0, false
-	dataEnd := 0 // a value does not end before this: that of a data field may hold SOH
+	dataEnd := 0 // the end of the last data field, whose value may contain SOH
 	for ; pos < len(frame) && len(m.fields) < maxFields; pos++ {
-		var head [4]byte // nearly all tags have at most three digits
+		var head [4]byte // The fast cases below read tags of up to three digits. Nearly all tags are that short.
 		if pos+4 <= len(frame) {
 			head = [4]byte(frame[pos : pos+4])
 		}
@@ -89,7 +94,7 @@ func (m *Message) split(frame []byte) garbledFrame {
 		}
 		pos = max(start, dataEnd)
 		if pos+1 < len(frame) && frame[pos] != soh && frame[pos+1] == soh {
-			pos++ // half of an order's values have one byte
+			pos++ // fast path: half of an order's values have only one byte
 		} else {
 			pos = endOfValue(frame, pos)
 		}
@@ -109,14 +114,14 @@ func (m *Message) split(frame []byte) garbledFrame {
 		return garbledTag
 	case pos < len(frame):
 		return garbledTooManyOf
-	case pos > len(frame): // the last value has no SOH
+	case pos > len(frame): // the last value does not end with an SOH
 		return garbledTrailer
 	}
 	return notGarbled
 }
 
-// endOfData is where the data field ends whose length the table's last field gives; 0: there is no
-// such field.
+// endOfData is called when the last field in the table is a length field. It returns the offset at
+// which the following data field ends, or 0 if no data field of that length follows.
 func (m *Message) endOfData() int {
 	last := m.fields[len(m.fields)-1]
 	n, ok := parseUint(m.frame[last.start:last.end])
@@ -127,8 +132,8 @@ func (m *Message) endOfData() int {
 	return start + int(n)
 }
 
-// parseTag reads "tag=" at pos: the tag, which may be negative, and where its value starts; 0: it
-// is none.
+// parseTag reads "tag=" at pos. It returns the tag, which may be negative, and the offset of the
+// value. Both are 0 if there is no valid tag at pos.
 func parseTag(frame []byte, pos int) (tag, value int) {
 	sign := 1
 	if pos < len(frame) && frame[pos] == '-' {
@@ -145,16 +150,16 @@ func parseTag(frame []byte, pos int) (tag, value int) {
 	return tag * sign, pos + 1
 }
 
-// firstSOH has its lowest bit in the first byte of a word that is SOH; 0: there is none. In the
-// word with SOH made zero, that is the lowest byte whose top bit is set by the subtraction and was
-// not set before.
+// firstSOH searches the 8 bytes of a word for an SOH. The lowest set bit of the result is in the
+// first byte that is an SOH, and the result is 0 if there is none. The XOR turns each SOH into 0.
+// The subtraction then sets the top bit of the first such byte, which was clear before.
 func firstSOH(word uint64) uint64 {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	word ^= ones * soh
 	return (word - ones) &^ word & tops
 }
 
-// endOfValue is where the SOH at or after pos is, len(frame) if there is none.
+// endOfValue returns the offset of the first SOH at or after pos, or len(frame) if there is none.
 func endOfValue(frame []byte, pos int) int {
 	for pos+8 <= len(frame) {
 		if zero := firstSOH(binary.LittleEndian.Uint64(frame[pos : pos+8])); zero != 0 {
@@ -168,7 +173,8 @@ func endOfValue(frame []byte, pos int) int {
 	return pos
 }
 
-// envelope checks the first three fields and the last.
+// envelope checks that the message begins with the fields 8, 9 and 35, and that BodyLength and
+// CheckSum are correct.
 func (m *Message) envelope() garbledFrame {
 	n := len(m.fields)
 	if n < 4 || m.fields[0].tag != tagBeginString || m.fields[1].tag != tagBodyLength ||
@@ -192,7 +198,6 @@ func (m *Message) envelope() garbledFrame {
 	return notGarbled
 }
 
-// clear empties the table.
 func (m *Message) clear() {
 	clear(m.first[:m.highest+1])
 	m.fields, m.highest = m.fields[:0], 0
@@ -203,7 +208,8 @@ func (m *Message) valueAt(i int) []byte {
 	return m.frame[f.start:f.end:f.end]
 }
 
-// get is the value of a tag's first occurrence, nil if there is none. tag < indexedTags.
+// get returns the value of the first field with the tag, or nil if there is no such field. The tag
+// must be below indexedTags.
 func (m *Message) get(tag int) []byte {
 	i := m.first[tag]
 	if i == 0 {
@@ -212,10 +218,11 @@ func (m *Message) get(tag int) []byte {
 	return m.valueAt(int(i) - 1)
 }
 
-// has tells whether the tag is there, with or without a value. tag < indexedTags.
+// has reports whether the message has the tag, even with an empty value. The tag must be below
+// indexedTags.
 func (m *Message) has(tag int) bool { return m.first[tag] != 0 }
 
-// is tells whether the tag's value is the one byte c.
+// is reports whether the tag's value is the single byte c.
 func (m *Message) is(tag int, c byte) bool {
 	if m.first[tag] == 0 {
 		return false
@@ -224,13 +231,14 @@ func (m *Message) is(tag int, c byte) bool {
 	return f.end-f.start == 1 && m.frame[f.start] == c
 }
 
-// time reads the tag's UTCTimestamp.
+// time parses the tag's value as a UTCTimestamp, and returns ns since the Unix epoch.
 func (m *Message) time(tag int) (int64, bool) { return parseTimestamp(m.get(tag), &m.seconds) }
 
-// msgType is MsgType (35).
+// msgType returns the value of MsgType (35), which is always the third field.
 func (m *Message) msgType() []byte { return m.valueAt(2) }
 
-// dataTags has for each length field the data field that it announces, and 0 for every other tag.
+// dataTags maps the tag of each length field to the tag of the data field that must follow it. It
+// has 0 for all other tags.
 var dataTags = func() (data [indexedTags]uint16) {
 	for _, tag := range []uint16{90, 95, 212, 348, 350, 352, 354, 356, 358, 360, 362, 364, 445, 618, 621,
 		1184, 1277, 1280, 1282, 1359, 1397, 1401, 1403, 1468, 1618, 1620} {
@@ -240,8 +248,8 @@ var dataTags = func() (data [indexedTags]uint16) {
 	return data
 }()
 
-// announces tells whether the field at i, which announces a data field, has that behind it, with as
-// many bytes as it says. It is true of every other field.
+// announces reports whether the length field at index i is followed by its data field, with the
+// stated length. It returns true if the field is not the length of a data field.
 func (m *Message) announces(i int) bool {
 	data := int32(dataTags[m.fields[i].tag])
 	if data == 0 {

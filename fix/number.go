@@ -6,10 +6,11 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// maxDigits bounds the numbers we read: 18 digits always fit an int64.
+// maxDigits is the largest number of digits that parseUint accepts. 18 digits always fit into an
+// int64.
 const maxDigits = 18
 
-// parseUint reads 1 to 18 digits and nothing else.
+// parseUint parses a number of 1 to 18 digits. It returns false if b has anything else.
 func parseUint(b []byte) (uint64, bool) {
 	if len(b) == 0 || len(b) > maxDigits {
 		return 0, false
@@ -25,11 +26,11 @@ func parseUint(b []byte) (uint64, bool) {
 	return n, true
 }
 
-// appendUint appends n in decimal. It may overwrite free bytes behind that.
+// appendUint appends n in decimal. It may also overwrite bytes in the spare capacity of dst.
 func appendUint(dst []byte, n uint64) []byte { return fixedpoint.AppendWhole(dst, n) }
 
-// averageUnits is notional x multiplier / quantity, rounded half up, for a notional from 0 on and a
-// quotient below 2^63; 0 when it cannot be had.
+// averageUnits returns notional x multiplier / quantity, rounded half up. It returns 0 if the
+// quantity is 0, the notional is negative, or the result does not fit into an int64.
 func averageUnits(notional int64, multiplier, quantity uint64) int64 {
 	if quantity == 0 || notional < 0 {
 		return 0

@@ -2,7 +2,8 @@ package fix
 
 import "exchange/book"
 
-// execTypeOf is ExecType (150). FIX.4.2 tells fills and states as OrdStatus does.
+// execTypeOf returns the ExecType (150) of an event's report. In FIX.4.2, fills and status reports
+// use the value of OrdStatus as their ExecType.
 func execTypeOf(ev *book.Event, v *Version) byte {
 	switch ev.Kind {
 	case book.Accepted:
@@ -22,7 +23,7 @@ func execTypeOf(ev *book.Event, v *Version) byte {
 	case book.Triggered:
 		return v.triggered
 	case book.Reduced, book.Replaced:
-		if ev.Reason != book.NoReason { // nobody asked
+		if ev.Reason != book.NoReason { // the exchange changed the order without a request, so this is a restatement
 			return 'D'
 		}
 		return '5'
@@ -35,8 +36,8 @@ func execTypeOf(ev *book.Event, v *Version) byte {
 	return '8'
 }
 
-// orderStatus is OrdStatus (39) after the event. Of several that are true FIX wants the one that
-// comes first here: filled, partially filled, replaced (FIX.4.2 only), new.
+// orderStatus returns the order's OrdStatus (39) after the event. If several statuses apply, FIX
+// requires the first one in this list: filled, partially filled, replaced (only in FIX.4.2), new.
 func orderStatus(ev *book.Event, v *Version) byte {
 	switch ev.Kind {
 	case book.Rejected, book.Cancelled:
@@ -49,22 +50,23 @@ func orderStatus(ev *book.Event, v *Version) byte {
 	case book.Told:
 		return presentStatus(ev, v)
 	case book.Filled, book.TradeCancelled:
-		if ev.Leaves == 0 && amends(ev) && (ev.Cum == 0 || ev.Cum < ev.Qty) { // it had ended
+		// The trade that is cancelled or corrected belongs to an order that ended without being
+		// filled.
+		if ev.Leaves == 0 && amends(ev) && (ev.Cum == 0 || ev.Cum < ev.Qty) {
 			return '4'
 		}
 	}
 	return openStatus(ev)
 }
 
-// presentStatus is OrdStatus (39) of the order that a status report or an OrderCancelReject is
-// about.
+// presentStatus returns the OrdStatus (39) for a status report or an OrderCancelReject.
 func presentStatus(ev *book.Event, v *Version) byte {
 	switch ended := ev.Ended(); {
 	case ev.OrderID == 0:
 		return '8'
 	case ended != book.NoReason:
 		return endedStatus(ended)
-	case ev.Qty == 0 && ev.Instrument != 0: // all its trades are cancelled
+	case ev.Qty == 0 && ev.Instrument != 0: // trade cancels have reduced the order's quantity to 0
 		return '4'
 	case v.old && ev.Flags&book.Amended != 0 && ev.Cum == 0:
 		return '5'
@@ -72,8 +74,8 @@ func presentStatus(ev *book.Event, v *Version) byte {
 	return openStatus(ev)
 }
 
-// endedStatus is OrdStatus (39) of an order that ended without being filled, and ExecType (150) of
-// that.
+// endedStatus returns the OrdStatus (39) of an order that has expired or was cancelled. The same
+// value is the ExecType (150) of that report.
 func endedStatus(why book.Reason) byte {
 	if why == book.DayEnded || why == book.Expired {
 		return 'C'
@@ -81,7 +83,7 @@ func endedStatus(why book.Reason) byte {
 	return '4'
 }
 
-// openStatus is OrdStatus (39) of an order that is open or filled.
+// openStatus returns the OrdStatus (39) of an order that is open or filled.
 func openStatus(ev *book.Event) byte {
 	switch {
 	case ev.Leaves == 0:

@@ -7,10 +7,19 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// A request that fits a pattern does not come here: a new check of a value that is one of
-// blankTags belongs in pattern_request.go too, and one of a carried text in carriesAnyText.
+// This file is the general path from a request about one order to its command. Each handler takes
+// these steps:
+//
+//  1. It checks the ids. An id that is missing or too long gets a session-level Reject.
+//  2. It submits the fields that the reports must return, in Describe commands (details.go).
+//  3. It submits the request's own command, with the order's terms (terms.go). If a value is
+//     invalid, the command gets a Reason, and the book rejects the request.
+//
+// A request that fits a pattern takes the fast path instead. So if you add a check of a field in
+// blankTags, add it to pattern_request.go too. If you add a check of a carried text field, exclude
+// that field in carriesAnyText.
 
-// newOrder turns a NewOrderSingle (D) into Enter.
+// newOrder turns a NewOrderSingle (D) into an Enter command.
 func (a *Acceptor) newOrder(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID, tagSymbol) {
 		return
@@ -30,7 +39,7 @@ func (a *Acceptor) newOrder(in *inbound) {
 	a.notePattern(in, c)
 }
 
-// cancelRequest turns an OrderCancelRequest (F) into Cancel.
+// cancelRequest turns an OrderCancelRequest (F) into a Cancel command.
 func (a *Acceptor) cancelRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
@@ -43,8 +52,9 @@ func (a *Acceptor) cancelRequest(in *inbound) {
 	a.notePattern(in, c)
 }
 
-// namesOrder checks that a request names its order: by a ClOrdID in the field with the tag, or by
-// OrderID where the version does not require that field.
+// namesOrder checks that a request identifies its order, either by a client order id in the given
+// tag or by OrderID. It also checks the lengths of that id and of Symbol. If a check fails, it
+// rejects the message and returns false.
 func (a *Acceptor) namesOrder(in *inbound, tag int) bool {
 	if !in.m.has(tag) && !in.m.has(tagOrderID) {
 		a.reject(in, faultOf(rejectRequiredMissing, int32(tag)))
@@ -53,9 +63,9 @@ func (a *Acceptor) namesOrder(in *inbound, tag int) bool {
 	return a.shortIDs(in, book.ClientIDLen, tag, tagSymbol)
 }
 
-// meant fills what a request says of its order, which the book compares with the order: the ClOrdID
-// in the field with the tag, Side, and Symbol and OrderID if they are there. It gives the
-// instrument in whose ticks and lots the request's terms are counted.
+// meant copies the fields that identify the request's order into the command: the client order id
+// in the given tag, Side, and Symbol and OrderID if they are present. The book compares them with
+// the order. The result is the instrument whose tick and lot size apply to the request's values.
 func (a *Acceptor) meant(c *book.Command, m *Message, tag int) (instrument Instrument) {
 	copy(c.OrigID[:], m.get(tag))
 	if m.has(tagSymbol) {
@@ -81,7 +91,7 @@ func (a *Acceptor) meant(c *book.Command, m *Message, tag int) (instrument Instr
 	return instrument
 }
 
-// replaceRequest turns an OrderCancelReplaceRequest (G) into Replace.
+// replaceRequest turns an OrderCancelReplaceRequest (G) into a Replace command.
 func (a *Acceptor) replaceRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
@@ -103,13 +113,16 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	a.notePattern(in, c)
 }
 
-// fineTerms tells whether the prices or the quantities of a replace have more decimals than shares.
+// fineTerms is for a replace request without a Symbol, whose instrument is not yet known. It
+// returns the bit book.FinePrices if a price has more than 4 decimals, and book.FineQuantities if a
+// quantity has a fraction.
 func fineTerms(m *Message) (fine uint16) {
 	exceeds := func(tag, places int) bool {
 		_, status := fixedpoint.Parse(m.get(tag), places)
 		return status == fixedpoint.Inexact
 	}
-	if p := anyInstrument.Decimals.Price(); exceeds(tagPrice, p) || exceeds(tagStopPx, p) || exceeds(tagPegOffsetValue, p) {
+	places := anyInstrument.Decimals.Price()
+	if exceeds(tagPrice, places) || exceeds(tagStopPx, places) || exceeds(tagPegOffsetValue, places) {
 		fine |= book.FinePrices
 	}
 	if exceeds(tagOrderQty, 0) || exceeds(tagMinQty, 0) || exceeds(tagMaxFloor, 0) || exceeds(tagDisplayQty, 0) {
@@ -118,8 +131,9 @@ func fineTerms(m *Message) (fine uint16) {
 	return fine
 }
 
-// said tells what a replace says of the order besides price and quantity. The book takes what is
-// equal for no change, changes what can be, and refuses the rest; what is not said stays as it is.
+// said returns a bit for each term that a replace request specifies, apart from price and quantity.
+// The order keeps the terms that the request omits. If a specified term differs from the order's,
+// the book changes it, or rejects the request if that term cannot be changed.
 func said(m *Message) uint16 {
 	what := book.SaidType | book.SaidSide
 	for _, s := range [...]struct {
@@ -139,7 +153,7 @@ func said(m *Message) uint16 {
 	return what
 }
 
-// statusRequest turns an OrderStatusRequest (H) into Status.
+// statusRequest turns an OrderStatusRequest (H) into a Status command.
 func (a *Acceptor) statusRequest(in *inbound) {
 	if !a.namesOrder(in, tagClOrdID) || !a.shortIDs(in, book.ClientIDLen, tagOrdStatusReqID) {
 		return
@@ -152,7 +166,8 @@ func (a *Acceptor) statusRequest(in *inbound) {
 	a.meant(c, m, tagClOrdID)
 }
 
-// orderCommand consumes the message's number with an order command.
+// orderCommand appends the command for a request, and uses up the request's MsgSeqNum. It copies
+// ClOrdID, PossDupFlag and PossResend into the command.
 func (a *Acceptor) orderCommand(kind book.CommandKind, in *inbound) *book.Command {
 	a.expected++
 	c := a.command(kind, in.seq)
@@ -166,12 +181,13 @@ func (a *Acceptor) orderCommand(kind book.CommandKind, in *inbound) *book.Comman
 	return c
 }
 
-// clientIDs checks what must be there and fit a command as it is: a longer value cannot be answered
-// truthfully, so it is a session reject.
+// clientIDs checks required id fields. If one is missing or does not fit into a command, it rejects
+// the message and returns false. This is a session-level Reject, because a report could not return
+// an id that was cut short.
 func (a *Acceptor) clientIDs(in *inbound, tags ...int) bool {
 	for _, tag := range tags {
-		// FIX leaves some open, as Symbol, where they may be told by other means, which we do not
-		// take
+		// FIX makes some of these fields optional. For example, other fields may replace Symbol,
+		// but the exchange does not support them.
 		if !in.m.has(tag) {
 			a.reject(in, faultOf(rejectRequiredMissing, int32(tag)))
 			return false
@@ -180,7 +196,8 @@ func (a *Acceptor) clientIDs(in *inbound, tags ...int) bool {
 	return a.shortIDs(in, book.ClientIDLen, tags...)
 }
 
-// shortIDs is clientIDs for values that may be left out, up to a length of their own.
+// shortIDs checks optional id fields. If one is longer than longest bytes or contains a NUL, it
+// rejects the message and returns false.
 func (a *Acceptor) shortIDs(in *inbound, longest int, tags ...int) bool {
 	for _, tag := range tags {
 		if !fitsID(in.m.get(tag), longest) {
@@ -195,10 +212,12 @@ func fitsID(value []byte, longest int) bool {
 	return len(value) <= longest && bytes.IndexByte(value, 0) < 0
 }
 
-// anyInstrument stands for an instrument that is not known: it counts in 1/10,000 and in shares.
+// anyInstrument is the placeholder for an unknown instrument. Its tick is 1/10,000, and its lot is
+// one share.
 var anyInstrument = Instrument{Tick: 1, Lot: 1}
 
-// instrument fills Instrument, or the reason when the symbol is not known.
+// instrument looks up the message's Symbol, and sets c.Instrument. If the symbol is unknown, it
+// sets c.Reason instead, and returns anyInstrument and false.
 func (a *Acceptor) instrument(c *book.Command, m *Message) (Instrument, bool) {
 	instrument, ok := a.dir.Instrument(m.get(tagSymbol))
 	if !ok {

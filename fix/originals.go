@@ -7,11 +7,12 @@ import (
 	"exchange/book"
 )
 
-// Originals keeps the bodies of the latest ExecutionReports, so that a drop copy is made from the
-// bytes of its original. The acceptors of one market may share it, from any goroutine. It changes
-// no message: a copy whose original is not there is encoded like any report (FuzzDropCopy).
+// Originals is a cache of the bodies of recent ExecutionReports. With it, a drop copy is built from
+// the bytes of the original report and need not be encoded again. All acceptors of a market may
+// share one Originals, from any goroutine. The cache never changes a message: if the original is
+// not cached, the copy is encoded like any other report. FuzzDropCopy checks this.
 //
-// The zero value is ready for use. It keeps nothing until the first drop copy is sent, and takes
+// The zero value is ready for use. It caches nothing until the first drop copy is sent, and uses
 // half a MiB from then on.
 type Originals struct {
 	kept atomic.Pointer[[keptOriginals]original]
@@ -19,17 +20,19 @@ type Originals struct {
 
 const keptOriginals = 1 << 10
 
-// original is the body of one report. A longer body is not kept.
+// original is one slot of the cache, with the body of one report. A body that does not fit is not
+// cached.
 type original struct {
-	mu  sync.Mutex // only tried: to encode the report is quicker than to wait
+	mu  sync.Mutex // taken only with TryLock, because encoding is faster than waiting
 	key originalKey
-	// indicatorAt is where a copy has its CopyMsgIndicator (797).
+	// indicatorAt is the offset in body at which a drop copy gets its CopyMsgIndicator (797).
 	indicatorAt, length uint16
 	body                [456]byte
 }
 
-// originalKey is all that a body depends on. The parts of the ExecID name the event, and its time
-// tells two histories apart. Numbers of details and instruments, which are used again, are no part.
+// originalKey identifies a report's body. index, session and outSeq are the parts of the ExecID,
+// and identify the event. time tells apart events with the same ExecID parts before and after a
+// restore. The numbers of details and instruments are not in the key, because they are reused.
 type originalKey struct {
 	index, outSeq uint64
 	time          int64
@@ -40,7 +43,8 @@ type originalKey struct {
 
 const copyIndicator = "\x01797=Y"
 
-// placeOf returns where the body of a report or of its original is kept; nil: it is not kept.
+// placeOf returns the cache slot and the key for a report, or for the original of a drop copy. The
+// slot is nil if the cache is not to be used for this event.
 func (o *Originals) placeOf(ev *book.Event, ctx *EncodeContext) (*original, originalKey) {
 	kept := o.kept.Load()
 	if kept == nil {
@@ -49,10 +53,10 @@ func (o *Originals) placeOf(ev *book.Event, ctx *EncodeContext) (*original, orig
 		}
 		return nil, originalKey{}
 	}
-	if ctx.PossDup || ev.Kind == book.Told { // a status report has no ExecID, and no copy
+	if ctx.PossDup || ev.Kind == book.Told { // a status report has no unique ExecID and no drop copy
 		return nil, originalKey{}
 	}
-	const spread = 633 // the golden section of keptOriginals
+	const spread = 633 // about keptOriginals divided by the golden ratio, to spread sessions evenly
 	session, outSeq := ev.Source()
 	return &kept[(outSeq+spread*uint64(session))%keptOriginals],
 		originalKey{ev.Index, outSeq, ev.Time, ctx.Version, session, ctx.Precision}
@@ -65,7 +69,7 @@ func (o *original) keep(key *originalKey, body []byte, indicatorAt int) {
 	}
 }
 
-// appendCopy appends a drop copy, if its original is kept here.
+// appendCopy appends the whole drop copy for the event, if this slot has the original's body.
 func (o *original) appendCopy(dst []byte, key *originalKey, ev *book.Event, ctx *EncodeContext) (_ []byte, found bool) {
 	if !o.mu.TryLock() {
 		return dst, false
@@ -75,7 +79,7 @@ func (o *original) appendCopy(dst []byte, key *originalKey, ev *book.Event, ctx 
 		return dst, false
 	}
 	e := encoderOn(dst)
-	header(&e, ctx, "8", ev.OutSeq, ev.Time, nil) // no routing field is meant for a drop-copy session
+	header(&e, ctx, "8", ev.OutSeq, ev.Time, nil) // a drop copy gets no routing fields
 	b := append(e.buf, o.body[:o.indicatorAt]...)
 	if !ctx.Version.old {
 		b = append(b, copyIndicator...)
@@ -84,7 +88,8 @@ func (o *original) appendCopy(dst []byte, key *originalKey, ev *book.Event, ctx 
 	return e.finish(), true
 }
 
-// encodeLiveReport is encodeExecutionReport for a context with originals.
+// encodeLiveReport appends an ExecutionReport, and uses the cache ctx.originals. It stores the body
+// of an original report in the cache, and builds a drop copy from the cache if it can.
 func encodeLiveReport(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	place, key := ctx.originals.placeOf(ev, ctx)
 	isCopy, d := ev.Flags&book.DropCopy != 0, ctx.details

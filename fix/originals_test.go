@@ -10,7 +10,8 @@ import (
 	"exchange/book"
 )
 
-// changingDetails gives other details for the same number when it is told to. It counts look-ups.
+// changingDetails is a DetailsSource that returns its field details for every number, so that the
+// test can change what a number means. It counts the look-ups.
 type changingDetails struct {
 	*floor
 	details book.Details
@@ -28,9 +29,10 @@ func (d *changingDetails) Participant(uint16) string     { return "" }
 var someFields = []string{"1=mine\x01", "453=1\x02448=a\x02452=3\x01", "50=desk\x01", "54=5\x01", "58=text\x01", "1028=Y\x01",
 	"5001=echoed\x01", "526=" + strings.Repeat("x", 250) + "\x01"}
 
-// compareDropCopies encodes reports and their copies with Originals and without. Session numbers,
-// sequence numbers and numbers of details come again and again. It tells how many copies were made
-// from their originals.
+// compareDropCopies encodes random reports and their drop copies with and without Originals, and
+// checks that the bytes are equal. It reuses session numbers, sequence numbers and numbers of
+// details, to provoke false hits in the cache. It returns how many copies were built from the
+// cache.
 func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports int) (made int) {
 	random, source := rand.New(rand.NewPCG(seed, 0)), &changingDetails{floor: newFloor()}
 	session := func(dropCopy bool) (with, without *EncodeContext) {
@@ -59,7 +61,7 @@ func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports 
 		ev := sampleFill()
 		ev.Kind, ev.Reason, ev.Resting = kinds[random.IntN(len(kinds))], book.Reason(random.IntN(2)*random.IntN(30)), i%2 == 0
 		ev.Session, ev.OutSeq, ev.Index = uint16(1+random.IntN(2)), 1+random.Uint64N(2), 1+random.Uint64N(2)
-		ev.Time += int64(seed<<24) + int64(i) // another history
+		ev.Time += int64(seed<<24) + int64(i) // as after a restore: the same ExecID parts, but another time
 		ev.Cum, ev.Flags, ev.Conditions = random.Int64N(2)*40, uint8(random.Uint32())&^book.DropCopy, book.Conditions(random.IntN(16))
 		ev.SetDetails(1)
 		source.details = book.Details{MinQty: random.Int64N(2), SelfTrade: book.SelfTrade(random.IntN(3))}
@@ -68,7 +70,7 @@ func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports 
 				source.details.Fields += field
 			}
 		}
-		if random.IntN(8) != 0 { // otherwise its client is away, or at another replica
+		if random.IntN(8) != 0 { // sometimes this replica does not send the original
 			compare(ev, false)
 		}
 		ev.Seconds, ev.InSeq, ev.Flags = ev.Session, ev.OutSeq, book.DropCopy|ev.Flags&book.Amended

@@ -2,29 +2,30 @@ package fix
 
 import "bytes"
 
-// A message that is longer than a session's buffer is not read: its bytes are counted and summed as
-// they come, and forgotten but for the head, which has its number. So it costs that message and no
-// more. If it ended the session, the client would send it again after its next Logon, for ever.
+// A message that is longer than the session's limit is skipped and then rejected. The framer counts
+// its bytes and computes its checksum as they arrive. It keeps only the first bytes, which have the
+// MsgSeqNum for the Reject. Ending the session instead would not help: the client would resend the
+// same message after every Logon.
 
 const (
-	// maxPassed bounds the BodyLength of a message that is passed over; what claims to be longer
-	// ends the session.
+	// maxPassed is the largest BodyLength of a message that is skipped. A larger BodyLength ends
+	// the session.
 	maxPassed = 16 << 20
-	// keptHead is how much is kept of it, in bytes: the header of any message.
+	// keptHead is how many bytes are kept of a skipped message. It is enough for the header.
 	keptHead = 1 << 10
 )
 
-// passing is a message on its way through the framer that is too long to be read.
+// passing is the framer's state while it skips a message that is too long.
 type passing struct {
 	head []byte
-	// left is how many bytes are still to come before the trailer, sum the CheckSum of those that
-	// have.
+	// left is the number of bytes that are still to come before the trailer. sum is the checksum of
+	// the bytes so far.
 	left int
 	sum  byte
 }
 
-// passOver begins to pass over the message at hand, which next has found to be too long; false: it
-// says that it has a length that is not believed.
+// passOver starts to skip the current message, which next has found too long. It returns false if
+// the BodyLength is not plausible: it is above maxPassed, or too small to explain the length.
 func (f *framer) passOver() bool {
 	in := f.buf[f.r:f.w]
 	body, length, status := f.bodyLength(in)
@@ -36,8 +37,8 @@ func (f *framer) passOver() bool {
 	return true
 }
 
-// pass takes what has come of the message that is passed over. At its end it gives the head, up to
-// the last field that is whole.
+// pass skips the received bytes of the overlong message. At the end of the message, it returns the
+// message's first bytes, cut after the last complete field.
 func (f *framer) pass() ([]byte, frameStatus) {
 	p := f.passing
 	in := f.buf[f.r:f.w]
@@ -53,13 +54,13 @@ func (f *framer) pass() ([]byte, frameStatus) {
 	f.passing = nil
 	sum, ok := parseUint(trailer[3:6])
 	if !bytes.HasPrefix(trailer, []byte("10=")) || trailer[6] != soh || !ok || sum != uint64(p.sum) {
-		return nil, frameGarbled // what follows is looked through for the next message
+		return nil, frameGarbled // next then searches the remaining bytes for the start of a message
 	}
 	f.r += len("10=000\x01")
 	return p.head[:bytes.LastIndexByte(p.head, soh)+1], frameOverlong
 }
 
-// readOverlong rejects a message of which only the head is there.
+// readOverlong rejects a message that was too long. head has the message's first fields.
 func (a *Acceptor) readOverlong(now int64, head []byte) {
 	a.msg.salvage(head)
 	a.timers.lastIn, a.timers.testing = now, false

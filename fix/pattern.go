@@ -8,32 +8,46 @@ import (
 	"exchange/book"
 )
 
-// pattern is a client's order, cancel or replacement with blanks in place of the values that change
-// from one to the next. A frame that differs from it in the blanks only has passed all other checks
-// already, and gives the same commands but for those values. This is the fast path of a whole
-// request. It takes only those that pass every check, and leaves the rest to the general path;
-// FuzzPattern keeps both equal.
+// The fast path for orders, cancels and replace requests. A client's engine writes the same fields
+// in the same order each time, and only a few values differ.
+//
+//  1. After the general path has accepted a request, learn turns it into a pattern: its text with
+//     "blanks" in place of the values that may differ, together with its command.
+//  2. fill compares the next frame with the pattern's text, and finds the values of the blanks.
+//  3. takeByPattern (pattern_request.go) checks these values, and puts them into a copy of the
+//     pattern's command.
+//
+// The fast path never rejects a request. If anything is wrong or different, the request takes the
+// general path. FuzzPattern checks that both paths give the same commands.
+
+// pattern is a template made from a client's earlier order, cancel or replace request. It has
+// blanks in place of the values that change from one request to the next. If a frame differs from
+// the pattern only in the blanks, only those values need to be checked, and the frame gives the
+// same commands apart from those values.
 type pattern struct {
-	pieces     []piece // none: no pattern is known
+	pieces     []piece // the text and its blanks; empty if no pattern is known
 	command    book.Command
-	carried    carriedPattern // what is submitted ahead of the command
-	instrument Instrument     // of the last request
-	revision   uint64         // of the Listings, when instrument was looked up
-	// currency and securityType are those of the pattern's text. They have to fit each instrument.
+	carried    carriedPattern // the carried fields, which are submitted before the command
+	instrument Instrument     // the instrument of the last request, to save a look-up
+	revision   uint64         // the ListingRevision at the time instrument was looked up
+	// currency and securityType are the values of the tags 15 and 167 in the pattern's fixed text.
+	// The symbol may change, so they must be checked against each new instrument.
 	currency, securityType []byte
-	short                  byte // the Side of a short sale, which the commands carry; 0: it is none
-	misses                 uint // requests in a row that did not fit
+	short                  byte // the Side if the pattern is for a short sale, or 0
+	misses                 uint // the number of requests in a row that did not fit
 }
 
-// piece is a part of a pattern's text, and the blank that follows it.
+// piece is up to vectorBytes bytes of a pattern's fixed text, and the blank that follows them.
+// blank is noBlank if the fixed text continues in the next piece.
 type piece struct {
 	text   [vectorBytes]byte
-	mask   uint32 // a bit for each byte of the text
+	mask   uint32 // a set bit for each byte of text that is in use
 	length uint8
 	blank  uint8
 }
 
-// The fields that are blanks.
+// The numbers of the blanks. Each blank stands for the value of one field, and indexes
+// filled.values.
 const (
 	noBlank = iota
 	blankLength
@@ -49,8 +63,8 @@ const (
 	blankTIF
 	blankTransact
 	blankSum
-	blankUnread  // any text of a cancel that makes no difference
-	blankCarried // the first of those in pattern_carried.go
+	blankUnread  // any carried text field of a cancel request; its value is not used
+	blankCarried // the first of the blanks for carried fields (pattern_carried.go)
 	blanks       = 32
 )
 
@@ -61,36 +75,39 @@ var blankTags = [...]int32{
 	blankSum: tagCheckSum,
 }
 
-// patternBytes bounds the frames that patterns are for; a power of two.
+// patternBytes is the length limit for frames on the fast path. It must be a power of two.
 const patternBytes = 1 << 10
 
-// filled is a frame, and where it has the values of a pattern's blanks. The frame is a copy: with a
-// NUL and room behind it, vectors can be read without checks of bounds.
+// filled is a copy of a frame, with the positions of the values that fill a pattern's blanks. The
+// copy ends with a NUL and has spare room after that, so whole vectors can be read from it without
+// bounds checks.
 type filled struct {
 	frame  [patternBytes + vectorBytes]byte
 	values [blanks]struct{ start, end uint16 }
 }
 
-// value is empty if the pattern has no such blank.
+// value returns the frame's value for a blank. For a blank in blankTags, it is empty if the pattern
+// lacks that field.
 func (f *filled) value(blank int) []byte {
 	return f.frame[f.values[blank].start%patternBytes : f.values[blank].end%patternBytes]
 }
 
 const (
-	// keptMisses: a pattern outlives so many requests in a row that do not fit it.
+	// keptMisses is how many requests in a row may miss a pattern before a new pattern replaces it.
 	keptMisses = 1
-	// After mostMisses, patterns are made and tried for one request in retryEvery only: the client
-	// changes more than the blanks.
+	// After mostMisses misses in a row, the client evidently changes more than the blanks. To save
+	// work, only one request in retryEvery is then turned into a pattern and tried.
 	mostMisses, retryEvery = 8, 64
 )
 
-// notePattern notes a request that went the general way and gave a command, and may learn it.
+// notePattern is called for each order, cancel or replace request that took the general path. It
+// counts the miss, and may turn the request into the new pattern for its MsgType.
 func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	p := &a.patterns[in.m.msgType()[0]-'D']
 	p.misses++
 	switch {
-	case len(in.m.frame) > patternBytes: // it is never tried
-	case in.m.has(tagExpireDate): // its meaning changes with the market's time zone
+	case len(in.m.frame) > patternBytes: // too long for the fast path
+	case in.m.has(tagExpireDate): // the meaning of the date changes with the market's time zone
 	case p.misses > mostMisses && p.misses%retryEvery != 0:
 		p.pieces = p.pieces[:0]
 	case (p.misses > keptMisses || len(p.pieces) == 0) && repeatable(c):
@@ -98,13 +115,17 @@ func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	}
 }
 
-// repeatable tells whether a request was not refused, and has no terms beyond the blanks that are
-// counted in its instrument's ticks or lots. Nor is it for an auction: OrdType may say so.
+// repeatable reports whether a command can serve as a pattern. It must have no reject reason and no
+// flags. It must have no stop price or other value in ticks or lots outside the blanks, because the
+// next request may be for another instrument. It must not be for an auction, because OrdType can
+// set that time in force, and OrdType is not a blank.
 func repeatable(c *book.Command) bool {
 	return c.Reason == book.NoReason && c.Flags == 0 && c.Type != book.Budget && c.TIF < book.OnOpen &&
 		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0
 }
 
+// learn makes p the pattern of a valid request. c is the request's command, and carried is the text
+// of its carried fields.
 func (p *pattern) learn(v *Version, m *Message, c *book.Command, carried []byte) {
 	p.pieces, p.command = p.pieces[:0], *c
 	p.carried.learn(carried)
@@ -143,9 +164,11 @@ func shortMark(side []byte) byte {
 	return 0
 }
 
-// fill tells whether a frame is the pattern with a value in each blank. No value has a NUL or a
-// groupSeparator: such a byte ends the value, and the next piece begins with an SOH. The pattern
-// must be known, and the frame at most patternBytes long.
+// fill reports whether the frame matches the pattern, with a non-empty value in each blank, and
+// records where the values are. A matching value never contains a NUL or a groupSeparator: such a
+// byte ends the value, and then the next piece does not match, because it begins with an SOH.
+//
+// The pattern must have pieces, and the frame must be at most patternBytes long.
 func (f *filled) fill(p *pattern, frame []byte) bool {
 	f.load(frame)
 	if frame[len(frame)-1] != soh {
@@ -162,7 +185,8 @@ func (f *filled) load(frame []byte) {
 	clear(f.values[:blankUnread])
 }
 
-// matchSoft tells whether the pieces with their blanks are all of the frame but its last byte.
+// matchSoft compares the loaded frame with the pieces, and records the values of their blanks. It
+// reports whether they cover the whole frame except its last byte, which is the final SOH.
 func (f *filled) matchSoft(pieces []piece, length int) bool {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	at := 0
@@ -178,7 +202,8 @@ func (f *filled) matchSoft(pieces []piece, length int) bool {
 		}
 		for ; ; at += 8 {
 			word := binary.LittleEndian.Uint64(f.frame[at:])
-			if ends := (word - ones*(groupSeparator+1)) &^ word & tops; ends != 0 { // as in firstSOH
+			// Find the first byte that is NUL, SOH or groupSeparator, in the same way as firstSOH.
+			if ends := (word - ones*(groupSeparator+1)) &^ word & tops; ends != 0 {
 				at += bits.TrailingZeros64(ends) / 8
 				break
 			}

@@ -6,16 +6,17 @@ import (
 	"exchange/book"
 )
 
-// carriedPattern is the text that a pattern's order carries (details.go), with blanks in place of
-// the values that may be any text: Account, party ids and the like.
+// carriedPattern is the text of the carried fields (details.go) of a pattern's order. It has blanks
+// for the values that may be any text, such as Account and the party ids.
 type carriedPattern struct {
 	text []byte
-	// blanks are where the text has those values, in the order of the frame. The first is that of
-	// blankCarried.
+	// blanks has the position of each such value in text, in the order of the frame. blanks[i]
+	// belongs to the pattern's blank blankCarried+i.
 	blanks []struct{ start, end int }
 }
 
-// carriesAnyText tells whether the exchange only carries a field's value, and has no rule for it.
+// carriesAnyText reports whether the tag is a carried field that allows any text, so that the fast
+// path need not check its value.
 func (v *Version) carriesAnyText(tag int) bool {
 	return (carried.has(tag) || tag == tagPartyID) && v.fields[tag].format == formatString && v.fields[tag].values == 0
 }
@@ -24,8 +25,9 @@ func (p *carriedPattern) learn(text []byte) {
 	p.text, p.blanks = append(p.text[:0], text...), p.blanks[:0]
 }
 
-// addBlank makes a blank of the text's next field with the tag. It returns noBlank if the text does
-// not have that field, or if there is no room.
+// addBlank turns the value of the next field with the tag into a blank, and returns the blank's
+// number. It returns noBlank if the text has no such field with this value, or if all blanks are in
+// use.
 func (p *carriedPattern) addBlank(tag int, value []byte) int {
 	at := 0
 	if n := len(p.blanks); n > 0 {
@@ -45,7 +47,8 @@ func (p *carriedPattern) addBlank(tag int, value []byte) int {
 	return noBlank
 }
 
-// appendFilled appends the text with a frame's values. kept is false if an order cannot carry that.
+// appendFilled appends the text, with the frame's values in the blanks. kept is false if the result
+// is too long to be stored with an order.
 func (p *carriedPattern) appendFilled(dst []byte, f *filled) (_ []byte, kept bool) {
 	from := 0
 	for i, blank := range p.blanks {

@@ -2,8 +2,9 @@ package fix
 
 import "exchange/book"
 
-// takeByPattern turns a frame into commands if it fits a pattern, is the next of the session and
-// has nothing to be refused for. Otherwise it changes nothing.
+// takeByPattern is the fast path (pattern.go). It turns the frame into commands if the frame fits a
+// pattern, has the expected MsgSeqNum, and passes every check. Otherwise it submits nothing and
+// returns false, and the frame takes the general path.
 func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 	kind := endOfValue(frame, len("8=\x019=")+len(a.session.Version.BeginString)) + len("\x0135=")
 	inOrder := a.gap.until < a.expected && len(a.gap.frames) == 0
@@ -35,7 +36,8 @@ func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 	return true
 }
 
-// isNext checks the blanks of header and trailer, and TransactTime.
+// isNext reports whether the frame has the expected MsgSeqNum, and a valid BodyLength, CheckSum,
+// SendingTime and TransactTime.
 func (a *Acceptor) isNext(now int64, frame []byte, f *filled) bool {
 	is := func(field int, want uint64) bool {
 		n, ok := parseUint(f.value(field))
@@ -54,7 +56,8 @@ func (a *Acceptor) isNext(now int64, frame []byte, f *filled) bool {
 	return ok && a.sentInWindow(now, sent)
 }
 
-// fillOrder fills what says which order a request is about.
+// fillOrder sets the command's instrument, side and ids from the frame. It returns false if one of
+// these values needs the general path.
 func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 	symbol := f.value(blankSymbol)
 	if len(symbol) == 0 {
@@ -83,22 +86,24 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 			return false
 		}
 	}
-	return setID(&c.ClientID, f.value(blankID)) && (len(f.value(blankOrigID)) == 0 || setID(&c.OrigID, f.value(blankOrigID)))
+	return setID(&c.ClientID, f.value(blankID)) &&
+		(len(f.value(blankOrigID)) == 0 || setID(&c.OrigID, f.value(blankOrigID)))
 }
 
 func setID(id *book.ClientID, text []byte) bool {
 	*id = book.ClientID{}
 	copy(id[:], text)
-	return len(text) <= len(id) // a blank has no NUL
+	return len(text) <= len(id) // no check for NUL is needed, because fill allows none in a value
 }
 
-// fillTerms fills quantity, price and time in force.
+// fillTerms sets the command's quantity, price and time in force from the frame. It returns false
+// if one of these values needs the general path.
 func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
-	if c.Kind == book.Cancel { // its quantity says nothing
+	if c.Kind == book.Cancel { // a cancel ignores OrderQty, so only its format is checked
 		return (len(f.value(blankQty)) == 0 || wellFormedFloat(f.value(blankQty))) && len(f.value(blankPrice)) == 0 &&
 			len(f.value(blankTIF)) == 0
 	}
-	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 { // an order without a limit
+	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 { // without a limit, Price must be 0
 		if !wellFormedFloat(text) || !isZero(text) {
 			return false
 		}

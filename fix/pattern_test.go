@@ -11,7 +11,8 @@ import (
 	"exchange/testnet"
 )
 
-// requestShapes are requests without the header. A field without a value gets one of usualValues.
+// requestShapes are templates of requests, without the header. A tag without a value gets a random
+// value from usualValues.
 var requestShapes = []string{
 	"35=D|11|38|40=2|44|54|55|59|60",
 	"35=D|55|54|60|11|40=1|38|21=1",
@@ -71,7 +72,8 @@ var unusualValues = []string{
 	"a\x02b", "\x02", "\x03", strings.Repeat("y", 790), "20240229-23:59:58,123", "20240229-23:59:57", "20240229-20:00:00", "20240301-10:00:00",
 }
 
-// requestOf fills a shape. Now and then one value is the odd one, or the frame is damaged by it.
+// requestOf builds a request from a template. Sometimes it replaces one value with odd, or inserts
+// odd at a random place in the frame.
 func requestOf(random *rand.Rand, v *Version, shape string, seq uint64, odd string) []byte {
 	fields := strings.Split(shape, "|")
 	for i, f := range fields {
@@ -97,7 +99,7 @@ func requestOf(random *rand.Rand, v *Version, shape string, seq uint64, odd stri
 	return seal(strings.Join(fields, "|"))
 }
 
-// activeAcceptor is logged on, and has a limit for its rate.
+// activeAcceptor returns a logged-on acceptor whose session has a rate limit.
 func activeAcceptor(v *Version) *Acceptor {
 	dir := newFloor()
 	a := NewAcceptor(AcceptorConfig{}, dir)
@@ -108,8 +110,8 @@ func activeAcceptor(v *Version) *Acceptor {
 	return a
 }
 
-// comparePatterns gives the same requests to an acceptor with patterns and to one without. It tells
-// how many a pattern took.
+// comparePatterns sends the same requests to an acceptor that uses patterns and to one that does
+// not, and checks that they behave alike. It returns how many requests took the fast path.
 func comparePatterns(t *testing.T, seed uint64, odd []string, requests int) (taken int) {
 	random, now := rand.New(rand.NewPCG(seed, 0)), storyStart
 	v, shape := []*Version{FIX42, FIX44, FIX50SP2}[seed%3], requestShapes[0]
@@ -168,8 +170,9 @@ func FuzzPattern(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64, odd string) { comparePatterns(t, seed, []string{odd}, 100) })
 }
 
-// A client that changes more than the blanks is not tried each time, and is found again when it
-// stops that. One request of another shape does not displace a pattern.
+// If a client's requests keep differing outside the blanks, the acceptor only rarely tries the fast
+// path. It returns to the fast path when the requests become regular again. A single different
+// request does not replace a pattern.
 func TestPatternsFollowTheClient(t *testing.T) {
 	a := activeAcceptor(FIX44)
 	a.session.MessagesPerSecond = 0

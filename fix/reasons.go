@@ -2,10 +2,10 @@ package fix
 
 import "exchange/book"
 
-// soh ends every field.
+// soh is the byte that ends every field.
 const soh = 0x01
 
-// SessionRejectReason (373).
+// The values of SessionRejectReason (373).
 const (
 	rejectInvalidTag       = 0
 	rejectRequiredMissing  = 1
@@ -22,7 +22,7 @@ const (
 	rejectOther            = 99
 )
 
-// sessionRejectText is the Text (58) that goes with a SessionRejectReason.
+// sessionRejectText returns the standard Text (58) for a SessionRejectReason.
 func sessionRejectText(reason uint8) string {
 	switch reason {
 	case rejectInvalidTag:
@@ -53,7 +53,7 @@ func sessionRejectText(reason uint8) string {
 	return "Other"
 }
 
-// BusinessRejectReason (380).
+// The values of BusinessRejectReason (380).
 const (
 	businessOther              = 0
 	businessUnknownSecurity    = 2
@@ -61,7 +61,7 @@ const (
 	businessNotAuthorized      = 6
 )
 
-// businessRejectText is the Text (58) that goes with a BusinessRejectReason.
+// businessRejectText returns the standard Text (58) for a BusinessRejectReason.
 func businessRejectText(reason uint8) string {
 	if reason == businessUnsupportedMsgType {
 		return "Unsupported Message Type"
@@ -69,7 +69,8 @@ func businessRejectText(reason uint8) string {
 	return "Other"
 }
 
-// reason is a reject's reason, or another if the version does not know it.
+// reason returns reason if the FIX version defines that value for the tag. Otherwise it returns the
+// fallback value instead.
 func (v *Version) reason(tag int, reason, instead uint64) uint64 {
 	var text [4]byte
 	if v.values[v.fields[tag].values].has(appendUint(text[:0], reason)) {
@@ -78,7 +79,7 @@ func (v *Version) reason(tag int, reason, instead uint64) uint64 {
 	return instead
 }
 
-// ordRejReason is OrdRejReason (103).
+// ordRejReason maps the book's reason for rejecting an order to OrdRejReason (103).
 func ordRejReason(r book.Reason) uint64 {
 	if r.IsLimit() {
 		return 3
@@ -103,7 +104,7 @@ func ordRejReason(r book.Reason) uint64 {
 	return 99
 }
 
-// cxlRejReason is CxlRejReason (102).
+// cxlRejReason maps the book's reason for rejecting a cancel or a replace to CxlRejReason (102).
 func cxlRejReason(r book.Reason) uint64 {
 	switch r {
 	case book.TooLateToCancel:

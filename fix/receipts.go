@@ -6,36 +6,40 @@ import (
 	"exchange/book"
 )
 
-// The book keeps reports until a receipt says that the client has them, and sends the others again
-// after a reset. That a report was written does not show this: the client may be gone. A client has
-// a message
+// After a reset of the sequence numbers, the book sends again all reports that the client may have
+// missed. A receipt tells the book which reports the client has received, so that the book can drop
+// them. Writing a report to the socket proves nothing, because the client may be gone. A message
+// counts as received in these cases:
 //
-//   - when it sends anything HeartBtInt after the message was written, or after receiptWindow later
-//     messages;
-//   - when it answers a Logout that followed the message;
-//   - when it has logged out itself, and the connection ends without an error after the answer.
+//   - The client sends any message at least HeartBtInt after our message was written, or after we
+//     have written receiptWindow further messages.
+//   - The client answers a Logout that we sent after the message.
+//   - The client logs out, we answer, and the connection then ends without an error.
 
-// receiptWindow bounds the messages of a busy session that are in doubt, to twice as many.
+// receiptWindow is the number of later messages after which a receipt is due even if HeartBtInt has
+// not passed. So a busy session has about twice this many unconfirmed messages at most.
 const receiptWindow = 4096
 
-// receipts follows what a connection has written.
+// receipts tracks the messages that a connection has written and the client has not yet confirmed.
 type receipts struct {
-	// from is the lowest number that was written.
+	// from is the lowest sequence number that this connection has written, including resends.
 	from uint64
-	// next is the receipt that is to be given next, for what was written until nextAt. To is 0
-	// while all is confirmed. The last report was written at lastAt; more: it is behind To.
+	// next is the receipt to submit next. It covers the messages written up to the time nextAt, and
+	// its To is 0 if everything is confirmed. lastAt is when the last report was written. more is
+	// set if that report came after next.To.
 	next           book.Receipt
 	nextAt, lastAt int64
 	more           bool
-	// loggedOut: the client's Logout was a regular one. final: it has all that was written.
+	// loggedOut is set if the client has sent a normal Logout, with the expected MsgSeqNum and
+	// without "too low". final is set if the client is known to have received every message.
 	loggedOut, final bool
 }
 
-// clientClock tells when the client's last message was sent. The message may have waited in the
-// socket, and its client may be gone since.
+// clientClock estimates when the client sent its last message, by our clock. The time of arrival is
+// not good enough: the message may have waited in the socket, and the client may have died since.
 type clientClock struct {
-	// sent is the last SendingTime, 0: none. behind is how far the client's clock is behind ours,
-	// by the message that has waited least.
+	// sent is the last SendingTime, or 0. behind is how far the client's clock is behind ours, as
+	// measured with the message that had the shortest delay.
 	sent, behind int64
 }
 
@@ -46,7 +50,7 @@ func (c *clientClock) note(now, sent int64) {
 	c.sent = sent
 }
 
-// written notes that reports up to a number have been written.
+// written records that the messages up to a sequence number have been written.
 func (r *receipts) written(now int64, number uint64) {
 	r.lastAt, r.more = now, r.next.To != 0
 	if !r.more {
@@ -54,27 +58,30 @@ func (r *receipts) written(now int64, number uint64) {
 	}
 }
 
-// resent notes that the client has asked for the numbers from one on. What was written before is in
-// doubt again: a client with a gap puts later messages aside.
+// resent records a resend that began at the sequence number from. All messages up to last count as
+// newly written, because a client with a gap does not process later messages until the gap is
+// closed.
 func (r *receipts) resent(now int64, from, last uint64) {
-	r.from, r.next.To = min(r.from, from), 0
+	r.from = min(r.from, from)
+	r.next.To = 0
 	r.written(now, last)
 }
 
-// confirm submits the next receipt if it is due. The client has just sent a message.
+// confirm submits the next receipt if it is due. It is called when a message from the client has
+// just arrived.
 func (a *Acceptor) confirm(now int64) {
-	r, patience := &a.receipts, a.timers.heartbeat
-	if patience == 0 {
-		patience = unpacedPatience
+	r, delay := &a.receipts, a.timers.heartbeat
+	if delay == 0 {
+		delay = unpacedPatience
 	}
 	if r.next.To == 0 || a.state != stateActive || a.resend.active {
 		return
 	}
 	sent := a.clientClock.sent + a.clientClock.behind
-	if sent-r.nextAt < patience && a.lastOut-r.next.To < receiptWindow {
+	if sent-r.nextAt < delay && a.lastOut-r.next.To < receiptWindow {
 		return
 	}
-	if r.more && sent-r.lastAt >= patience {
+	if r.more && sent-r.lastAt >= delay {
 		r.next.To, r.more = a.lastOut, false
 	}
 	a.sessionMessage(0, 0).Confirm(r.next)
@@ -84,13 +91,14 @@ func (a *Acceptor) confirm(now int64) {
 	}
 }
 
-// saysTooLow tells whether a client logs out because our sequence number was too low. It has not
-// taken our messages then.
+// saysTooLow reports whether the client's Logout says that our sequence number was too low. Such a
+// client has not processed our messages.
 func saysTooLow(logout *Message) bool {
 	return bytes.Contains(bytes.ToLower(logout.get(tagText)), []byte("too low"))
 }
 
-// encodeCarriedOver appends a report of an earlier stream under its new number.
+// encodeCarriedOver appends a report from before a reset of the sequence numbers, under its new
+// sequence number.
 func encodeCarriedOver(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	original := ev.Original()
 	ctx.possResend = ev.Flags&book.PossResend != 0
@@ -99,8 +107,8 @@ func encodeCarriedOver(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return dst
 }
 
-// encodeReportsLost appends the BusinessMessageReject that tells a client of reports which could
-// not be carried over.
+// encodeReportsLost appends the BusinessMessageReject which says that some reports from before a
+// reset are no longer kept.
 func encodeReportsLost(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	e := encoderOn(dst)
 	header(&e, ctx, "j", ev.OutSeq, ev.Time, nil)

@@ -7,13 +7,19 @@ import (
 	"exchange/book"
 )
 
-// The text of a Reject's or BusinessMessageReject's command and event is not its Text (58), which
-// follows from the reason, but fields as they will be sent, each tag=value SOH: 45 where the
-// message refused consumed no number, 371 and 372 where they do not fit the command, routing fields
-// returned, 58 where it says more than the reason does. They are the extras. A field that no longer
-// fits is left out.
+// The command for a Reject or a BusinessMessageReject has only book.MaxText bytes of text. That
+// text is not the reject's Text (58), which normally follows from the reason. It holds the
+// "extras": further fields of the reject, each as tag=value SOH.
+//
+//   - RefSeqNum (45), if the rejected message did not use up its sequence number.
+//   - RefTagID (371) and RefMsgType (372), if they do not fit into their fields of the command.
+//   - The routing fields to return, and BusinessRejectRefID (379).
+//   - Text (58), if it says more than the reason does.
+//
+// A field that does not fit into the remaining room is left out.
 
-// extra is the value of a tag among the extras, nil if it is not there.
+// extra returns the value of the tag in a list of tag=value SOH fields, or nil if the tag is not
+// there.
 func extra(extras []byte, tag int) []byte {
 	for len(extras) > 0 {
 		t, value, rest := cutExtra(extras)
@@ -35,7 +41,8 @@ func cutExtra(extras []byte) (tag int, value, rest []byte) {
 	return int(n), extras[equals+1 : end], extras[end+1:]
 }
 
-// appendExtras writes the extras with a tag in from..to, in ascending order, as they lie.
+// appendExtras writes those fields of extras whose tags are in the range from..to. It keeps their
+// order.
 func appendExtras(e *encoder, extras []byte, from, to int) {
 	for len(extras) > 0 {
 		tag, value, rest := cutExtra(extras)
@@ -46,7 +53,8 @@ func appendExtras(e *encoder, extras []byte, from, to int) {
 	}
 }
 
-// appendExtraOf appends one of the extras, if it is there, behind a field that has no SOH yet.
+// appendExtraOf appends the field of extras that has the tag, if there is one. It writes the SOH
+// before the field and not after it, so b must end with an unterminated field.
 func appendExtraOf(b, extras []byte, tag int) []byte {
 	if value := extra(extras, tag); value != nil {
 		return append(append(appendUint(append(b, soh), uint64(tag)), '='), value...)
@@ -54,7 +62,8 @@ func appendExtraOf(b, extras []byte, tag int) []byte {
 	return b
 }
 
-// reject submits a Reject. The number is consumed if it is the expected one.
+// reject submits a Reject for a message. The Reject uses up the message's MsgSeqNum if that is the
+// expected one.
 func (a *Acceptor) reject(in *inbound, f fault) {
 	c := a.refuse(in, book.MsgReject)
 	c.Reason = book.Reason(f.reason)
@@ -67,27 +76,28 @@ func (a *Acceptor) reject(in *inbound, f fault) {
 	setText(c, extras)
 }
 
-// rejectAndLogout is for what a session cannot go on with.
+// rejectAndLogout submits a Reject and then a Logout, for an error that ends the session.
 func (a *Acceptor) rejectAndLogout(now int64, in *inbound, reason uint8) {
 	a.reject(in, faultOf(reason, 0))
 	a.logout(now, "")
 	a.reason = sessionRejectText(reason)
 }
 
-// rejectText is reject with a Text of its own.
+// rejectText submits a Reject with the given Text (58) in place of the reason's standard text.
 func (a *Acceptor) rejectText(in *inbound, f fault, text string) {
 	a.reject(in, f)
 	c := &a.cmds[len(a.cmds)-1]
 	setText(c, appendExtra(takeText(c), tagText, []byte(text)))
 }
 
-// refuseText submits a BusinessMessageReject with a Text of its own.
+// refuseText submits a BusinessMessageReject with the given Text (58).
 func (a *Acceptor) refuseText(in *inbound, reason uint8, text string) {
 	a.refuseRequest(in, reason, text, nil)
 }
 
-// refuseRequest submits a BusinessMessageReject, with the Text and the request's id unless they are
-// empty. The SubIDs get the room that is left.
+// refuseRequest submits a BusinessMessageReject. It includes text as Text (58) and id as
+// BusinessRejectRefID (379), unless they are empty. It returns the request's SubIDs only if there
+// is room left for them.
 func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string, id []byte) {
 	c := a.refuse(in, codeBusinessReject)
 	c.Reason = book.Reason(reason)
@@ -99,9 +109,9 @@ func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string, id []by
 	setText(c, appendRoute(extras, tagSenderSubID, in.m.get(tagTargetSubID)))
 }
 
-// RefuseMassStatus changes an acceptor's command for a mass status, or for the status of one order,
-// into a BusinessMessageReject with the text. A report without an order would say that there is
-// none.
+// RefuseMassStatus turns an acceptor's command for a mass status, or for the status of one order,
+// into a BusinessMessageReject with the text. An ExecutionReport cannot be used to refuse the
+// request, because the client would conclude that no such order exists.
 func RefuseMassStatus(c *book.Command, text string) {
 	msgType, id := "AF", c.ClientID
 	if c.Code == book.StatusOfOrder {
@@ -114,20 +124,22 @@ func RefuseMassStatus(c *book.Command, text string) {
 	referTo(c, trimNULs(id[:]))
 }
 
-// referTo gives a BusinessMessageReject the id of the request, if there is one and it fits.
+// referTo adds the request's id to a BusinessMessageReject as BusinessRejectRefID (379), unless the
+// id is empty or does not fit.
 func referTo(c *book.Command, id []byte) {
 	if len(id) > 0 {
 		setText(c, appendExtra(takeText(c), tagBusinessRejectRefID, id))
 	}
 }
 
-// business is a BusinessRejectReason as far as the version knows it.
+// business returns the BusinessRejectReason if this FIX version defines it, and "other" if not.
 func (v *Version) business(reason uint8) uint8 {
 	return uint8(v.reason(tagBusinessRejectReason, uint64(reason), businessOther))
 }
 
-// refuse submits a Reject or BusinessMessageReject with what it refers to and the routing fields
-// returned.
+// refuse submits a Reject or a BusinessMessageReject, as code says, and returns the command. It
+// fills in the rejected message's MsgSeqNum and MsgType, and the routing fields to return. The
+// caller adds the reason.
 func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	consumed := uint64(0)
 	if in.seq == a.expected {
@@ -143,7 +155,7 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 		extras = appendExtra(extras, tagRefMsgType, msgType)
 	}
 	for _, route := range routes {
-		// the little room is for what a hub needs
+		// Room is short, so return only the OnBehalfOf and DeliverTo fields, which a hub needs.
 		forHub := route.to >= tagOnBehalfOfCompID && route.to != tagSenderLocationID && route.to != tagTargetLocationID
 		if forHub {
 			extras = appendRoute(extras, route.to, in.m.get(route.from))
@@ -153,7 +165,8 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	return c
 }
 
-// appendRoute is appendExtra for a routing field, which may be absent, or have any bytes.
+// appendRoute appends a routing field to the extras. It skips a value that is empty or contains a
+// NUL, because a NUL would end the command's text.
 func appendRoute(extras []byte, tag int, value []byte) []byte {
 	if len(value) == 0 || bytes.IndexByte(value, 0) >= 0 {
 		return extras
@@ -161,7 +174,7 @@ func appendRoute(extras []byte, tag int, value []byte) []byte {
 	return appendExtra(extras, tag, value)
 }
 
-// appendExtra appends a field to the extras unless they would outgrow a command's text.
+// appendExtra appends a field to the extras, unless the result would be longer than book.MaxText.
 func appendExtra(extras []byte, tag int, value []byte) []byte {
 	before := len(extras)
 	extras = append(appendUint(extras, uint64(tag)), '=')
@@ -172,7 +185,7 @@ func appendExtra(extras []byte, tag int, value []byte) []byte {
 	return extras
 }
 
-// takeText removes a command's text and gives it.
+// takeText returns a copy of the command's text, and clears the text in the command.
 func takeText(c *book.Command) []byte {
 	text := append([]byte(nil), trimNULs(c.ClientID[:])...)
 	if len(text) == book.ClientIDLen {

@@ -6,12 +6,14 @@ import (
 	"exchange/book"
 )
 
-// An order that is refused for one of its fields says so in its command and event: OrigID, which an
-// Enter has no use for, is refusedPrefix with tag=value, or with the tag alone if the value is too
-// long. The report names the field, and has the values as they came where the book knows no such.
+// refusedPrefix begins the text that names the field for which a new order is rejected. It is
+// followed by tag=value, or by the tag alone if the value is too long. The text travels in OrigID
+// of the command and the event, because a new order has no other use for OrigID. With it, the
+// report can name the field, and can return a value that the book cannot represent.
 const refusedPrefix = "field "
 
-// refuseField makes a field the reason why an order, or its replacement, is refused.
+// refuseField rejects a new order or a replace request as unsupported, unless the command already
+// has a Reason. For a new order, it also stores which field caused the reject.
 func refuseField(c *book.Command, m *Message, tag int) {
 	if c.Reason != book.NoReason {
 		return
@@ -21,14 +23,15 @@ func refuseField(c *book.Command, m *Message, tag int) {
 		return
 	}
 	text := appendUint([]byte(refusedPrefix), uint64(tag))
-	value := m.Value(tag) // a custom tag has none here
+	value := m.Value(tag) // nil for a custom tag
 	if n := len(text) + 1 + len(value); value != nil && n <= len(c.OrigID) && bytes.IndexByte(value, 0) < 0 {
 		text = append(append(text, '='), value...)
 	}
 	copy(c.OrigID[:], text)
 }
 
-// refusedField gives the field for which an order was refused, nil if it was for something else.
+// refusedField returns the field for which an order was rejected, as tag=value or as the tag alone.
+// It returns nil if the event is not such a reject.
 func refusedField(ev *book.Event) []byte {
 	if ev.Kind != book.Rejected || ev.Reason != book.UnsupportedOrder || ev.ClientID[0] == book.NumberedID {
 		return nil
@@ -40,7 +43,7 @@ func refusedField(ev *book.Event) []byte {
 	return field
 }
 
-// asItCame gives the value of the field for which the order was refused, if it has the tag.
+// asItCame returns the value of a field of the form tag=value, or nil if the field has another tag.
 func asItCame(refused []byte, tag int) []byte {
 	if n, start := parseTag(refused, 0); n == tag {
 		return refused[start:]

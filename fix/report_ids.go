@@ -7,10 +7,10 @@ func AppendExecID(b []byte, ev *book.Event) []byte { return appendExecID(b, ev, 
 
 var noHistories EncodeContext
 
-// AppendClOrdID appends a client's id as ClOrdID (11) has it, also in the drop copy of an order
-// that came over OUCH.
+// AppendClOrdID appends a client order id in the form that ClOrdID (11) has in reports. This
+// includes the form in the drop copy of an OUCH order.
 func AppendClOrdID(b []byte, id *book.ClientID) []byte { return appendID(b, id) }
 
-// RefusedField gives the field for which an order was rejected, as tag=value or as the tag alone;
-// nil if the event has another reason.
+// RefusedField returns the unsupported field for which an order was rejected, as tag=value or as
+// the tag alone. It returns nil if the event is not such a reject.
 func RefusedField(ev *book.Event) []byte { return refusedField(ev) }

@@ -11,7 +11,7 @@ import (
 	"exchange/internal/listing"
 )
 
-// upgraded is a market under the newest rules whose sessions speak a version.
+// upgraded returns a market with the newest cluster version, whose sessions use the FIX version v.
 func upgraded(t *testing.T, v *Version, set func(name string, s *SessionConfig)) *trading {
 	tr := startTrading(t, func(name string, s *SessionConfig) {
 		s.Version = v
@@ -23,7 +23,7 @@ func upgraded(t *testing.T, v *Version, set func(name string, s *SessionConfig))
 	return tr
 }
 
-// ask sends a message, and gives the first one that its session gets.
+// ask sends a message, and returns the first message that the session then receives.
 func (tr *trading) ask(session, msgType, body string) message {
 	tr.t.Helper()
 	tr.out.Reset()
@@ -42,8 +42,9 @@ func (m message) lacks(t *testing.T, tags ...int) {
 
 const limitOrder = "21=1|55=ABC|40=2|44=10.00|38=10|60=<now>"
 
-// Each request of docs/fix-fields.md is sent with just the fields that the page requires, about an
-// order that rests. A request that needs no ClOrdID of its order has the OrderID, as the page says.
+// Each request in docs/fix-fields.md must work with only the fields that the page marks as
+// required. The requests refer to a resting order. If the page does not require that order's
+// ClOrdID, the request has its OrderID instead.
 func TestTheRequiredFieldsAreEnough(t *testing.T) {
 	values := map[int]string{11: "next", 21: "1", 37: "1", 38: "10", 40: "2", 41: "rests", 54: "1", 55: "ABC",
 		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7", 569: "0"}
@@ -60,7 +61,7 @@ func TestTheRequiredFieldsAreEnough(t *testing.T) {
 				tr.ask("A", "D", "11=rests|54=1|"+limitOrder)
 				switch kind {
 				case "D":
-					own[40] = "1" // it needs no price
+					own[40] = "1" // a market order needs no price
 				case "H":
 					own[11] = "rests"
 				}
@@ -99,7 +100,8 @@ func TestTheRequiredFieldsAreEnough(t *testing.T) {
 	}
 }
 
-// While a replica has older rules, a request that those would misread changes nothing.
+// Under an older cluster version, a request that the old rules would misunderstand is rejected and
+// changes nothing.
 func TestOlderRulesRefuseWhatTheyWouldMisread(t *testing.T) {
 	tr := startTrading(t, func(_ string, s *SessionConfig) { s.Version = FIX50SP2 })
 	tr.ask("A", "D", "11=a|1=ONE|54=5|"+limitOrder).has(t, "150=0 54=5")
@@ -118,12 +120,12 @@ func TestListedTags(t *testing.T) {
 				s.IgnoreTags, s.EchoTags = []int{9001, 114, 20500}, []int{5001, 20001, 20002, 47}
 			}
 		})
-		// A's reports have tags that its version does not know.
+		// The reports to A echo tags that its FIX version does not define.
 		tr.unknown = []int{5001, 20001, 20002, 47}
 		tr.ask("B", "D", "11=b|54=2|5001=x|"+limitOrder).has(t, "35=3 373=0 371=5001")
 		tr.ask("A", "1", "9001=Y|112=any").has(t, "35=0 112=any")
 		const group = "20001=2 20002=y 20002=x 47=A 5001=mine"
-		for _, id := range []string{"a1", "a2", "a3"} { // the last two by a pattern
+		for _, id := range []string{"a1", "a2", "a3"} { // the last two orders take the fast path
 			m := tr.ask("A", "D", "9001=Y|11="+id+"|54=1|114=Y|20001=2|20002=y|20002=x|47=A|20500=z|5001=mine|"+limitOrder)
 			m.has(t, "150=0")
 			if !strings.HasSuffix(string(m), group+" ") {
@@ -185,7 +187,7 @@ func TestTagsThatCannotBeListed(t *testing.T) {
 	}
 }
 
-// manyListed is a Directory with so many instruments.
+// manyListed is a Directory with count instruments.
 type manyListed struct {
 	*floor
 	count uint16
@@ -195,7 +197,8 @@ func (d manyListed) InstrumentByNumber(n uint16) (Instrument, bool) {
 	return Instrument{Symbol: fmt.Sprint("S", n), Number: n, Tick: 100, Lot: 1}, n >= 1 && n <= d.count
 }
 
-// A list of definitions is whole and in order, however many requests wait behind it.
+// A long list of SecurityDefinitions must arrive complete and in order, even if another request is
+// waiting.
 func TestDefinitionsComeInPieces(t *testing.T) {
 	for _, count := range []uint16{1, symbolsAtOnce, symbolsAtOnce + 1, 2*symbolsAtOnce + 50} {
 		tr := upgraded(t, FIX42, nil)
@@ -235,7 +238,8 @@ func TestADropCopyAsksAboutOrdersOfOUCH(t *testing.T) {
 	tr.ask("C", "H", "11=12|54=5").has(t, "37=NONE 39=8")
 }
 
-// A list leaves out the numbers of removed instruments and of old ticks, however many they are.
+// A SecurityList must omit removed instruments and the old numbers of changed instruments, even if
+// there are long runs of them.
 func TestALongListWithHoles(t *testing.T) {
 	tr := startTrading(t, func(string, *SessionConfig) {})
 	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)

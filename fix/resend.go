@@ -7,15 +7,28 @@ import (
 	"exchange/internal/planted"
 )
 
-// resendRange is a range of our numbers being sent again.
+// A resend takes these steps. Input and new outbound messages wait until it ends.
+//
+//  1. The client's ResendRequest, or tag 789 in its Logon, sets the range to resend.
+//  2. The caller gets the range from ResendRequest, reads its events from the store, and passes
+//     them to Resend.
+//  3. Resend encodes each application message again, with 43=Y. One GapFill replaces each run of
+//     other messages and of messages that the store has lost.
+//  4. ResendDone sends the last GapFill, and resumes the input.
+
+// resendRange is the range of outbound sequence numbers that is being resent.
 type resendRange struct {
-	// active from the ResendRequest to ResendDone; asked once the caller has taken the range.
+	// active is set from the client's request until ResendDone. asked is set once the caller has
+	// got the range from ResendRequest.
 	active, asked bool
-	// from is the first number, next the one to come, to the last. Invariant: next <= to+1.
+	// from and to are the first and the last sequence number of the range. next is the one that
+	// Resend expects next. Invariant: next <= to+1.
 	from, next, to uint64
-	// fillFrom is the first number of the run being filled over, 0: none.
+	// fillFrom is the first sequence number that the next GapFill will replace, or 0 if no GapFill
+	// is pending.
 	fillFrom uint64
-	// whole is the number from which on the store has had every message.
+	// whole is the sequence number from which the store has supplied every message so far. The
+	// receipt starts there, because the client may lack earlier messages.
 	whole uint64
 }
 
@@ -23,7 +36,8 @@ func newResend(from, to uint64) resendRange {
 	return resendRange{active: true, from: from, next: from, to: to, whole: from}
 }
 
-// resendRequest consumes a ResendRequest and starts what it asks for.
+// resendRequest handles a ResendRequest that has the expected MsgSeqNum. It rejects an invalid
+// range, and otherwise starts the resend.
 func (a *Acceptor) resendRequest(in *inbound) {
 	begin, _ := parseUint(in.m.get(tagBeginSeqNo))
 	end, _ := parseUint(in.m.get(tagEndSeqNo))
@@ -36,13 +50,13 @@ func (a *Acceptor) resendRequest(in *inbound) {
 		return
 	}
 	a.consume(in, 0)
-	if !in.kept { // served when it came
+	if !in.kept { // a buffered request was answered when it arrived
 		a.startResend(in)
 	}
 }
 
-// startResend asks for the range, as far as it has been sent. What has not been delivered yet will
-// come live.
+// startResend sets the range to resend. It cuts the range at the last message that was sent,
+// because Deliver will send the later messages anyway.
 func (a *Acceptor) startResend(in *inbound) {
 	begin, _ := parseUint(in.m.get(tagBeginSeqNo))
 	end, _ := parseUint(in.m.get(tagEndSeqNo))
@@ -55,12 +69,13 @@ func (a *Acceptor) startResend(in *inbound) {
 	a.resend = newResend(begin, end)
 }
 
-// WantsResend tells that ResendRequest has a range to give, or that one is not done yet: Deliver
-// has to wait.
+// WantsResend reports whether a resend is waiting or in progress. The caller must finish the resend
+// before it calls Deliver.
 func (a *Acceptor) WantsResend() bool { return a.resend.active }
 
-// ResendRequest gives the range of our numbers that is to be read from the store into Resend, once;
-// ResendDone ends it, and may bring the next range. Input waits until then.
+// ResendRequest returns the range of outbound sequence numbers that the caller must read from its
+// store and pass to Resend. It returns each range only once. Input is paused until the caller calls
+// ResendDone, which may start the next resend.
 func (a *Acceptor) ResendRequest() (from, to uint64, ok bool) {
 	if !a.resend.active || a.resend.asked {
 		return 0, 0, false
@@ -69,16 +84,17 @@ func (a *Acceptor) ResendRequest() (from, to uint64, ok bool) {
 	return a.resend.next, a.resend.to, true
 }
 
-// Resend takes the next event of the range, in the order of the numbers. Numbers that are left out,
-// because the store no longer has them, are filled over. It may be called over several rounds of
-// sending, so that Bytes stay bounded.
+// Resend takes the next event of the range, in the order of the sequence numbers. If the caller
+// skips sequence numbers because its store has lost them, a GapFill replaces them. The caller may
+// write Bytes between two calls, to keep the buffer small.
 func (a *Acceptor) Resend(now int64, ev *book.Event) {
 	r := &a.resend
 	if !r.active || ev.OutSeq < r.next || ev.OutSeq > r.to {
 		return
 	}
 	if ev.OutSeq > r.next {
-		r.fillFrom, r.whole = cmp.Or(r.fillFrom, r.next), ev.OutSeq
+		r.fillFrom = cmp.Or(r.fillFrom, r.next)
+		r.whole = ev.OutSeq
 	}
 	r.next = ev.OutSeq + 1
 	if !Resendable(ev) {
@@ -88,7 +104,7 @@ func (a *Acceptor) Resend(now int64, ev *book.Event) {
 		return
 	}
 	a.fill(now, ev.OutSeq)
-	sent := max(now, ev.Time) // 122 is never later than 52
+	sent := max(now, ev.Time) // SendingTime must not be earlier than OrigSendingTime
 	if planted.Bug("sent again before it was sent") {
 		sent = now
 	}
@@ -96,14 +112,16 @@ func (a *Acceptor) Resend(now int64, ev *book.Event) {
 	a.timers.lastOut = now
 }
 
-// ResendDone ends the range; what is left of it is filled over. Then what waited is read.
+// ResendDone ends the resend, and sends a GapFill for any rest of the range. It then processes the
+// input that has waited.
 func (a *Acceptor) ResendDone(now int64) {
 	r := &a.resend
 	if !r.active {
 		return
 	}
 	if r.next <= r.to {
-		r.fillFrom, r.whole = cmp.Or(r.fillFrom, r.next), r.to+1
+		r.fillFrom = cmp.Or(r.fillFrom, r.next)
+		r.whole = r.to + 1
 	}
 	a.receipts.resent(now, r.whole, a.lastOut)
 	a.fill(now, r.to+1)
@@ -115,7 +133,7 @@ func (a *Acceptor) ResendDone(now int64) {
 	a.readFrames(now)
 }
 
-// fill sends one SequenceReset-GapFill for the run that ends before next, if there is one.
+// fill sends the pending GapFill, if there is one. next is its NewSeqNo.
 func (a *Acceptor) fill(now int64, next uint64) {
 	if a.resend.fillFrom == 0 {
 		return

@@ -11,19 +11,20 @@ import (
 	"exchange/book"
 )
 
-// days is a market of the newest rules whose clients come and go. After each new day it goes on
-// from a snapshot.
+// days is a market for tests that span several days and connections. After each new day, the market
+// is restored from a snapshot.
 type days struct {
 	t      *testing.T
 	market *book.Market
 	now    int64
-	number int // of the day
-	// streams has each session's present stream, as a report store has.
+	number int // the number of the current day
+	// streams has each session's events since its last reset of sequence numbers, like a report
+	// store.
 	streams map[uint16][]book.Event
 	open    map[uint16]*visit
 }
 
-// The sessions: two that trade, and a drop copy of the first.
+// The sessions: owner and other trade, and ownersCopy is the drop copy of owner.
 const (
 	owner uint16 = 1 + iota
 	other
@@ -68,14 +69,14 @@ func (d *days) apply(c book.Command) {
 			v.events = append(v.events, e)
 		}
 	}
-	if c.Kind == book.Enter { // as the leader does for a large order
+	if c.Kind == book.Enter { // finish the matching of a large order with Ticks, as the leader does
 		for d.market.Unfinished() != 0 {
 			d.apply(book.Command{Kind: book.Tick})
 		}
 	}
 }
 
-// settle applies and delivers until nothing more happens.
+// settle applies commands and delivers events until there is nothing left to do.
 func (d *days) settle() {
 	for again := true; again; {
 		again = false
@@ -120,14 +121,15 @@ func (d *days) newDay(flags uint8) {
 	d.wait(10 * time.Millisecond)
 }
 
-// sell has the other participant trade with the owner's bid.
+// sell lets the session other log on, sell qty to the owner's bid, and log out.
 func (d *days) sell(qty int) {
 	v := d.logon(other, 1, "141=Y")
 	v.send("D", fmt.Sprintf("11=s%d|55=ABC|54=2|38=%d|40=2|44=10|60=<now>", d.market.Index(), qty))
 	v.leave()
 }
 
-// visit is one connection of a client, whose clock is ahead by so much.
+// visit is one connection of a client. ahead is how far the client's clock is ahead of the
+// exchange's.
 type visit struct {
 	*floor
 	d        *days
@@ -139,8 +141,8 @@ type visit struct {
 
 func (v *visit) Details(number uint32) (book.Details, bool) { return v.d.market.Details().Get(number) }
 
-// connect takes the place of the session's connection without a word to the market, as after a
-// change of leader.
+// connect replaces the session's connection with a new one. The market gets no Disconnect command
+// for the old connection, as after a change of leader.
 func (d *days) connect(session uint16, seq int) *visit {
 	v := &visit{d: d, seq: seq, floor: &floor{session: SessionConfig{Number: session, Sender: "T", Target: "ISLD", MayReset: true}}}
 	v.acceptor = NewAcceptor(AcceptorConfig{LogoutLinger: nanosPerSecond}, v)
@@ -171,7 +173,7 @@ func (v *visit) send(msgType string, fields ...string) *visit {
 
 func buying(id string) string { return "11=" + id + "|55=ABC|54=1|38=10|40=2|44=10|60=<now>" }
 
-// bid leaves an order that outlives the day.
+// bid enters a good-till-cancelled buy order.
 func (v *visit) bid(id string, more ...string) *visit {
 	return v.send("D", append([]string{buying(id), "59=1"}, more...)...)
 }
@@ -182,14 +184,15 @@ func (v *visit) leave() *visit {
 	return v
 }
 
-// drop ends the connection with an error.
+// drop breaks the connection, without a Logout.
 func (v *visit) drop() *visit {
 	v.acceptor.Hangup(v.d.now)
 	v.d.settle()
 	return v
 }
 
-// read gives the messages that the client has got since the last call, each as |tag=value|...|.
+// read returns the messages that the client has received since the last call, each in the form
+// |tag=value|...|.
 func (v *visit) read() (all []string) {
 	f := newFramer(MaxFrame, framerBuffer)
 	for b := v.acceptor.Bytes(); len(b) > 0; {
@@ -205,8 +208,9 @@ func (v *visit) read() (all []string) {
 	return all
 }
 
-// gets checks all that the client has got. Each message has the fields given, and no tag that is
-// written as !tag.
+// gets checks the messages that the client has received since the last call, with one argument for
+// each message. The message must have the listed fields, and must lack each tag that is written as
+// !tag.
 func (v *visit) gets(want ...string) []string {
 	v.d.t.Helper()
 	got := v.read()
@@ -226,7 +230,7 @@ func (v *visit) gets(want ...string) []string {
 	return got
 }
 
-// bodyOf is a report without its header and trailer.
+// bodyOf returns a report without its header and trailer.
 func bodyOf(report string) string {
 	return report[strings.Index(report, "|56=T|")+len("|56=T|") : strings.LastIndex(report, "|10=")]
 }
@@ -236,7 +240,8 @@ const (
 	notExecuted = "35=j|372=D|58=first sent before the sequence numbers were reset: not carried out"
 )
 
-// yesterday is a market whose owner has sent the numbers 1 to 6, and got a reset.
+// yesterday returns a market in which the session owner has used the MsgSeqNums 1 to 6. A new day
+// has then reset the sequence numbers.
 func yesterday(t *testing.T) *days {
 	d := newDays(t)
 	d.logon(owner, 1).bid("a").send("0").send("0").send("0").leave()
@@ -265,7 +270,8 @@ func TestOldNumbersFarAheadAreFoundOut(t *testing.T) {
 	d.logon(owner, 1).gets("35=A|34=1", "34=2|150=F|97=Y")
 }
 
-// The client is away from before a reset under the old rules until after the upgrade.
+// The client logs out, and an old cluster version resets its sequence numbers. The client returns
+// only after the cluster was upgraded.
 func TestOldRequestsAreRefusedAfterAnUpgrade(t *testing.T) {
 	for _, filledMeanwhile := range []bool{false, true} {
 		d := newDaysUnder(t, 9)
@@ -310,7 +316,7 @@ func TestAGapInTheFirstLogonIsFilled(t *testing.T) {
 		v.seq = 1
 		v.send("D", "43=Y|122="+before, buying("old")).gets(notExecuted)
 		v.send("D", "43=Y", buying("undated")).gets("35=3|371=122")
-		// The next leader knows when the stream began.
+		// After a change of leader, the time of the reset is still known.
 		v = d.connect(owner, 5)
 		v.ahead = ahead
 		v.logon().gets("35=A", "35=2|7=3")
@@ -325,15 +331,16 @@ func TestAGapThatLooksLikeOldNumbersGetsIn(t *testing.T) {
 	d.logon(owner, 7).gets(toldOfReset)
 	d.wait(time.Minute)
 	d.logon(owner, 8).gets("35=A|34=1", "35=2|7=1")
-	// A connection that is lost shows nothing: the client may have taken our numbers.
+	// A lost connection does not prove that the client missed the reset. It may have accepted our
+	// sequence numbers, so they continue.
 	d.open[owner].drop()
 	d.logon(owner, 9).gets("35=A|34=3", "35=2|7=1")
 
 	yesterday(t).logon(owner, 7, "789=1").gets("35=A|34=1", "35=2|7=1")
 }
 
-// The Logon's delay, or another leader's clock, must not make a request from just before the reset
-// look like a later one.
+// A request from just before the reset must be rejected, even if the next Logon is delayed or the
+// new leader's clock differs. Both affect the estimate of the client's clock.
 func TestOldRequestsAreRefusedBehindALateLogon(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1)
@@ -342,7 +349,7 @@ func TestOldRequestsAreRefusedBehindALateLogon(t *testing.T) {
 	d.newDay(book.ResetNumbers)
 	d.wait(time.Hour)
 	v = d.connect(owner, 50)
-	v.ahead = -time.Second // the same as a second on the way
+	v.ahead = -time.Second // looks like a Logon that was delayed by a second
 	v.logon().gets("35=A|34=1", "35=2|7=1", "150=C")
 	v.seq, v.ahead = 1, 0
 	v.send("D", "43=Y|122="+before, buying("last")).gets(notExecuted)
@@ -354,7 +361,8 @@ func TestOldNumbersDoNotPassReportsWhenALogoutIsLost(t *testing.T) {
 	d.logon(owner, 50).drop().gets("35=A|34=1", "35=2|7=1", "150=F|!97")
 	v := d.logon(owner, 52)
 	v.gets("35=A|34=1", "35=2|7=1", "150=F|97=Y")
-	// A client that has filled the gap has taken our numbers.
+	// Once the client has filled the gap, it must have accepted our sequence numbers, so they
+	// continue.
 	v.seq = 1
 	v.send("4", "43=Y|122=<now>|123=Y|36=53").drop()
 	d.logon(owner, 53).gets("35=A|34=4")
@@ -507,13 +515,15 @@ func TestABusyClientLeavesFewReportsInDoubt(t *testing.T) {
 	}
 }
 
-// The exchange reads a message a minute after a fill, whatever the client's clock shows.
+// The exchange reads a client's message one minute after a fill. The message confirms the fill only
+// if it was really sent that late, and has not waited in the socket. An offset of the client's
+// clock must not change the result.
 func TestAMessageThatHasWaitedIsNoReceipt(t *testing.T) {
 	for _, ahead := range []time.Duration{0, -30 * time.Second, 30 * time.Second} {
 		for waited, want := range map[time.Duration][]string{0: {"35=A"}, 61 * time.Second: {"35=A", "150=F|97=Y"}} {
 			d := newDays(t)
 			v := d.connect(owner, 1)
-			v.ahead = ahead - waited // the Logon has waited too
+			v.ahead = ahead - waited // the Logon was delayed by the same time
 			v.logon().ahead = ahead
 			v.bid("a")
 			d.wait(2 * time.Second)
@@ -608,7 +618,9 @@ func TestAReportKeepsItsFieldsOverAResetInsideTheSession(t *testing.T) {
 	d.sell(10)
 	v.seq = 1
 	v.logon("141=Y").drop()
-	d.logon(ownersCopy, 1).send("2", "7=1|16=0").leave() // or its copies would keep the fields
+	// Confirm the drop copies. Otherwise they would keep the carried fields stored, and hide a
+	// loss.
+	d.logon(ownersCopy, 1).send("2", "7=1|16=0").leave()
 	for day := range 20 {
 		d.newDay(book.ResetNumbers)
 		d.logon(other, 1, "141=Y").send("D", buying("b"), fmt.Sprint("1=DAY", day)).leave()

@@ -1,9 +1,11 @@
 package fix
 
-// The routing fields of a request's header are kept with its order as they came (details.go). Each
-// report has them reversed, so that an engine or a hub can pass it on to the desk that asked.
+// The routing fields of a request's header, such as SenderSubID, are stored with the order
+// (details.go). Each report returns them with sender and target swapped, so that the client's
+// engine or a hub can pass the report to the desk that sent the request.
 
-// routes are the routing fields and the tags under which they come back, in the order sent.
+// routes maps each routing tag of a request (from) to the tag under which the answer returns its
+// value (to). The list is sorted by to, which is the order in the answer's header.
 var routes = [...]struct{ from, to int }{
 	{tagTargetSubID, tagSenderSubID},
 	{tagSenderSubID, tagTargetSubID},
@@ -17,7 +19,8 @@ var routes = [...]struct{ from, to int }{
 	{tagOnBehalfOfLocationID, tagDeliverToLocationID},
 }
 
-// appendReversed appends the routing fields among some fields as a header's extras (refuse.go).
+// appendReversed finds the routing fields in fields, and appends them to extras with sender and
+// target swapped. Both arguments are lists of tag=value SOH.
 func appendReversed(extras, fields []byte) []byte {
 	e := encoderOn(extras)
 	for _, route := range routes {

@@ -2,12 +2,11 @@ package fix
 
 import "exchange/book"
 
-// A SecurityDefinitionRequest (c) gets one SecurityDefinition (d) for each instrument.
-//
-// The event of a SecurityDefinition has a definition, SecurityResponseType (323) in Reason, and the
-// request's id as its text.
+// The answer to a SecurityDefinitionRequest (c) is one SecurityDefinition (d) for each instrument.
+// The event of such a message has the instrument number (see the type definition), the
+// SecurityResponseType (323) in Reason, and the request's id as its text.
 
-// SecurityResponseType (323).
+// The values of SecurityResponseType (323).
 const (
 	definitionAsAsked = 1
 	definitionOfTypes = 3
@@ -15,7 +14,8 @@ const (
 	definitionOfNone  = 6
 )
 
-// securityDefinitionRequest answers for the request's Symbol, or without one for all instruments.
+// securityDefinitionRequest answers a SecurityDefinitionRequest (c) for its Symbol. If the request
+// has no Symbol, the answer lists all instruments.
 func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 	if !a.shortIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return
@@ -31,7 +31,7 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 		none = definitionOfNone
 	case m.is(tagSecurityRequestType, listTypes):
 		none = definitionOfTypes
-	case symbol == nil && m.has(tagSecurityID): // instruments have no other name than their symbol
+	case symbol == nil && m.has(tagSecurityID): // instruments cannot be looked up by SecurityID
 		none = definitionOfNone
 	}
 	if none != 0 {
@@ -51,8 +51,8 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 	}
 }
 
-// securityDefinitionBody writes the body of a SecurityDefinition (d). The tick and the lot stand in
-// Text (58) as far as the version has no fields for them.
+// securityDefinitionBody writes the body of a SecurityDefinition (d). If the FIX version has no
+// field for the tick size or the lot size, that value goes into Text (58).
 func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	d := definitionOf(ev)
 	v, l, response := ctx.Version, listingOf(ctx.Instruments, d.instrument), ev.Reason
@@ -94,8 +94,9 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	}
 }
 
-// definitionType is SecurityResponseType (323). FIX.4.4 has other messages for lists, and its
-// dictionaries need not know the values for them.
+// definitionType returns the SecurityResponseType (323) to send. FIX.4.4 has separate messages for
+// lists, so its dictionaries may lack the values that mean a list. In that version, each successful
+// answer has the value 1.
 func (v *Version) definitionType(response book.Reason) uint64 {
 	if v == FIX44 && response != definitionOfNone {
 		return definitionAsAsked

@@ -7,27 +7,28 @@ import (
 	"exchange/book"
 )
 
-// symbolsAtOnce is how many symbols one SecurityList has; more come in further ones, all but the
-// last with LastFragment (893) N.
+// symbolsAtOnce is the largest number of symbols in one SecurityList. A longer answer takes several
+// messages, and all but the last have LastFragment (893) N.
 const symbolsAtOnce = 100
 
-// Results of a SecurityListRequest (SecurityRequestResult, 560).
+// The values of SecurityRequestResult (560).
 const (
 	resultValid   = 0
 	resultInvalid = 1
 	resultNothing = 2
 )
 
-// A SecurityList's event has a listRange, with its first and last instrument.
-// OrigID has a bit for each number between them that is left out. Reason is the result, ClientID
-// the request's id; the flag is moreFollows. What a number means never changes, so the message is
-// the same when it is sent again, but for the price bands.
+// moreFollows is the flag of a SecurityList event that is not the last of its answer.
+//
+// The event has the instrument numbers as fillFragment stores them, the result in Reason, and the
+// request's id in ClientID. The meaning of an instrument number never changes, so a resent message
+// equals the original, except that it has no price limits.
 const moreFollows = book.OneSide
 
-// removedText is the Text (58) of an instrument that is no longer listed.
+// removedText is the Text (58) for an instrument that was removed.
 const removedText = "removed"
 
-// securityListRequest answers a SecurityListRequest (x) of one symbol or all.
+// securityListRequest answers a SecurityListRequest (x) for one symbol or for all symbols.
 func (a *Acceptor) securityListRequest(in *inbound) {
 	if !a.shortIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return
@@ -51,14 +52,15 @@ func (a *Acceptor) securityListRequest(in *inbound) {
 	}
 }
 
-// marketDefinitionRequest answers a MarketDefinitionRequest (BT, FIX.5.0SP2): there is one market.
+// marketDefinitionRequest answers a MarketDefinitionRequest (BT) of FIX.5.0SP2. There is only one
+// market, so the answer is always one MarketDefinition.
 func (a *Acceptor) marketDefinitionRequest(in *inbound) {
 	if a.shortIDs(in, book.ClientIDLen, tagMarketReqID) {
 		setText(a.consume(in, codeMarketDefinition), in.m.get(tagMarketReqID))
 	}
 }
 
-// codeMarketDefinition is the Code of a MarketDefinition's event: MsgType is BU.
+// codeMarketDefinition is the Code of the event for a MarketDefinition, whose MsgType is BU.
 const codeMarketDefinition = 'B'
 
 // securityListBody writes the body of a SecurityList (y).
@@ -87,7 +89,8 @@ func securityListBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	}
 }
 
-// securityListEntry writes one instrument, in the order that the version gives the fields.
+// securityListEntry writes one instrument of a SecurityList. The order of the fields depends on the
+// FIX version and on the client's dictionary.
 func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay, ctx *EncodeContext) {
 	const inactive = '2'
 	in, _ := ctx.Instruments.InstrumentByNumber(number)
@@ -139,12 +142,13 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 	}
 }
 
-// likeShare tells whether ITCH and OUCH have the instrument's own name and the units of shares.
+// likeShare reports whether the instrument has the default decimals of shares, and the same symbol
+// in ITCH and OUCH as in FIX.
 func (l *Listing) likeShare(in *Instrument) bool {
 	return in.Decimals.WithFee(0) == 0 && l.FeedSymbol == ""
 }
 
-// appendSteps appends the tick, and perhaps the lot, for a Text (58).
+// appendSteps appends the tick size to a Text (58), and also the lot size if lot is true.
 func appendSteps(text []byte, in *Instrument, lot bool) []byte {
 	text = in.appendPrice(append(text, "tick "...), 1)
 	if lot {
@@ -153,8 +157,9 @@ func appendSteps(text []byte, in *Instrument, lot bool) []byte {
 	return text
 }
 
-// appendListing appends to a Text (58) what a client of ITCH or OUCH has to know, unless that is as
-// for shares, and the reference price if there is one.
+// appendListing appends reference data to a Text (58). For an instrument that is not like a share,
+// it appends the decimals and the feed symbol, which ITCH and OUCH clients need. It also appends
+// the reference price, if there is one.
 func appendListing(text []byte, in *Instrument, l *Listing) []byte {
 	if !l.likeShare(in) {
 		text = fmt.Appendf(appendComma(text), "price decimals %d, quantity decimals %d, feed symbol %s",

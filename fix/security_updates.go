@@ -6,28 +6,36 @@ import (
 	"exchange/book"
 )
 
-// A SecurityListRequest (x) or SecurityDefinitionRequest (c) with SubscriptionRequestType (263) 1
-// gets updates: further answers with the request's id. They name the instruments that were listed
-// or changed since the last answer, or those that were removed.
+// This file sends the lists of instruments that answer a SecurityListRequest (x) or a
+// SecurityDefinitionRequest (c).
+//
+//  1. requestedList finds the instruments. With SubscriptionRequestType (263) 1, it also keeps the
+//     request as a subscription.
+//  2. answerList submits the messages of the answer, in batches. listsOn submits the next batch
+//     when the previous batch has been sent.
+//  3. On each Tick, followLists looks for instruments that were listed, changed or removed. It
+//     sends them as a further answer with the request's id.
 
-// maxListSubscriptions bounds such requests of one connection.
+// maxListSubscriptions is how many subscriptions to lists of instruments a connection may have.
 const maxListSubscriptions = 8
 
-// ofRemoved is the Reason of an update's event if its instruments were removed.
+// ofRemoved is the Reason in the event of an update that lists removed instruments.
 const ofRemoved = 100
 
-// listSubscription is a request for instruments.
+// listSubscription is a request for a list of instruments, with or without updates.
 type listSubscription struct {
 	id     book.ClientID
-	code   byte   // MsgType of the answers
-	symbol string // empty: all instruments
-	// known are the numbers that the client was told, ascending, as of revision.
+	code   byte   // the MsgType of the answers
+	symbol string // empty for all instruments
+	// known has the instrument numbers that the client was sent, in ascending order. revision is
+	// the ListingRevision that they belong to.
 	known    []uint16
 	revision uint64
 }
 
-// requestedList reads which instruments a request is for. It gives nil if it has answered the
-// request itself: that ends a subscription, or cannot begin one.
+// requestedList returns the request with its instruments, and keeps it as a subscription if it asks
+// for updates. It returns nil if no list is to be sent: the request ends a subscription, or it is
+// rejected because there are too many.
 func (a *Acceptor) requestedList(in *inbound, code byte, symbol []byte) *listSubscription {
 	s := &listSubscription{code: code, symbol: string(symbol), revision: a.listingRevision()}
 	copy(s.id[:], in.m.get(tagSecurityReqID))
@@ -48,7 +56,8 @@ func (a *Acceptor) requestedList(in *inbound, code byte, symbol []byte) *listSub
 	return s
 }
 
-// listedNumbers gives the present numbers of all listed instruments, or of the one with a symbol.
+// listedNumbers returns the current number of the listed instrument with the symbol. For an empty
+// symbol, it returns the current numbers of all listed instruments, in ascending order.
 func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 	name := []byte(symbol)
 	if symbol != "" {
@@ -70,8 +79,8 @@ func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 	return numbers
 }
 
-// followLists sends an update, if there is one and no other long answer is under way. Removals come
-// first.
+// followLists starts an update for a subscription whose instruments have changed, unless another
+// long answer is in progress. Removed instruments are sent first, in an update of their own.
 func (a *Acceptor) followLists() {
 	for _, s := range a.market.lists {
 		revision := a.listingRevision()
@@ -94,7 +103,8 @@ func (a *Acceptor) followLists() {
 	}
 }
 
-// without gives the numbers that are not among others, which are ascending.
+// without returns a copy of numbers without the elements of others. others must be in ascending
+// order.
 func without(numbers, others []uint16) []uint16 {
 	return slices.DeleteFunc(slices.Clone(numbers), func(n uint16) bool {
 		_, found := slices.BinarySearch(others, n)
@@ -102,25 +112,27 @@ func without(numbers, others []uint16) []uint16 {
 	})
 }
 
-// listAnswer is an answer of several messages. It is submitted in pieces of symbolsAtOnce messages,
-// each when the one before has been sent. Input waits meanwhile, so a client's requests cannot pile
-// up commands.
+// listAnswer is a list of instruments that is being sent, possibly in many messages. They are
+// submitted in batches of symbolsAtOnce messages, and each batch waits until the previous batch is
+// sent. Input is paused meanwhile, so that a client cannot pile up commands.
 type listAnswer struct {
 	id     book.ClientID
 	code   byte
 	reason book.Reason
 	total  uint16
-	left   []uint16 // not submitted yet
-	under  int      // messages that are submitted and not sent yet
-	// request is the InSeq of its first message, and begun tells that this one was sent.
+	left   []uint16 // the instrument numbers that are not yet submitted
+	under  int      // how many messages are submitted but not yet sent
+	// request is the MsgSeqNum of the request, which the first event of the answer has as its
+	// InSeq. It is 0 for an update. begun is set once that first event was delivered.
 	request uint64
 	begun   bool
 }
 
-// unasked stands in Acceptor.asking while an update is sent.
+// unasked is the value of Acceptor.answering while an update is being sent. An update has no
+// request, and so no MsgSeqNum.
 const unasked = 1<<64 - 1
 
-// answerList begins an answer that names instruments. in is the request; nil: it is an update.
+// answerList starts to send a list of instruments. in is the request, or nil for an update.
 func (a *Acceptor) answerList(in *inbound, s *listSubscription, numbers []uint16, reason book.Reason) {
 	a.answer = listAnswer{id: s.id, code: s.code, reason: reason, total: uint16(len(numbers)), left: numbers}
 	a.asking = unasked
@@ -141,7 +153,7 @@ func (a *Acceptor) submitPiece() {
 	}
 }
 
-// next fills the command of the answer's next message.
+// next fills in the command for the next message of the answer.
 func (l *listAnswer) next(c *book.Command) {
 	c.ClientID, c.Reason = l.id, l.reason
 	l.under++
@@ -153,7 +165,8 @@ func (l *listAnswer) next(c *book.Command) {
 	}
 }
 
-// listsOn goes on with an answer of which a message was sent. It tells whether that was the last.
+// listsOn is called for each event that is sent during a list answer. When a batch is complete, it
+// submits the next batch. It reports whether the event was the last message of the answer.
 func (a *Acceptor) listsOn(ev *book.Event) (last bool) {
 	l := &a.answer
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {
@@ -166,7 +179,8 @@ func (a *Acceptor) listsOn(ev *book.Event) (last bool) {
 	return l.under == 0
 }
 
-// continues tells a message of the answer from that of an earlier, short one.
+// continues reports whether the event belongs to this answer. An earlier one-message answer with
+// the same id does not pause the input, so its event may still arrive first.
 func (l *listAnswer) continues(ev *book.Event) bool {
 	l.begun = l.begun || ev.InSeq == l.request
 	return l.begun && l.under > 0

@@ -2,23 +2,25 @@ package fix
 
 import "sort"
 
-// sentRecord is one application message that was given a number: its body, without header and
-// trailer, lies in the store's bytes.
+// sentRecord describes one stored application message. Its body, without header and trailer, is in
+// sentStore.bytes at the offset off.
 type sentRecord struct {
 	seq  uint64
 	time int64
-	// msgType is MsgType, padded with NUL.
+	// msgType is the value of tag 35, padded with NUL.
 	msgType   [2]byte
 	off, size int32
 }
 
-// sentStore keeps application messages for sending again: the latest ones, bounded by number and by
-// bytes. Older ones are forgotten and filled over when asked for.
+// sentStore keeps a client's newest application messages for resends, up to a limit on their number
+// and on their total size. If the venue asks for an older message, it gets a GapFill.
 type sentStore struct {
-	// records is a ring, in the order of seq: count of them from first on.
+	// records is a ring buffer in ascending order of seq. It has count records, starting at index
+	// first.
 	records      []sentRecord
 	first, count int
-	// bytes is a ring too; no body is split at its end. w is where the next one goes.
+	// bytes is a ring buffer of the bodies. A body never wraps around the end. w is the offset for
+	// the next body.
 	bytes []byte
 	w     int
 }
@@ -45,14 +47,16 @@ func (s *sentStore) evict() {
 	s.count--
 }
 
-// add keeps a body; one longer than the whole store is not kept. seq is above all kept before.
+// add stores a message, and drops the oldest messages to make room. It does not store a body that
+// is larger than the whole buffer. seq must be higher than that of every stored message.
 func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte) {
 	n := len(body)
 	if n > len(s.bytes) {
 		return
 	}
 	if s.w+n > len(s.bytes) {
-		// The oldest lie between here and the end.
+		// The body does not fit before the end of the buffer. Drop the bodies between w and the
+		// end, which are the oldest, and continue at the start.
 		for s.count > 0 && int(s.at(0).off) >= s.w {
 			s.evict()
 		}
@@ -74,7 +78,7 @@ func (s *sentStore) add(seq uint64, time int64, msgType string, body []byte) {
 	s.w += n
 }
 
-// from is the position of the first message kept with a number of at least seq.
+// from returns the index of the first stored message whose sequence number is at least seq.
 func (s *sentStore) from(seq uint64) int {
 	return sort.Search(s.count, func(i int) bool { return s.at(i).seq >= seq })
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// sentFile is for fix/peers/dictionaries.sh, which holds what the exchange sends to dictionaries
-// written by others.
+// sentFile is for fix/peers/dictionaries.sh, which validates the exchange's messages against the
+// dictionaries of other FIX engines.
 var sentFile = flag.String("sent", "", "file to write all messages into that the exchange sends in testdata/exchange: version, tab, message, line feed")
 
 var sentMessages bytes.Buffer

@@ -8,12 +8,25 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// termsReader fills a command from an order's fields. The first thing wrong becomes the Reason,
-// unless there is one already.
+// The terms of an order are the fields that determine how it trades. The function terms reads them
+// from a new order or a replace request. The order of its steps matters, because later steps depend
+// on the order type and the time in force:
+//
+//  1. Side, order type, and time in force with the expiry.
+//  2. The budget or the limit price, and the quantity.
+//  3. The stop price and the trailing distance.
+//  4. The conditions, such as post-only, minimum quantity and display size.
+//
+// An invalid field does not stop the reading. It sets the command's Reason, and the book then
+// rejects the order.
+
+// termsReader fills a command from the fields of an order. The first invalid field sets the
+// command's Reason, unless the command already has a Reason.
 type termsReader struct {
-	c          *book.Command
-	m          *Message
-	instrument Instrument // a pointer would escape with market, and cost an allocation
+	c *book.Command
+	m *Message
+	// A copy, because a pointer would escape to the heap along with market, and cost an allocation.
+	instrument Instrument
 	market     InstrumentTable
 }
 
@@ -23,10 +36,11 @@ func (t *termsReader) refuse(r book.Reason) {
 	}
 }
 
-// refuseField refuses what a field asks for.
+// refuseField rejects the order because the exchange does not support the value of this field.
 func (t *termsReader) refuseField(tag int) { refuseField(t.c, t.m, tag) }
 
-// terms fills side, type, time in force, prices, quantities and conditions.
+// terms reads the side, order type, time in force, prices, quantities and conditions into the
+// command.
 func terms(c *book.Command, m *Message, instrument *Instrument, market InstrumentTable) {
 	t := termsReader{c, m, *instrument, market}
 	var known bool
@@ -50,8 +64,9 @@ func terms(c *book.Command, m *Message, instrument *Instrument, market Instrumen
 	t.conditions()
 }
 
-// limit reads Price (44), or the budget in its place. A replacement without one keeps the order's,
-// and may give one to a market-to-limit order, which has become a limit order.
+// limit reads Price (44), or CashOrderQty (152) for an order with a budget. A replace request
+// without a Price keeps the order's price. A replace request may also set the price of a
+// market-to-limit order, because that order rests as a limit order.
 func (t *termsReader) limit() {
 	c, replaces := t.c, t.c.Kind == book.Replace
 	given := t.nonZero(tagPrice) || t.m.has(tagPrice) && (c.Type == book.Limit || c.Type == book.StopLimit)
@@ -68,7 +83,8 @@ func (t *termsReader) limit() {
 	}
 }
 
-// nonZero tells whether a price is there and not 0, which engines send for "none".
+// nonZero reports whether the field is present and not 0. Some engines send 0 for a price that does
+// not apply.
 func (t *termsReader) nonZero(tag int) bool { return t.m.has(tag) && !isZero(t.m.get(tag)) }
 
 func isZero(number []byte) bool {
@@ -76,7 +92,8 @@ func isZero(number []byte) bool {
 	return units == 0 && status == fixedpoint.Exact
 }
 
-// orderType reads OrdType (40). A trailing stop is a pegged order with the instruction for it.
+// orderType reads OrdType (40). FIX expresses a trailing stop as a pegged order (40=P) with the
+// ExecInst "a".
 func (t *termsReader) orderType() {
 	trails := t.instruction('a')
 	switch t.m.get(tagOrdType)[0] {
@@ -113,13 +130,13 @@ func (t *termsReader) orderType() {
 	}
 }
 
-// timeInForce reads TimeInForce (59) with ExpireTime (126) or ExpireDate (432). A replacement of an
-// order that is good till a date may leave out either.
+// timeInForce reads TimeInForce (59), together with ExpireTime (126) or ExpireDate (432). A replace
+// request for a good-till-date order may omit either the time in force or the expiry.
 func (t *termsReader) timeInForce() {
 	c, m := t.c, t.m
 	switch {
 	case !m.has(tagTimeInForce):
-	case c.TIF == book.OnClose: // by its OrdType
+	case c.TIF == book.OnClose: // OrdType has already made this an on-close order
 		if !m.is(tagTimeInForce, '0') && !m.is(tagTimeInForce, '7') {
 			t.refuseField(tagTimeInForce)
 		}
@@ -144,8 +161,9 @@ func (t *termsReader) timeInForce() {
 	}
 }
 
-// forAuction binds the order to an auction, as the field with the tag asks. The rules that have
-// auctions are those that have the log of trades.
+// forAuction sets the time in force to on-open or on-close, as the field with the tag requests. It
+// rejects that field if the cluster version has no auctions. Auctions came in the same version as
+// the trade log, so the function checks for the trade log.
 func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 	if source, is := t.market.(TradeLogSource); is {
 		if _, logs := source.TradeLogAfter(); !logs {
@@ -159,7 +177,8 @@ func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 	}
 }
 
-// parseTimeInForce reads the values that a pattern may have: those of no auction.
+// parseTimeInForce parses a TimeInForce (59). It returns false for an unsupported value, and also
+// for on-open and on-close, which only the general path handles. The fast path calls it too.
 func parseTimeInForce(text []byte) (book.TimeInForce, bool) {
 	switch string(text) {
 	case "0":
@@ -176,14 +195,15 @@ func parseTimeInForce(text []byte) (book.TimeInForce, bool) {
 	return book.Day, false
 }
 
-// noEndDate is an ExpireDate for orders that are to have no end.
+// noEndDate is the ExpireDate of an order that never expires.
 const noEndDate = "99991231"
 
-// lastExpireDay is the last day, since 1970-01-01, of which the end can be said in ns.
+// lastExpireDay is the last day whose end fits into an int64 of ns. It counts days since
+// 1970-01-01.
 const lastExpireDay = math.MaxInt64/nanosPerSecond/secondsPerDay - 1
 
-// expire reads ExpireTime (126) and ExpireDate (432): the end of that day in the market's zone.
-// Both may be there, if they say the same.
+// expire reads ExpireTime (126) and ExpireDate (432). A date stands for the end of that day in the
+// market's time zone. An order may have both fields if they mean the same time.
 func (t *termsReader) expire() {
 	c, m := t.c, t.m
 	if m.has(tagExpireTime) {
@@ -208,8 +228,9 @@ func (t *termsReader) expire() {
 	c.Expire = end
 }
 
-// expireOn gives the time on a day, or NoEnd. A day between those that can be said and that one is
-// refused: no other would be what was asked for.
+// expireOn returns the expiry for the date at the start of the field's value. For noEndDate it
+// returns book.NoEnd, and otherwise the result of time. It rejects any other date after
+// lastExpireDay, because the order would not expire when the client asked.
 func (t *termsReader) expireOn(tag int, time func(day int64) int64) int64 {
 	date := t.m.get(tag)
 	date = date[:min(len(date), len(noEndDate))]
@@ -224,8 +245,9 @@ func (t *termsReader) expireOn(tag int, time func(day int64) int64) int64 {
 	return time(day)
 }
 
-// budget reads CashOrderQty (152): with OrderQty of a fill-or-kill market order it is what that may
-// come to. What other venues have it for, an order of so much money and no quantity, we do not do.
+// budget checks CashOrderQty (152). The field is supported only as the budget of a fill-or-kill
+// market order that also has an OrderQty. Other venues use it for an order by amount of money
+// without a quantity, which is not supported here.
 func (t *termsReader) budget() {
 	switch c := t.c; {
 	case !t.m.has(tagCashOrderQty):
@@ -236,7 +258,7 @@ func (t *termsReader) budget() {
 	}
 }
 
-// stop reads StopPx (99) and, of a trailing stop, the distance (211).
+// stop reads StopPx (99) and, for a trailing stop, the trailing distance (211).
 func (t *termsReader) stop() {
 	if t.nonZero(tagStopPx) || t.m.has(tagStopPx) && (t.c.Type == book.Stop || t.c.Type == book.StopLimit) {
 		t.c.StopPrice = t.price(tagStopPx, book.StopPriceOutOfRange, book.StopPriceOutOfRange)
@@ -251,7 +273,7 @@ func (t *termsReader) stop() {
 		}
 		return
 	}
-	// A distance is given with either sign: away from the market is the only way it can mean.
+	// The sign of the distance is ignored, because a stop can trail on only one side of the market.
 	units, status := fixedpoint.Parse(t.m.get(distance), t.instrument.Decimals.Price())
 	switch {
 	case status == fixedpoint.TooLarge, units == 0:
@@ -275,7 +297,7 @@ func (t *termsReader) conditions() {
 			c.Conditions |= book.PostOnly
 		case "G":
 			c.Conditions |= book.AllOrNone
-		case "a": // see orderType
+		case "a": // orderType has handled the trailing stop
 		default:
 			t.refuseField(tagExecInst)
 		}
@@ -310,11 +332,11 @@ func (t *termsReader) conditions() {
 	}
 }
 
-// protection reads PriceProtectionScope (1092): a post-only order protected at this venue slides to
-// a price at which it does not trade, where it would be refused.
+// protection reads PriceProtectionScope (1092). With the value 1, a post-only order that would
+// trade on entry is not rejected, but moved to a price at which it does not trade.
 func (t *termsReader) protection() {
 	c := t.c
-	// a replace need not say again that the order is post-only
+	// A replace request need not repeat that the order is post-only.
 	postOnly := c.Conditions&book.PostOnly != 0 || c.Kind == book.Replace && !t.m.has(tagExecInst)
 	switch {
 	case !t.m.has(tagPriceProtectionScope), t.m.is(tagPriceProtectionScope, '0'):
@@ -325,7 +347,7 @@ func (t *termsReader) protection() {
 	}
 }
 
-// instruction tells whether ExecInst (18) has a value.
+// instruction reports whether want is among the values of ExecInst (18).
 func (t *termsReader) instruction(want byte) bool {
 	for rest := t.m.get(tagExecInst); len(rest) > 0; {
 		var one []byte
@@ -349,10 +371,11 @@ func parseSide(text []byte) (book.Side, bool) {
 	return book.Buy, false
 }
 
-// isShort tells whether a Side (54) is that of a short sale, exempt or not.
+// isShort reports whether a Side (54) is a short sale or an exempt short sale.
 func isShort(side []byte) bool { return len(side) == 1 && (side[0] == '5' || side[0] == '6') }
 
-// price turns a price above 0 into ticks.
+// price returns the field's price in ticks. If the field is missing or invalid, it sets the
+// command's Reason and returns 0.
 func (t *termsReader) price(tag int, missing, outOfRange book.Reason) int64 {
 	text := t.m.get(tag)
 	if text == nil {
@@ -364,7 +387,8 @@ func (t *termsReader) price(tag int, missing, outOfRange book.Reason) int64 {
 	return ticks
 }
 
-// ticks reads a price above 0, or gives 0 and why it is refused.
+// ticks parses a price, which must be positive, and returns it in ticks. For an invalid price it
+// returns 0 and the reject reason.
 func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Reason) {
 	units, status := fixedpoint.Parse(text, i.Decimals.Price())
 	switch {
@@ -376,11 +400,12 @@ func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Rea
 	return units / i.Tick, book.NoReason
 }
 
-// money turns a budget above 0 into ticks x lots. The budget is the most that a buy may pay, or the
-// least that a sell must get. Fills always add up to whole ticks x lots, so rounding a buy's budget
-// down and a sell's up does not change whether the order trades.
+// money returns the field's budget in units of one tick times one lot. The budget is the most that
+// a buy may pay, or the least that a sell must get, and it must be positive. Fills always add up to
+// whole units. So rounding a buy's budget down and a sell's budget up does not change whether the
+// order trades.
 func (t *termsReader) money(tag int) int64 {
-	unit := t.instrument.Tick * t.instrument.Lot // the feed's bounds keep this below 2^63
+	unit := t.instrument.Tick * t.instrument.Lot // the feed's limits on tick and lot keep this below 2^63
 	units, status := fixedpoint.Parse(t.m.get(tag), t.instrument.Decimals.Value())
 	switch {
 	case status == fixedpoint.TooLarge, units < 0, units == 0 && status == fixedpoint.Exact:
@@ -394,7 +419,8 @@ func (t *termsReader) money(tag int) int64 {
 	return units / unit
 }
 
-// quantity turns a quantity into lots; 0 if it is not there.
+// quantity returns the field's quantity in lots, or 0 if the field is absent. If the quantity is
+// invalid, it sets the command's Reason and returns 0.
 func (t *termsReader) quantity(tag int) int64 {
 	text := t.m.get(tag)
 	if text == nil {
@@ -405,7 +431,8 @@ func (t *termsReader) quantity(tag int) int64 {
 	return lots
 }
 
-// lots reads a quantity, or gives 0 and why it is refused.
+// lots parses a quantity, and returns it in lots. For an invalid quantity it returns 0 and the
+// reject reason.
 func (i *Instrument) lots(text []byte) (int64, book.Reason) {
 	shares, status := fixedpoint.Parse(text, i.Decimals.Quantity())
 	switch {

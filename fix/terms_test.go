@@ -9,15 +9,15 @@ import (
 	"exchange/book"
 )
 
-// TestEveryOrderCanBeEntered enters each order that the book knows, in each version that can say
-// it, and looks at the command, at the book's answer and at what the report repeats. A type, time
-// in force or condition of the book that none of them has is a fault.
+// TestEveryOrderCanBeEntered enters each kind of order that the book supports, in each FIX version
+// that can express it. It checks the command, the book's answer, and the terms in the report. It
+// fails if no case covers one of the book's order types, times in force or conditions.
 func TestEveryOrderCanBeEntered(t *testing.T) {
 	type order struct {
 		what, fields string
 		versions     []*Version
-		want         book.Command // its terms
-		report       string       // what the first report has
+		want         book.Command // the terms that the command must have
+		report       string       // the fields that the first report must have
 	}
 	all, late := []*Version{FIX42, FIX44, FIX50SP2}, []*Version{FIX44, FIX50SP2}
 	const day = 24 * 3600
@@ -95,8 +95,8 @@ func TestEveryOrderCanBeEntered(t *testing.T) {
 	}
 }
 
-// TestOrdersThatCannotBe: what an order asks for and the exchange does not do is refused with a
-// reason, in each version, and never entered as something else.
+// TestOrdersThatCannotBe checks that an order with an unsupported or invalid term is rejected with
+// a reason, in each FIX version. It must never be entered as a different order.
 func TestOrdersThatCannotBe(t *testing.T) {
 	all, late := []*Version{FIX42, FIX44, FIX50SP2}, []*Version{FIX44, FIX50SP2}
 	for _, o := range []struct {
@@ -159,7 +159,7 @@ func TestOrdersThatCannotBe(t *testing.T) {
 				_, answer := tr.enter("11=x|21=1|55=ABC|60=<now>|" + rest + o.fields)
 				want := o.answer
 				if v == FIX42 {
-					// it ends at 8
+					// FIX.4.2 defines OrdRejReason only up to 8.
 					want = replaceWord(replaceWord(want, "103=11", "103=0"), "103=99", "103=0")
 				}
 				answer.has(t, want)
@@ -171,7 +171,8 @@ func TestOrdersThatCannotBe(t *testing.T) {
 	}
 }
 
-// openFloor is a market with a trade at 10.00 and an offer at 10.05, and session A in the version.
+// openFloor returns a market with a last trade at 10.00 and an offer at 10.05. Session A uses the
+// FIX version v.
 func openFloor(t *testing.T, v *Version) *trading {
 	tr := startTrading(t, func(name string, s *SessionConfig) {
 		if name == "A" {
@@ -186,16 +187,16 @@ func openFloor(t *testing.T, v *Version) *trading {
 	return tr
 }
 
-// enter sends an order of session A and gives what became of it: the command, and the first message
-// that came back.
+// enter sends an order from session A. It returns the last command that was applied, and the first
+// answer.
 func (tr *trading) enter(body string) (c book.Command, answer message) {
 	tr.hall.applied = func(cmd *book.Command) { c = *cmd }
 	tr.send(tr.client("A"), "D", body)
 	return c, tr.first("A")
 }
 
-// A drop copy of an order of OUCH has its number as ClOrdID, and of one in a channel the channel
-// too: two channels have the same numbers.
+// In a drop copy, the ClOrdID of an OUCH order is its UserRefNum. The ClOrdID includes the order's
+// channel, if it has one, because different channels use the same UserRefNums.
 func TestIDsOfOUCHAreReadable(t *testing.T) {
 	for want, id := range map[string]book.ClientID{"17": book.NumberID(17), "255/17": book.ChannelID(255, 17)} {
 		if got := string(appendID(nil, &id)); got != want {
@@ -204,8 +205,9 @@ func TestIDsOfOUCHAreReadable(t *testing.T) {
 	}
 }
 
-// The report of an order that OUCH refused has its code where others have the number of what their
-// owner said: a drop copy of it says nothing of another order, and has no bytes of OUCH in it.
+// The event of a rejected OUCH order has its reject code in the field where other events have the
+// number of their details. Its drop copy must not show the details of another order, and must not
+// contain binary OUCH data.
 func TestDropCopyOfWhatOUCHRefused(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	if _, answer := tr.enter("1=ANOTHER|11=x|55=ABC|54=1|38=10|60=<now>|40=2|44=9.00"); !strings.Contains(string(answer), " 1=ANOTHER ") {
@@ -229,7 +231,7 @@ func TestDropCopyOfWhatOUCHRefused(t *testing.T) {
 	}
 }
 
-// Short sales over OUCH keep their side in a drop copy.
+// The drop copy of a short sale that was entered over OUCH has the Side of a short sale.
 func TestDropCopyOfAShortSale(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	account := book.Command{Kind: book.AddSession, Protocol: book.OUCH}
@@ -249,8 +251,8 @@ func TestDropCopyOfAShortSale(t *testing.T) {
 	}
 }
 
-// For each mass status the state machine looks at the orders of all. So a client has one under way
-// at a time, and what it sends behind it waits.
+// A mass status is expensive for the state machine. So a client can have only one in progress, and
+// its later messages wait.
 func TestMassStatusOneAtATime(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	tr.enter("11=x|55=ABC|54=1|38=10|60=<now>|40=2|44=9.00")
@@ -280,7 +282,7 @@ func TestMassStatusOneAtATime(t *testing.T) {
 	}
 }
 
-// MaxFloor and DisplayQty are two names of one thing.
+// MaxFloor and DisplayQty mean the same, so an order that has both must give them the same value.
 func TestTwoDisplays(t *testing.T) {
 	for fields, want := range map[string]string{"111=2|1138=2": "150=0 111=2", "111=2|1138=3": "150=8 58=unsupported order characteristic: field 1138=3"} {
 		tr := openFloor(t, FIX44)
@@ -289,7 +291,7 @@ func TestTwoDisplays(t *testing.T) {
 	}
 }
 
-// A price means something only where an order has a limit.
+// An order without a limit is rejected if it has a Price.
 func TestPricesOfOrdersWithoutALimit(t *testing.T) {
 	for _, fields := range []string{"40=1", "40=K", "40=3|99=10.50"} {
 		tr := openFloor(t, FIX44)

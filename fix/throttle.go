@@ -2,33 +2,38 @@ package fix
 
 import "exchange/internal/rate"
 
-// throttle bounds the messages of a session: so many a second in the long run, and so many at once.
-// Every frame counts, also a garbled one. Only application messages are refused for the rate,
-// since the session's own rules have to go on. But too many of any kind end the session.
+// throttle limits the message rate of a session, with an average rate and a burst size. Every frame
+// counts, even a garbled frame. Only application messages are rejected for exceeding the rate,
+// because the session protocol must keep working. But too many messages of any kind end the
+// session.
 type throttle struct {
 	rate rate.Limiter
-	// allowance is for what passes beyond the rate: session messages, and messages that fill a gap.
-	// A client can open a gap of any size.
+	// allowance is an extra budget for the messages that may exceed the rate: session messages, and
+	// resent messages that fill a gap. The budget is limited because a client can open a gap of any
+	// size.
 	allowance rate.Limiter
 	refused   int
-	counted   bool // the present frame is
+	counted   bool // the current frame has already been counted
 }
 
-// allowanceSeconds is for how long a client may have sent at its full rate into a gap.
+// allowanceSeconds sets the size of the extra budget. A client can resend as many messages as it
+// may send in this many seconds at its full rate.
 const allowanceSeconds = 60
 
 func (t *throttle) allows(now int64, s *SessionConfig) bool {
 	return t.allowance.Take(now, 1, s.MessagesPerSecond, s.MessageBurst+s.MaxRefused+allowanceSeconds*s.MessagesPerSecond)
 }
 
-// refusable tells whether a message can be refused for the rate: all can that are not the session's
-// own, also those that are not supported or have a fault.
+// refusable reports whether the message may be rejected for exceeding the rate. This is true of
+// every message except session messages and BusinessMessageRejects, even if the message is invalid
+// or unsupported.
 func (m *Message) refusable() bool {
 	kind := m.msgType()
 	return len(kind) != 1 || kind[0] != 'A' && kind[0] != 'j' && kind[0]-'0' > 5
 }
 
-// tooMany counts a message when it comes, and tells whether it is to be refused.
+// tooMany checks a message against the rate limit when it arrives, and reports whether the message
+// must be rejected.
 func (a *Acceptor) tooMany(now int64, in *inbound) bool {
 	s, t := &a.session, &a.throttle
 	if s.MessagesPerSecond <= 0 {
@@ -41,7 +46,8 @@ func (a *Acceptor) tooMany(now int64, in *inbound) bool {
 	return in.m.refusable() && !t.take(now, s.MessagesPerSecond, s.MessageBurst)
 }
 
-// countFrame counts a frame that tooMany has not counted, after it has been handled.
+// countFrame is called after each frame, and counts the frame if it was not yet counted. If such a
+// frame is above the rate, and MaxRefused or the extra budget is exceeded, it logs the client out.
 func (a *Acceptor) countFrame(now int64) {
 	s, t := &a.session, &a.throttle
 	if !t.counted && a.state == stateActive && !t.take(now, s.MessagesPerSecond, s.MessageBurst) && s.MaxRefused > 0 &&
@@ -51,8 +57,8 @@ func (a *Acceptor) countFrame(now int64) {
 	t.counted = false
 }
 
-// admitted tells whether a message is within the session's rate. One too many is answered here; too
-// many of them in a row end the session.
+// admitted reports whether the message is within the session's rate limit. If not, it submits a
+// BusinessMessageReject, or a Logout if too many messages in a row were above the rate.
 func (a *Acceptor) admitted(now int64, in *inbound) bool {
 	if !in.kept {
 		in.refused = a.tooMany(now, in)
@@ -65,12 +71,13 @@ func (a *Acceptor) admitted(now int64, in *inbound) bool {
 		a.logoutAndClose(now, "Message rate exceeded")
 		return false
 	}
-	a.refuseText(in, businessOther, "Message rate exceeded: at most "+string(appendUint(nil,
-		uint64(s.MessagesPerSecond)))+" a second")
+	a.refuseText(in, businessOther, "Message rate exceeded: at most "+
+		string(appendUint(nil, uint64(s.MessagesPerSecond)))+" a second")
 	return false
 }
 
-// take tells whether a message may pass now; it counts those in a row that may not.
+// take counts one message, and reports whether it is within the rate. It also keeps t.refused, the
+// number of messages in a row that were above the rate.
 func (t *throttle) take(now int64, perSecond, burst int) bool {
 	t.counted = true
 	if !t.rate.Take(now, 1, perSecond, burst) {

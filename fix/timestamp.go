@@ -6,13 +6,13 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// TimePrecision is how many digits of a second our UTCTimestamps carry.
+// TimePrecision selects how many decimals of a second our UTCTimestamps have.
 type TimePrecision uint8
 
 const (
-	// Milliseconds: YYYYMMDD-HH:MM:SS.mmm, the default.
+	// Milliseconds is the format YYYYMMDD-HH:MM:SS.mmm. It is the default.
 	Milliseconds TimePrecision = iota
-	// Microseconds: YYYYMMDD-HH:MM:SS.uuuuuu.
+	// Microseconds is the format YYYYMMDD-HH:MM:SS.uuuuuu.
 	Microseconds
 )
 
@@ -21,10 +21,10 @@ const (
 	secondsPerDay  = 86400
 )
 
-// secondText remembers the last second written, up to its point: most times are of the same one.
-// The zero value remembers none.
+// secondText caches the text of the last timestamp that was written, up to its decimal point. Most
+// timestamps fall into the same second as the previous one. The zero value is an empty cache.
 type secondText struct {
-	end  uint64 // of that second, since the Unix epoch
+	end  uint64 // the cached second plus 1, counted from the Unix epoch
 	text [18]byte
 }
 
@@ -39,8 +39,8 @@ func (t *secondText) set(seconds uint64) {
 	t.end = seconds + 1
 }
 
-// append appends ns since the Unix epoch as UTCTimestamp. Earlier times are written as that epoch.
-// It may overwrite free bytes behind that.
+// append appends a time as a UTCTimestamp. ns counts from the Unix epoch, and a negative value is
+// written as 0. It may also overwrite bytes in the spare capacity of b.
 func (t *secondText) append(b []byte, ns int64, precision TimePrecision) []byte {
 	seconds, fraction := uint64(max(ns, 0))/1e9, uint32(uint64(max(ns, 0))%1e9)
 	if t.end != seconds+1 {
@@ -48,7 +48,8 @@ func (t *secondText) append(b []byte, ns int64, precision TimePrecision) []byte 
 	}
 	le := binary.LittleEndian
 	b = le.AppendUint64(le.AppendUint64(b, le.Uint64(t.text[:])), le.Uint64(t.text[8:]))
-	micros := (fixedpoint.EightDigits(uint64(fraction/1e3)) | fixedpoint.EightZeros) &^ 0xffff // in the last six bytes
+	// The six digits of the microseconds go into the last six bytes of the word.
+	micros := (fixedpoint.EightDigits(uint64(fraction/1e3)) | fixedpoint.EightZeros) &^ 0xffff
 	b = le.AppendUint64(b, micros|uint64(le.Uint16(t.text[16:])))
 	if precision == Microseconds {
 		return b
@@ -64,7 +65,8 @@ func putThree(b []byte, n uint32) {
 	b[0] = byte('0' + n/100)
 }
 
-// civil turns days since 1970-01-01 into a date of the Gregorian calendar, for days >= 0.
+// civil converts a number of days since 1970-01-01 into a Gregorian date. days must not be
+// negative.
 func civil(days int64) (year, month, day int) {
 	z := days + 719468
 	era := z / 146097
@@ -84,7 +86,7 @@ func civil(days int64) (year, month, day int) {
 	return year, month, day
 }
 
-// daysOf is the inverse of civil.
+// daysOf returns the number of days from 1970-01-01 to a date. It is the inverse of civil.
 func daysOf(year, month, day int) int64 {
 	y := int64(year)
 	m := int64(month)
@@ -99,7 +101,8 @@ func daysOf(year, month, day int) int64 {
 	return era*146097 + doe - 719468
 }
 
-// twoDigits reads two digits, or gives a number far out of every range.
+// twoDigits parses two digits. If they are not digits, it returns 1000, which fails the caller's
+// range check.
 func twoDigits(b []byte) int {
 	hi, lo := b[0]-'0', b[1]-'0'
 	if hi > 9 || lo > 9 {
@@ -108,7 +111,7 @@ func twoDigits(b []byte) int {
 	return int(hi)*10 + int(lo)
 }
 
-// parseDate reads YYYYMMDD into days since 1970-01-01.
+// parseDate parses YYYYMMDD, and returns the number of days since 1970-01-01.
 func parseDate(b []byte) (int64, bool) {
 	if len(b) != 8 {
 		return 0, false
@@ -134,14 +137,14 @@ func daysIn(year, month int) int {
 	return 31
 }
 
-// secondsRead remembers the last two seconds that were read: a message has its SendingTime and its
-// TransactTime. The zero value remembers none.
+// secondsRead caches the last two timestamps that were parsed, without their fractions. It has two
+// entries because a request has a SendingTime and a TransactTime. The zero value is an empty cache.
 type secondsRead [2]struct {
-	date, time uint64 // as text
+	date, time uint64 // the 8 bytes of YYYYMMDD, and those of HH:MM:SS
 	ns         int64
 }
 
-// parse reads YYYYMMDD-HH:MM:SS.
+// parse parses YYYYMMDD-HH:MM:SS, and returns ns since the Unix epoch.
 func (s *secondsRead) parse(b *[17]byte) (int64, bool) {
 	if b[8] != '-' || b[11] != ':' || b[14] != ':' {
 		return 0, false
@@ -163,8 +166,8 @@ func (s *secondsRead) parse(b *[17]byte) (int64, bool) {
 	return s[0].ns, true
 }
 
-// parseTimestamp reads a UTCTimestamp with no fraction or one of 3, 6, 9 or 12 digits into ns since
-// the Unix epoch. Second 60 is taken, as FIX has it for leap seconds.
+// parseTimestamp parses a UTCTimestamp, and returns ns since the Unix epoch. The fraction may have
+// 0, 3, 6, 9 or 12 digits. The second may be 60, which FIX uses for leap seconds.
 func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
 	if len(b) < 17 {
 		return 0, false
@@ -176,7 +179,7 @@ func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
 	switch len(b) {
 	case 17:
 		return ns, true
-	case 21: // the usual one, without a loop
+	case 21: // milliseconds, the usual case, are parsed without a loop
 		a, b, c, point := b[18]-'0', b[19]-'0', b[20]-'0', b[17] == '.'
 		return ns + (int64(a)*100+int64(b)*10+int64(c))*1e6, point && a <= 9 && b <= 9 && c <= 9
 	case 24, 27, 30:
@@ -187,7 +190,7 @@ func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
 		if !ok {
 			return 0, false
 		}
-		if len(b) == 30 { // picoseconds, which we do not keep
+		if len(b) == 30 { // cut picoseconds to nanoseconds
 			return ns + int64(fraction/1000), true
 		}
 		for digits := len(b) - 18; digits < 9; digits += 3 {

@@ -7,49 +7,68 @@ import (
 	"exchange/book"
 )
 
-// Trade capture answers a TradeCaptureReportRequest (AD) from the day's log of trades.
-// book/trade_capture_requests.go has the steps, and trade_capture_reports.go the messages. The caller reads
-// the log, as it reads the reports for a resend: see CaptureTrades.
+// Trade capture answers a TradeCaptureReportRequest (AD) from the day's trade log:
+//
+//  1. tradeCaptureRequest submits the request. The book adds the current length of the trade log,
+//     and returns the request in an event (beginCapture).
+//  2. The server calls CaptureTrades repeatedly, with a reader for the trade log. countTrades first
+//     counts the matching trades so far, called the "snapshot", and submits the acknowledgement.
+//  3. reportTrades then submits one command for each report, a few at a time. For a subscription,
+//     it continues with the trades that come later.
+//
+// A "position" in the trade log is one side of one trade: twice the number of the log entry, plus
+// the Side. The book stores the position of each request, so that the next connection can continue
+// there (book/trade_capture_requests.go). trade_capture_reports.go encodes the messages.
 
-// TradeLogSource is what a Directory has besides if the exchange keeps a log of trades. If names
-// of participants are used again, it also has the method OwnerReplaced(session uint16) bool, which
-// tells whether the name of a session's participant has gone to a new person.
+// TradeLogSource is an optional interface of a Directory. Without it, trade capture is not
+// supported.
+//
+// If participants' names can be reused, the Directory also needs the method OwnerReplaced(session
+// uint16) bool. That method reports whether the name of the session's participant now belongs to a
+// new person.
 type TradeLogSource interface {
-	// TradeLogAfter is book.Market.TradeLogAfter. Once logs is true, both results stay.
+	// TradeLogAfter returns the results of book.Market.TradeLogAfter. Once logs is true, neither
+	// result changes.
 	TradeLogAfter() (match uint64, logs bool)
-	// Participant names the participant of a session.
+	// Participant returns the name of a session's participant.
 	Participant(session uint16) string
 }
 
 // AllParticipants in SessionConfig.TradeCapture entitles a session to all trades.
 const AllParticipants = "*"
 
-// A TradeReader gives some successive entries of a day's log, from a number on. Behind the last one
-// of a day that has ended, it gives the first ones of the next day. It gives none if there are none
-// yet. kept is false if the entries are no longer kept. They are valid until the next call.
+// A TradeReader returns a batch of consecutive entries of a day's trade log, starting with the
+// entry number from. If that day has ended and has no more entries, it returns the first entries of
+// the next day. It returns no entries if there are no new ones yet. kept is false if the requested
+// entries are no longer stored. The slice is valid until the next call.
 type TradeReader func(day, from uint64) (logged []book.Event, kept bool)
 
-// reportsUnderWay is how many reports may wait for their numbers before more of the log is read.
-// It keeps a long answer from filling the queue that orders share with it.
+// reportsUnderWay is the number of submitted but unsent reports at which reading of the trade log
+// pauses. The limit keeps a long answer from filling the command queue, which it shares with
+// orders.
 const reportsUnderWay = 64
 
-// captures are the requests that a connection answers.
+// captures has the trade capture requests that a connection is answering.
 type captures struct {
 	all []capture // at most book.MaxTradeRequests
-	// awaited is how many requests the book has yet to give back. Input waits for them.
+	// awaited is the number of requests that the book has yet to return in a CaptureBegins event.
+	// Input is paused until it is 0.
 	awaited  int
 	underWay int
 }
 
 type capture struct {
 	book.TradeRequest
-	// noted is the position that the book has.
+	// noted is the last value of Next that was submitted to the book.
 	noted uint64
-	// While Total is negative: the next position to count, the count, and the end of the reports.
+	// These fields are used while the snapshot is counted, that is, while Total is negative.
+	// counting is the next position to read, and count is the number of matches so far. countedEnd
+	// is the position after the last match.
 	counting, count, countedEnd uint64
 }
 
-// tradeCaptureRequest begins or ends a request. Input waits until the book gives a new one back.
+// tradeCaptureRequest handles a TradeCaptureReportRequest (AD), which starts or ends a request.
+// After a valid new request, input is paused until the book returns that request.
 func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	source, is := a.dir.(TradeLogSource)
 	if !is {
@@ -63,7 +82,8 @@ func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	if !a.clientIDs(in, tagTradeRequestID) {
 		return
 	}
-	r, k := a.tradeRequest(in.m), &a.captures
+	r := a.tradeRequest(in.m)
+	k := &a.captures
 	same := func(c capture) bool { return r.Replaces(&c.TradeRequest) }
 	switch replaces := slices.ContainsFunc(k.all, same); {
 	case in.m.is(tagSubscriptionRequestType, '2'):
@@ -78,7 +98,8 @@ func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	if r.Result == captureAccepted {
 		k.awaited++
 	} else {
-		code, r.Options = book.CaptureAnswers, r.Options|book.RequestEnds
+		code = book.CaptureAnswers
+		r.Options |= book.RequestEnds
 	}
 	k.all = slices.DeleteFunc(k.all, same)
 	c := a.orderCommand(book.CaptureTrades, in)
@@ -86,7 +107,8 @@ func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	c.SetTradeRequest(&r)
 }
 
-// tradeRequest reads what a request selects. A field that might leave trades out refuses it.
+// tradeRequest reads the filters of a TradeCaptureReportRequest. If the message has an unsupported
+// field that might be meant as a filter, the request's Result is a reject.
 func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 	kind, _ := parseUint(m.get(tagTradeRequestType))
 	r := book.TradeRequest{Type: uint8(kind), To: math.MaxInt64, Total: -1}
@@ -134,12 +156,15 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 	return r
 }
 
-// describesInstrument are the fields that engines send beside a Symbol.
-var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange, tagProduct, tagCFICode}, namesInstrument...)
+// describesInstrument lists the fields that engines send along with a Symbol. A request that has a
+// Symbol may have them too.
+var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange, tagProduct, tagCFICode},
+	namesInstrument...)
 
-// tradeTimes reads the group NoDates (580) at a position: where the trades begin, and perhaps where
-// they end. Without a TransactTime, the range begins with the first date and includes the second.
-// It returns false if the group has more.
+// tradeTimes reads the group NoDates (580), which starts at field index at, into r.From and r.To.
+// The first entry gives the start of the range, and the optional second entry gives its end. An
+// entry without a TransactTime includes its whole date. tradeTimes returns false if the group has
+// more than two entries, or other fields.
 func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 	zones, dates := timeZones(a.dir), 0
 	for i, end := at+1, a.session.Version.behindField(m, at); i < end; i++ {
@@ -161,16 +186,18 @@ func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 			return false
 		}
 	}
-	r.From = max(r.From, 1) // 0 asks for the present trading day
+	r.From = max(r.From, 1) // a From of 0 would mean that the request has no start time
 	return true
 }
 
-// isCapture tells whether an event is of trade capture, with one of the book's codes for that.
+// isCapture reports whether the event is a trade capture event with the given Code, such as
+// book.CaptureBegins.
 func (a *Acceptor) isCapture(ev *book.Event, code byte) bool {
 	return ev.Kind == book.SessionMessageSent && ev.Code == code && a.cfg.Application == nil
 }
 
-// beginCapture takes a request that the book gives back, and goes on with the input.
+// beginCapture handles the event in which the book returns a request. It starts to answer the
+// request, and resumes the input.
 func (a *Acceptor) beginCapture(now int64, ev *book.Event) {
 	k, r := &a.captures, ev.TradeRequest()
 	if ev.Epoch != a.epoch || k.awaited == 0 {
@@ -184,14 +211,14 @@ func (a *Acceptor) beginCapture(now int64, ev *book.Event) {
 	a.readFrames(now)
 }
 
-// Captures tells whether CaptureTrades may have something to do.
+// Captures reports whether CaptureTrades may have work to do.
 func (a *Acceptor) Captures() bool {
 	return len(a.captures.all) > 0 && a.captures.underWay < reportsUnderWay && a.state == stateActive && !a.resend.active
 }
 
-// CaptureTrades reads a piece of the log for each request, and makes the commands that send its
-// reports. It tells whether there may be more to read now. The caller calls it when it has
-// delivered all events, and after each Tick.
+// CaptureTrades reads one batch of the trade log for each trade capture request, and appends the
+// commands for its reports. It reports whether there may be more to read now. Call it whenever all
+// events are delivered, and after each Tick.
 func (a *Acceptor) CaptureTrades(read TradeReader) (more bool) {
 	if !a.Captures() {
 		return false
@@ -207,7 +234,9 @@ func (a *Acceptor) CaptureTrades(read TradeReader) (more bool) {
 	return more
 }
 
-// countTrades goes through a piece of the snapshot. Behind the last piece it answers the request.
+// countTrades counts the matching reports in the next batch of the snapshot. When the whole
+// snapshot is counted, it submits the acknowledgement (AQ), which includes the total. It rejects a
+// request for a time range that cannot be served.
 func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 	if c.Options&book.BeforeLog != 0 {
 		a.refuseCapture(c, captureBeforeLog)
@@ -222,7 +251,7 @@ func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 		if c.Total == 0 {
 			c.Next = c.End
 		} else {
-			c.End = c.countedEnd // so that the last report is known
+			c.End = c.countedEnd // end at the last match, so that its report can be marked as the last
 		}
 		a.submitCapture(book.CaptureAnswers, c)
 		return true
@@ -236,12 +265,13 @@ func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 		if _, selected := a.selects(c, &logged[0], c.counting); selected {
 			c.count, c.countedEnd = c.count+1, c.counting+1
 		}
-		logged, more = logged[c.counting%2:], true
+		logged = logged[c.counting%2:] // move to the next trade after its sell side
+		more = true
 	}
 	return more
 }
 
-// reportTrades sends the reports of a piece of the log.
+// reportTrades submits a command for each matching report in the next batch of the trade log.
 func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 	logged, kept := read(c.Day, c.Next/2)
 	if !kept {
@@ -255,22 +285,27 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 	for ; len(logged) > 0 && !c.Done(); c.Next++ {
 		if t, selected := a.selects(c, &logged[0], c.Next); selected {
 			report := a.command(book.CaptureTrades, 0)
-			report.Code, c.noted = book.CaptureReports, c.Next+1
+			report.Code = book.CaptureReports
+			c.noted = c.Next + 1
 			report.SetTradeReport(&c.ID, c.Next, &t)
 			a.captures.underWay++
 		}
-		logged, more = logged[c.Next%2:], true
+		logged = logged[c.Next%2:] // move to the next trade after its sell side
+		more = true
 	}
-	if c.Done() && c.noted != c.Next { // the session's entitlement has changed since the count
+	// The snapshot has ended without its last report, because the session's entitlement has changed
+	// since the count. Notify the book, so that it drops the request.
+	if c.Done() && c.noted != c.Next {
 		a.submitCapture(book.CaptureAdvances, c)
 	}
 	return more
 }
 
-// selects gives the side of a trade that is at a position, and tells whether it is reported.
+// selects returns the side of the logged trade that the position refers to. It also reports whether
+// that side matches the request's filters and the session's entitlement.
 func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (book.TradeReport, bool) {
 	t := logged.LoggedSide(book.Side(position % 2))
-	if t.Cancel && t.Code == book.Correction || // the new trade reports both
+	if t.Cancel && t.Code == book.Correction || // a correction is reported only once, by its new trade
 		c.Options&(book.WithoutBuys<<t.Side) != 0 || t.Time < c.From || t.Time >= c.To {
 		return t, false
 	}
@@ -280,8 +315,9 @@ func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (boo
 	return t, c.Instrument == 0 || c.Instrument == t.Instrument || a.present(c.Instrument) == a.present(t.Instrument)
 }
 
-// maySeeTradesOf tells whether this session is entitled to the trades of a session. A participant's
-// name means only the person who has it now.
+// maySeeTradesOf reports whether this session is entitled to the trades of another session. If a
+// participant's name was given to a new person, the name does not entitle anyone to the trades of
+// the previous person.
 func (a *Acceptor) maySeeTradesOf(session uint16) bool {
 	source, entitled := a.dir.(TradeLogSource), a.session.TradeCapture
 	if slices.Contains(entitled, AllParticipants) {
@@ -296,18 +332,20 @@ func (a *Acceptor) maySeeTradesOf(session uint16) bool {
 }
 
 func (a *Acceptor) refuseCapture(c *capture, result uint8) {
-	c.Result, c.Options = result, c.Options|book.RequestEnds
+	c.Result = result
+	c.Options |= book.RequestEnds
 	a.submitCapture(book.CaptureAnswers, c)
 }
 
 func (a *Acceptor) submitCapture(code byte, c *capture) {
 	command := a.command(book.CaptureTrades, 0)
-	command.Code, c.noted = code, c.Next
+	command.Code = code
+	c.noted = c.Next
 	command.SetTradeRequest(&c.TradeRequest)
 }
 
-// noteCaptures tells the book what the requests have passed over, so that the next connection need
-// not read that again.
+// noteCaptures submits the position of each request that has skipped trades since its last command.
+// The next connection then need not read those trades again.
 func (a *Acceptor) noteCaptures() {
 	for i := range a.captures.all {
 		if c := &a.captures.all[i]; c.noted != c.Next {

@@ -42,7 +42,7 @@ func TestACaptureNamesItsOldestTime(t *testing.T) {
 	}
 }
 
-// restoredAt is a log whose second history begins with a command and a match number.
+// restoredAt is a HistoryTable whose second history begins at this log index and this match number.
 type restoredAt struct{ index, match uint64 }
 
 func (r restoredAt) ExecIDSuffix(index uint64) string {
@@ -68,7 +68,8 @@ func TestTradeReportIDsNameTheirHistory(t *testing.T) {
 	}
 }
 
-// renamedFloor is a directory in which a new person has the name of session 1's participant.
+// renamedFloor is a Directory in which the name of session 1's participant now belongs to a new
+// person.
 type renamedFloor struct{ tradingFloor }
 
 func (renamedFloor) OwnerReplaced(session uint16) bool { return session == 1 }
@@ -87,7 +88,8 @@ func TestANewPersonCapturesNoTradeOfTheOldOne(t *testing.T) {
 	}
 }
 
-// One date means "since", so the trades of later dates in the same trading day come too.
+// A single date in NoDates is the start of the range. So the answer includes trades after midnight,
+// if they are in the same trading day.
 func TestACaptureSinceADateGoesPastMidnight(t *testing.T) {
 	tr := clearing(t)
 	date := time.Unix(0, tr.now).UTC().Format("20060102")

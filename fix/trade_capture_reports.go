@@ -9,7 +9,7 @@ import (
 	"exchange/book"
 )
 
-// The Result of a book.TradeRequest. Stored events have these numbers.
+// The values of book.TradeRequest.Result. They are stored in events, so they must never change.
 const (
 	captureAccepted = iota
 	captureEnded
@@ -23,7 +23,7 @@ const (
 	captureBeforeLog
 )
 
-// captureResults has TradeRequestResult (749) and Text (58) of each.
+// captureResults has the TradeRequestResult (749) and the Text (58) for each Result.
 var captureResults = [...]struct {
 	result uint64
 	text   string
@@ -35,7 +35,8 @@ var captureResults = [...]struct {
 	captureWrongTimes:    {99, "the dates and times select nothing of the present trading day"},
 	captureTooMany:       {99, "too many requests are under way"},
 	captureNotKept:       {99, "some trades are no longer kept: ask again, or ask the exchange for its file of trades"},
-	captureBeforeLog:     {99, "trades of earlier trading days are only in the exchange's file of trades: the oldest time to ask for is "},
+	captureBeforeLog: {99, "trades of earlier trading days are only in the exchange's file of trades: " +
+		"the oldest time to ask for is "},
 }
 
 // captureAckBody writes the body of a TradeCaptureReportRequestAck (AQ).
@@ -48,7 +49,8 @@ func captureAckBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	status, outcome := byte(accepted), captureResults[min(r.Result, captureBeforeLog)]
 	if r.Result == captureWrongField {
 		outcome.text += strconv.Itoa(int(r.ResultTag))
-	} else if r.Result == captureBeforeLog { // rounded up, so that the time can be asked for as it stands
+	} else if r.Result == captureBeforeLog {
+		// Round the time up, so that the client can use the time in the text for a new request.
 		outcome.text = string(ctx.second.append([]byte(outcome.text), r.From+int64(time.Millisecond), Milliseconds))
 	}
 	if outcome.text != "" {
@@ -118,10 +120,11 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	if ctx.Version.ApplVerID != "" {
 		e.uint(tagTradeID, t.Match)
 	}
-	e.tradeSide(&t, ctx) // last: QuickFIX/Go loses fields that follow a group within a group
+	e.tradeSide(&t, ctx) // must come last, because quickfixgo loses fields that follow a nested group
 }
 
-// appendTradeReportID appends an id like 17B, 17S, or 17SC for a cancel.
+// appendTradeReportID appends a TradeReportID: the match number, B or S for the side, and C for a
+// cancel. Examples are 17B and 17SC.
 func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []byte {
 	b = append(appendUint(b, match), "BS"[side&1])
 	if cancel {
@@ -130,8 +133,9 @@ func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []
 	return b
 }
 
-// tradeHistories is what a HistoryTable has besides if it knows the history of each match number.
-// TradeReportIDs then end like the ExecIDs of that history, so none is used again after a restore.
+// tradeHistories is an optional interface of a HistoryTable. It returns the ExecID suffix of the
+// history in which a trade took place. TradeReportIDs get that suffix too, so that they stay unique
+// after a restore.
 type tradeHistories interface {
 	MatchSuffix(match uint64) string
 }
@@ -143,7 +147,8 @@ func tradeSuffix(match uint64, ctx *EncodeContext) string {
 	return ""
 }
 
-// cancelSuffix goes by the cancel's own command: its trade may be of an earlier history.
+// cancelSuffix returns the suffix for the TradeReportID of a trade cancel. It uses the index of the
+// cancel's own command, because the trade may belong to an earlier history.
 func cancelSuffix(index uint64, ctx *EncodeContext) string {
 	if ctx.Histories == nil {
 		return ""
@@ -151,7 +156,8 @@ func cancelSuffix(index uint64, ctx *EncodeContext) string {
 	return ctx.Histories.ExecIDSuffix(index)
 }
 
-// tradeSide writes the group NoSides (552), in the order that the version gives the fields.
+// tradeSide writes the group NoSides (552). The order of the fields depends on the FIX version and
+// on the client's dictionary.
 func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	const proprietaryCode, executingFirm = 'D', '1'
 	var said book.Details
@@ -199,7 +205,8 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	}
 }
 
-// carriedValue is the value of the field of book.Details with a beginning; empty: there is none.
+// carriedValue finds the carried field that starts with beginning, such as "1=", and returns its
+// value. It returns "" if there is no such field.
 func carriedValue(fields, beginning string) string {
 	for field := range strings.SplitSeq(fields, "\x01") {
 		if value, is := strings.CutPrefix(field, beginning); is {

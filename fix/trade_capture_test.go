@@ -17,7 +17,7 @@ func (f tradingFloor) Participant(session uint16) string {
 	return f.hall.market.SessionEntry(session).Participant
 }
 
-// readTrades is a TradeReader that gives three entries at a time.
+// readTrades is a TradeReader that returns at most three entries at a time.
 func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 	at := slices.IndexFunc(h.logged, func(e book.Event) bool { return e.TradeDay() == day && e.OutSeq == from || e.TradeDay() > day })
 	if at < 0 {
@@ -30,7 +30,7 @@ func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 	return h.logged[at:end], true
 }
 
-// record applies a line like `cancel {"Match":1}`.
+// record applies a change record that is given as a line like `cancel {"Match":1}`.
 func (tr *trading) record(line string) {
 	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{},
 		"limits": &book.ParticipantRules{},
@@ -42,8 +42,9 @@ func (tr *trading) record(line string) {
 	tr.applyRecord(recordTypes[kind])
 }
 
-// clearing has A and the drop copy C of HOUSE, D of OTHER, and E, F and G of CLEAR, which may see
-// nothing, OTHER and all.
+// clearing returns a market with three participants. HOUSE has the sessions A and B and the drop
+// copy C. OTHER has the session D. CLEAR has E, F and G: E may see no other participant's trades, F
+// those of OTHER, and G all trades.
 func clearing(t *testing.T) *trading {
 	tr := startTrading(t, func(string, *SessionConfig) {})
 	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
@@ -63,14 +64,15 @@ func clearing(t *testing.T) *trading {
 	return tr
 }
 
-// reconnect drops a client's connection with the commands that it has not submitted, and logs on.
+// reconnect drops a client's connection, together with any commands that are not yet submitted. It
+// then logs the client on again.
 func (tr *trading) reconnect(c *tradingClient) {
 	c.floor.claimed = false
 	c.acceptor = NewAcceptor(AcceptorConfig{Market: tr.hall}, tradingFloor{c.floor, tr.hall})
 	tr.send(c, "A", "98=0|108=30")
 }
 
-// trade lets A buy from D.
+// trade makes n trades in which A buys from D.
 func (tr *trading) trade(n int) {
 	for range n {
 		id := tr.hall.market.Index()
@@ -79,7 +81,8 @@ func (tr *trading) trade(n int) {
 	}
 }
 
-// captured gives a tag's values in the trade capture reports that a session was sent.
+// captured returns the values of a tag in all TradeCaptureReports that the session has received,
+// separated by spaces.
 func (tr *trading) captured(session string, tag int) string {
 	var values []string
 	for _, found := range regexp.MustCompile(fmt.Sprintf(`(?m)^%s: 35=AE .* %d=(\S+)`, session, tag)).FindAllStringSubmatch(tr.out.String(), -1) {
@@ -101,7 +104,9 @@ func TestASessionCapturesOnlyWhatItIsEntitledTo(t *testing.T) {
 	}
 }
 
-// The connection ends after each number of commands, as it does when its gateway dies.
+// The connection breaks in the middle of the answer, as it does when its replica dies. The test
+// tries this after each number of commands. The next connection must get the remaining reports
+// exactly once.
 func TestACaptureGoesOnAtTheNextConnection(t *testing.T) {
 	for decided := range 14 {
 		tr := clearing(t)

@@ -2,10 +2,12 @@ package fix
 
 import "exchange/book"
 
-// The market has one trading session, under whatever TradingSessionID (336) a client knows it. Its
-// status is followed like market data (market_data.go).
+// The market has only one trading session, so the exchange accepts any TradingSessionID (336) and
+// returns it unchanged. A subscription to the session's status works like a market data
+// subscription (market_data.go).
 
-// daySession is the TradingSessionID for a client that names none: "Day" in FIX.5.0SP2.
+// daySession is the TradingSessionID in the answer if the request has none. FIX.5.0SP2 defines this
+// value as "Day".
 const daySession = "1"
 
 // tradingSessionStatusRequest answers a TradingSessionStatusRequest (g) with a TradingSessionStatus

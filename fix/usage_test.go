@@ -10,17 +10,18 @@ import (
 	"testing"
 )
 
-// used is a field of a message of a version, and the way that it went: in to the exchange, out of
-// it.
+// used identifies a field of a message in one FIX version and one direction. way is "in" for a
+// message to the exchange, and "out" for a message from it. Tag 0 stands for the message itself.
 type used struct {
 	version, way, kind string
 	tag                int
 }
 
-// usage is what went over connections.
+// usage is the set of messages and fields that were sent in the tests, in either direction.
 type usage map[used]bool
 
-// note keeps a frame's body fields. Messages that are wrong on purpose count too: they were sent.
+// note records the body fields of a frame. It also records messages that a test has made invalid on
+// purpose.
 func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 	v := c.acceptor.session.Version
 	if tr.said == nil || v == nil {
@@ -40,29 +41,31 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 	}
 }
 
-// meaningless are fields that FIX wants in requests, or lets be there, and the exchange does not
-// look at.
+// meaningless lists fields that FIX requires or allows in some requests in which the exchange
+// ignores them.
 var meaningless = []int{21, 38}
 
-// neverSent are fields that a version has and the page tells of for another: a trigger has an
-// ExecType of its own in FIX.5.0SP2, and the tick a field; FIX.4.2 has no trailing stops,
-// and no entries of a call.
+// neverSent lists the fields that docs/fix-fields.md shows for a FIX version, but that the tests do
+// not expect in that version. FIX.5.0SP2 has its own ExecType for a triggered stop, and its own
+// field for the tick size. FIX.4.2 has no trailing stops, and no market data entries for a call
+// phase.
 var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Name, "out", "8", tagExecRestatementReason}, {FIX50SP2.Name, "out", "y", tagText},
 	{FIX42.Name, "out", "W", tagTradeCondition}, {FIX42.Name, "out", "W", tagOpenCloseSettlFlag},
 	{FIX42.Name, "out", "X", tagTradeCondition}, {FIX42.Name, "out", "X", tagOpenCloseSettlFlag}}
 
-// check holds what was said to docs/fix-fields.md, both ways.
+// check compares the recorded usage with docs/fix-fields.md. The page must list all that was used,
+// and the tests must have used the messages and outbound fields that the page lists.
 func (u usage) check(t *testing.T) {
 	page := readPage(t)
 	for k := range u {
 		m, told := page[k.kind]
 		switch {
-		case k.tag == 0 || !told && k.way == "in": // what is not taken is not told of
+		case k.tag == 0 || !told && k.way == "in": // the page does not list unsupported requests
 		case !told:
 			t.Errorf("%s sends %s, which docs/fix-fields.md does not tell of", k.version, k.kind)
 		case k.way == "in" && (slices.Contains(meaningless, k.tag) || !understood.has(k.tag) && !carried.has(k.tag)):
-			// the latter are refused or ignored
-		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"): // they select nothing
+			// The exchange rejects or ignores these fields, so the page need not list them.
+		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"): // not filters
 		case !m.fields[k.tag][k.version] && m.versions[k.version]:
 			t.Errorf("%s has field %d in %s (%s), which docs/fix-fields.md does not tell of", k.version, k.tag, k.kind, k.way)
 		}
@@ -70,7 +73,7 @@ func (u usage) check(t *testing.T) {
 	for kind, m := range page {
 		for version := range m.versions {
 			for _, way := range m.ways {
-				// the session's have stories of their own
+				// The session messages have their own tests, in testdata/acceptor.
 				if !strings.Contains("01245A", kind) && !u[used{version, way, kind, 0}] {
 					t.Errorf("no story has %s %s in %s", kind, way, version)
 				}
@@ -87,12 +90,12 @@ func (u usage) check(t *testing.T) {
 	}
 }
 
-// pageMessage is what docs/fix-fields.md says about a message.
+// pageMessage is the description of one message in docs/fix-fields.md.
 type pageMessage struct {
 	ways     []string
 	versions map[string]bool
-	fields   map[int]map[string]bool // by tag, in which versions
-	required map[string][]int        // by version
+	fields   map[int]map[string]bool // for each tag, the FIX versions that have the field
+	required map[string][]int        // for each FIX version, the required tags
 }
 
 var (
@@ -102,16 +105,15 @@ var (
 	shortNames  = map[string]string{"4.2": FIX42.Name, "4.4": FIX44.Name, "5.0": FIX50SP2.Name}
 )
 
-// readPage reads docs/fix-fields.md. The carried fields belong to each of the messages that their
-// heading names.
+// readPage parses docs/fix-fields.md. It adds the carried fields to the messages D, G and 8.
 func readPage(t *testing.T) map[string]*pageMessage {
 	raw, err := os.ReadFile("../docs/fix-fields.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	page := map[string]*pageMessage{}
-	var under []*pageMessage // what the items that follow belong to
-	all := "4.2 4.4 5.0"     // the versions of an item that names none
+	var under []*pageMessage // the messages that the following list items belong to
+	all := "4.2 4.4 5.0"     // the FIX versions of a list item that names no version
 	for _, line := range strings.Split(string(raw), "\n") {
 		if h := pageHeading.FindStringSubmatch(line); h != nil {
 			m := &pageMessage{versions: map[string]bool{}, fields: map[int]map[string]bool{}, ways: map[string][]string{

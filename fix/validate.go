@@ -2,20 +2,20 @@ package fix
 
 import "bytes"
 
-// fault is why a message that is not garbled is refused: a SessionRejectReason (373) and the tag it
-// is about. The zero fault is none.
+// fault is the reason for a Reject: a SessionRejectReason (373) and the tag that it refers to. The
+// zero value means that the message is valid.
 type fault struct {
 	found  bool
 	reason uint8
-	// tag is RefTagID (371), 0 if the fault is not about a tag.
+	// tag is the RefTagID (371), or 0 if the fault does not refer to a tag.
 	tag int32
 }
 
 func faultOf(reason uint8, tag int32) fault { return fault{found: true, reason: reason, tag: tag} }
 
-// validate checks a message against the version: the first fault in the order of the fields, then
-// the first required tag that is missing. The body of a message that we do not take is checked for
-// what needs no knowledge of it.
+// validate checks a message against the version's dictionary. It returns the fault of the first
+// invalid field, or else the first missing required tag. If the exchange does not support the
+// MsgType, the fields of the body only need to be defined and to have values.
 func (v *Version) validate(m *Message) fault {
 	rule := v.message(m.msgType())
 	if rule == nil && !v.known[string(m.msgType())] {
@@ -69,7 +69,7 @@ func (v *Version) validate(m *Message) fault {
 		}
 	}
 	if m.first[tagApplVerID] != 0 && m.refusable() && string(m.get(tagApplVerID)) != v.ApplVerID {
-		// FIXT has a reason of its own for this, which dictionaries in use do not know.
+		// FIXT has a special reject reason for this case, but common dictionaries do not know it.
 		return faultOf(rejectValueOutOfRange, tagApplVerID)
 	}
 	if rule != nil {
@@ -82,12 +82,14 @@ func (v *Version) validate(m *Message) fault {
 	return fault{}
 }
 
-// plainlyGood tells whether a field, which has a value, needs no call of badValue.
+// plainlyGood is the fast path of badValue. It reports whether a non-empty value is certainly
+// valid: the field allows any string, or the value is one allowed byte.
 func (r *fieldRule) plainlyGood(m *Message, f field) bool {
 	return r.format == formatString && r.values == 0 || f.end-f.start == 1 && r.goodBytes[m.frame[f.start]]
 }
 
-// badValue checks a value's format and enumeration; 0: good.
+// badValue checks the format of a value, and whether the field allows that value. It returns the
+// SessionRejectReason, or 0 if the value is valid.
 func (v *Version) badValue(rule *fieldRule, b []byte, read *secondsRead) uint8 {
 	switch rule.format {
 	case formatData:
@@ -136,7 +138,7 @@ func (v *Version) badValue(rule *fieldRule, b []byte, read *secondsRead) uint8 {
 	return 0
 }
 
-// badMultiple checks values with blanks between them.
+// badMultiple is badValue for a field that has several values, separated by spaces.
 func (v *Version) badMultiple(rule *fieldRule, b []byte) uint8 {
 	for {
 		value, rest, more := bytes.Cut(b, []byte{' '})
@@ -150,7 +152,8 @@ func (v *Version) badMultiple(rule *fieldRule, b []byte) uint8 {
 	}
 }
 
-// wellFormedFloat tells whether parseDecimal can read b.
+// wellFormedFloat reports whether b is a decimal number: an optional minus sign, at least one
+// digit, and at most one point.
 func wellFormedFloat(b []byte) bool {
 	if len(b) > 0 && b[0] == '-' {
 		b = b[1:]
@@ -168,7 +171,8 @@ func wellFormedFloat(b []byte) bool {
 	return digits > 0 && points <= 1
 }
 
-// groupAt is the rule of the group that a NumInGroup field of a header or body counts.
+// groupAt returns the rule of the repeating group that starts with the NumInGroup tag count, in the
+// header or in the body.
 func (v *Version) groupAt(rule *messageRule, where place, count int32) *groupRule {
 	if where == inHeader {
 		return groupOf(v.headerGroups, count)
@@ -176,11 +180,12 @@ func (v *Version) groupAt(rule *messageRule, where place, count int32) *groupRul
 	return groupOf(rule.groups, count)
 }
 
-// checkGroup checks the repeating group whose count field is at i, and gives the position after it.
+// checkGroup validates the repeating group whose NumInGroup field is at index i. It returns the
+// index of the first field after the group.
 func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 	fields, countTag := m.fields, m.fields[i].tag
 	want, _ := parseUint(m.valueAt(i))
-	have, instance := uint64(0), 0 // instance is where the last one begins
+	have, instance := uint64(0), 0 // have counts the instances; instance is the index where the last one begins
 	for i++; i < len(fields) && group != nil; {
 		f := fields[i]
 		tag := int(f.tag)
@@ -195,7 +200,7 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 			}
 			have, instance = have+1, i
 		} else if have == 0 {
-			// Members before the first delimiter belong to no instance.
+			// Each instance must begin with the delimiter, so this member belongs to no instance.
 			return 0, faultOf(rejectGroupCount, countTag)
 		} else if hasTag(fields[instance:i], f.tag) {
 			return 0, faultOf(rejectTagTwice, f.tag)
@@ -231,7 +236,8 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 	return i, group.missing(fields[instance:i])
 }
 
-// missing is the first required member that an instance does not have.
+// missing returns a fault for the first required member that an instance of the group lacks, or the
+// zero fault.
 func (g *groupRule) missing(instance []field) fault {
 	for _, tag := range g.required {
 		if !hasTag(instance, tag) {

@@ -3,7 +3,8 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// The 32 bytes from edge+32-n on are a mask of the first n.
+// edge has 32 bytes of ones and then 32 bytes of zeros. So a load from edge+32-n gives a mask that
+// selects the first n bytes of a vector.
 DATA  edge<>+0(SB)/8, $-1
 DATA  edge<>+8(SB)/8, $-1
 DATA  edge<>+16(SB)/8, $-1
@@ -19,7 +20,7 @@ TEXT ·checkSumAVX2(SB), NOSPLIT|NOFRAME, $0-17
 	MOVQ b+0(FP), SI
 	MOVQ length+8(FP), CX
 
-	// The bytes behind the last whole vector.
+	// Start the sum with the last length%32 bytes, which do not fill a whole vector.
 	MOVL    CX, AX
 	ANDL    $31, AX
 	LEAQ    edge<>(SB), BX
@@ -50,7 +51,7 @@ TEXT ·matchAVX2(SB), NOSPLIT|NOFRAME, $0-33
 	MOVQ         count+16(FP), CX
 	MOVQ         length+24(FP), R8
 	VPBROADCASTB ends<>+1(SB), Y2
-	XORL         AX, AX // the position in the frame
+	XORL         AX, AX // AX is the offset in the frame
 
 text:
 	VMOVDQU   filled_frame(SI)(AX*1), Y0
@@ -105,7 +106,7 @@ TEXT ·restoreFieldAVX2(SB), NOSPLIT|NOFRAME, $0-16
 vector:
 	VMOVDQU   (SI)(CX*1), Y0
 	VPCMPEQB  Y1, Y0, Y3
-	VPCMPEQB  Y2, Y0, Y4 // -1 in each separator, which makes it an SOH
+	VPCMPEQB  Y2, Y0, Y4 // -1 for each groupSeparator; adding it turns the separator into an SOH
 	VPMOVMSKB Y3, AX
 	BSFL      AX, AX
 	JNZ       last

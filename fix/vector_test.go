@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// compareVector gives a text to each function that may use vector instructions, and to its twin.
-// It tells whether the text, a little changed, fits a pattern that is cut from it.
+// compareVector checks that each function with vector instructions gives the same result for text
+// as its equivalent in Go. For the test of fill, it makes a random pattern from the text, and may
+// then damage the text. It reports whether the text still fitted that pattern.
 func compareVector(t *testing.T, text []byte, seed uint64) (fits bool) {
 	if got, want := checkSum(text), checkSumSoft(text); got != want {
 		t.Fatalf("the sum of %q is %d, want %d", text, got, want)
@@ -43,7 +44,7 @@ func compareVector(t *testing.T, text []byte, seed uint64) (fits bool) {
 		frame = slices.Delete(frame, at, at+1+random.IntN(len(frame)-1-at))
 	}
 	var fast, soft filled
-	fast.load(text) // what an earlier frame leaves must not matter
+	fast.load(text) // bytes left over from an earlier frame must not affect the result
 	soft.load(frame)
 	fits = soft.matchSoft(p.pieces, len(frame))
 	if fast.fill(&p, frame) != fits || fits && fast.values != soft.values {

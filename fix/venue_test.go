@@ -6,9 +6,9 @@ import (
 	"exchange/book"
 )
 
-// venue is a small state machine in place of book.Market: one session's numbers as the book keeps
-// them, and orders that rest and never match unless a story says so. Its events are the outbound
-// store.
+// venue is a small fake of book.Market. It keeps the sequence numbers of one session in the same
+// way as the book. Its orders rest, and trade only when a test calls fill. It also stores the
+// outbound events, for resends.
 type venue struct {
 	nextIn, nextOut uint64
 	epoch           uint32
@@ -25,7 +25,7 @@ func newVenue() *venue {
 	return &venue{nextIn: 1, nextOut: 1, mayReset: true, orders: map[book.ClientID]*book.Event{}, seen: map[book.ClientID]bool{}}
 }
 
-// apply is what the book does with a command of the session.
+// apply imitates book.Market.Apply for a command of the session, and returns the events.
 func (v *venue) apply(c *book.Command, now int64) (events []book.Event) {
 	v.index++
 	base := book.Event{Index: v.index, Time: now, Session: c.Session, InSeq: c.InSeq, Epoch: v.epoch}
@@ -59,7 +59,7 @@ func (v *venue) apply(c *book.Command, now int64) (events []book.Event) {
 		v.connected = false
 		base.Kind = book.SessionClosed
 		emit(base)
-	case book.Describe: // the order behind it has no details here
+	case book.Describe: // this fake does not store the details of orders
 	case book.SessionMessage:
 		if c.NextIn != 0 {
 			v.nextIn = c.NextIn
@@ -166,7 +166,7 @@ func (v *venue) order(c *book.Command, base book.Event, emit func(book.Event)) {
 	emit(ev)
 }
 
-// fill trades lots of an order at ticks.
+// fill fills the given number of lots of an order, at a price in ticks, and returns the event.
 func (v *venue) fill(id string, lots, ticks, now int64) book.Event {
 	var key book.ClientID
 	copy(key[:], id)
@@ -188,7 +188,7 @@ func (v *venue) fill(id string, lots, ticks, now int64) book.Event {
 	return ev
 }
 
-// floor is a Directory of one session and two instruments.
+// floor is a Directory with one session and two instruments.
 type floor struct {
 	session SessionConfig
 	claimed bool

@@ -2,10 +2,11 @@ package fix
 
 import "exchange/book"
 
-// The market copies the content of a book.SessionMessage into its event without reading it. This
-// file alone knows which of those fields carries which value.
+// The book copies the content of a book.SessionMessage command into its event without reading it.
+// The fields have a different meaning for each MsgType, and only this file knows these meanings.
 
-// The Codes of the messages that only this package knows. They are FIX's MsgTypes.
+// The Codes of commands and events for messages that the book does not know. Each Code is the
+// message's MsgType.
 const (
 	codeHeartbeat          = '0'
 	codeSequenceReset      = '4'
@@ -19,11 +20,13 @@ const (
 	codeSecurityList       = 'y'
 )
 
-// setRejectedTag packs the RefTagID (371) of a Reject; 0: it has none.
+// setRejectedTag stores the RefTagID (371) of a Reject. A tag of 0 means that the Reject has no
+// RefTagID.
 func setRejectedTag(c *book.Command, tag uint16) { c.RefTag = tag }
 func rejectedTag(ev *book.Event) uint16          { return ev.RefTag }
 
-// setRejectedType packs the RefMsgType (372) of a Reject or BusinessMessageReject, if it fits.
+// setRejectedType stores the RefMsgType (372) of a Reject or BusinessMessageReject, and reports
+// whether it fits into the command.
 func setRejectedType(c *book.Command, msgType []byte) (fits bool) {
 	fits = len(msgType) <= len(c.RefMsgType)
 	if fits {
@@ -34,28 +37,32 @@ func setRejectedType(c *book.Command, msgType []byte) (fits bool) {
 
 func rejectedType(ev *book.Event) []byte { return trimNULs(ev.RefMsgType[:]) }
 
-// setRivalMark packs the mark by which a refused connection knows its own Logout.
+// setRivalMark stores the value by which a refused second connection recognizes its own Logout.
 func setRivalMark(c *book.Command, mark uint16) { c.RefTag = mark }
 func rivalMark(ev *book.Event) uint16           { return ev.RefTag }
 
-// setSubscribed packs the instrument of a market data message. A MarketDataRequestReject has one
-// only if it ends a subscription.
+// setSubscribed stores the instrument of a market data message. A MarketDataRequestReject has an
+// instrument only if it ends a running subscription.
 func setSubscribed(c *book.Command, instrument uint16) { c.RefTag = instrument }
 func subscribed(ev *book.Event) (instrument uint16)    { return ev.RefTag }
 
-// definition is the instrument of a SecurityDefinition (0: none), and how many the answer has.
+// definition is the content of a SecurityDefinition: its instrument number, or 0, and the total
+// number of instruments in the answer.
 type definition struct{ instrument, total uint16 }
 
 func (d definition) pack(c *book.Command)    { c.RefTag, c.Seconds = d.instrument, d.total }
 func definitionOf(ev *book.Event) definition { return definition{ev.RefTag, ev.Seconds} }
 
-// listRange is the first and the last instrument of a SecurityList; first 0: it has none.
+// listRange has the first and the last instrument number of a SecurityList. first is 0 if the list
+// is empty.
 type listRange struct{ first, last uint16 }
 
 func (r listRange) pack(c *book.Command)   { c.RefTag, c.Seconds = r.first, r.last }
 func listRangeOf(ev *book.Event) listRange { return listRange{ev.RefTag, ev.Seconds} }
 
-// fillFragment names the first of the numbers in a command, and returns the rest.
+// fillFragment stores as many of the ascending instrument numbers in the command as fit into one
+// SecurityList, and returns the rest. The command gets the first and the last number, and in OrigID
+// a bit for each number between them that is not in the list.
 func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 	if len(numbers) == 0 {
 		return nil
@@ -74,7 +81,7 @@ func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 	return rest
 }
 
-// fragmentOf returns the numbers that fillFragment has named.
+// fragmentOf returns the instrument numbers that fillFragment has stored.
 func fragmentOf(ev *book.Event) (numbers []uint16) {
 	r := listRangeOf(ev)
 	for i := 0; r.first != 0 && i <= int(r.last-r.first) && i < 8*len(ev.OrigID); i++ {

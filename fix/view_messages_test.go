@@ -7,7 +7,8 @@ import (
 	"exchange/book"
 )
 
-// Each value comes back from a market, which copies it from the command into the event.
+// Each value that a view stores in a command must be readable from the event that a real market
+// produces for that command.
 func TestViewsSurviveTheMarket(t *testing.T) {
 	m, name := book.NewMarket(book.Limits{}), book.MakeClientID("FIRM")
 	for _, c := range []book.Command{

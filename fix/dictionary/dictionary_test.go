@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestWhatIsCheckedInIsWhatIsMade holds every generated file to the table.
+// TestWhatIsCheckedInIsWhatIsMade checks that every generated file is up to date with table.txt.
 func TestWhatIsCheckedInIsWhatIsMade(t *testing.T) {
 	root, err := moduleRoot()
 	if err != nil {

@@ -14,7 +14,7 @@ func main() {
 	}
 }
 
-// run writes every file made from the table, below the module's root.
+// run generates all files from table.txt, and writes them into the module.
 func run() error {
 	root, err := moduleRoot()
 	if err != nil {
@@ -37,7 +37,7 @@ func run() error {
 	return nil
 }
 
-// moduleRoot is the nearest directory at or above the present one that has a go.mod.
+// moduleRoot returns the nearest directory with a go.mod, at or above the working directory.
 func moduleRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -55,7 +55,7 @@ func moduleRoot() (string, error) {
 	}
 }
 
-// makeAll gives the contents of every file made, by path from the root.
+// makeAll returns the contents of all generated files, by their paths relative to root.
 func makeAll(root string) (map[string][]byte, error) {
 	text, err := os.ReadFile(filepath.Join(root, "fix", "dictionary", "table.txt"))
 	if err != nil {

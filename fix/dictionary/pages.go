@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// fieldsPage is made as a whole.
+// fieldsPage is the page of the manual that this program generates in full.
 const fieldsPage = "docs/fix-fields.md"
 
 const fieldsPageHead = `# FIX messages, field by field
@@ -31,10 +31,10 @@ ExecutionReport (8) of the order returns them unchanged. A field in a replace re
 the order's value.
 `
 
-// ways are what the headings say, by direction.
+// ways has the words for each direction in the heading of a message.
 var ways = map[string]string{"in": "to the exchange", "out": "from the exchange", "both": "both ways"}
 
-// page is docs/fix-fields.md.
+// page returns the contents of docs/fix-fields.md.
 func (t *table) page() []byte {
 	var b bytes.Buffer
 	b.WriteString(fieldsPageHead)
@@ -59,10 +59,11 @@ func (t *table) page() []byte {
 	return b.Bytes()
 }
 
-// fieldList writes a message's fields. Those of which the same is to be said stand in one item.
+// fieldList writes the list of a message's fields. Fields with the same description share one list
+// item.
 func (t *table) fieldList(b *bytes.Buffer, m *message) {
 	type item struct {
-		mark     string // around the names: ** for required fields, * for those that FIX.4.2 requires
+		mark     string // the emphasis: ** for a required field, * if only FIX.4.2 requires it
 		versions string
 		text     string
 	}
@@ -86,7 +87,7 @@ func (t *table) fieldList(b *bytes.Buffer, m *message) {
 	}
 }
 
-// shortVersions are the versions that have the message.
+// shortVersions returns the short names of the FIX versions that have the message.
 func (m *message) shortVersions() (in []string) {
 	for _, v := range versions {
 		if strings.IndexByte(m.versions, v.letter) >= 0 {
@@ -96,9 +97,10 @@ func (m *message) shortVersions() (in []string) {
 	return in
 }
 
-// versionsOf gives ** if every version that has the field requires it, and * if only the first one
-// does. The text names the versions that have it, if the message has more, and others that require
-// it.
+// versionsOf describes where a field exists and where it is required. mark is "**" if every version
+// that has the field requires it, and "*" if only FIX.4.2 does. text names the versions that have
+// the field, unless all versions of the message do. It also names the versions that require the
+// field, if no mark says so.
 func (m *message) versionsOf(tag int) (mark, text string) {
 	var have, need []string
 	for _, v := range versions {
@@ -124,8 +126,8 @@ func (m *message) versionsOf(tag int) (mark, text string) {
 	return mark, text
 }
 
-// carriedFields are the fields that orders, replacements and reports all have, as if they were a
-// message.
+// carriedFields returns the carried fields in the form of a message, so that fieldList can print
+// them. A version has such a field only if its messages D, G and 8 all have it.
 func (t *table) carriedFields() *message {
 	c := &message{versions: "245", body: map[byte][]element{}, says: t.carried}
 	for _, v := range versions {

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// version is a version of FIX as the table knows it.
+// version describes one FIX version for the generator.
 type version struct {
-	letter    byte // how table.txt calls it
+	letter    byte // the version's name in table.txt
 	name      string
-	short     string // in docs/fix-fields.md
+	short     string // the version's name in docs/fix-fields.md
 	begin     string // BeginString
 	variable  string
 	file      string
-	applVerID string // DefaultApplVerID, on FIXT only
+	applVerID string // DefaultApplVerID; empty unless the version runs over FIXT
 }
 
 var versions = []version{
@@ -24,47 +24,47 @@ var versions = []version{
 	{'5', "FIX.5.0SP2", "5.0", "FIXT.1.1", "fix50SP2", "table_fix50sp2.go", "9"},
 }
 
-// field is what one version says about a tag.
+// field is one FIX version's definition of a tag.
 type field struct {
 	name, format string
 	values       []string
 }
 
-// element is a field's place in a body: required or not, with its group's elements if it counts
-// one.
+// element is one field of a header, trailer or body. If the field is a NumInGroup, group has the
+// members of its repeating group.
 type element struct {
 	tag      int
 	required bool
-	needed   bool // by the exchange, which checks that itself
+	needed   bool // FIX makes the field optional, but the exchange requires it
 	group    []element
 }
 
-// message is a message with its body in each version that gives one.
+// message is a FIX message, with its body in each version for which table.txt gives a body.
 type message struct {
 	kind, name string
 	versions   string
 	body       map[byte][]element
 	says       []saying
-	onlySent   bool // body has just the fields that the exchange sends
+	onlySent   bool // the exchange only sends this message, and body has only those fields
 }
 
-// saying is what a field of a message means here.
+// saying is a "says" or "carried" line of table.txt. It documents a field for docs/fix-fields.md.
 type saying struct {
-	way  string // in, out or both
+	way  string // the direction: "in", "out" or "both"
 	tag  int
 	text string
 }
 
-// table is table.txt.
+// table is the parsed content of table.txt.
 type table struct {
 	fields          map[byte]map[int]field
 	header, trailer map[byte][]element
 	messages        []*message
-	carried         []saying // fields of orders that reports return
+	carried         []saying // the fields of an order that its reports return
 	code            []int
 }
 
-// formats are the data types, by their names in table.txt.
+// formats maps the data types of table.txt to the names of their constants in package fix.
 var formats = map[string]string{
 	"string": "formatString", "char": "formatChar", "boolean": "formatBoolean", "int": "formatInt",
 	"seqnum": "formatSeqNum", "length": "formatLength",
@@ -72,7 +72,7 @@ var formats = map[string]string{
 	"count": "formatCount", "multiple": "formatMultiple",
 }
 
-// readTable reads the whole table; an error names the line.
+// readTable parses and checks table.txt. A syntax error names its line.
 func readTable(text string) (*table, error) {
 	t := &table{fields: map[byte]map[int]field{}, header: map[byte][]element{}, trailer: map[byte][]element{}}
 	for _, v := range versions {
@@ -91,7 +91,8 @@ type line struct {
 	words  []string
 }
 
-// joined puts lines together that belong together, without comments.
+// joined splits the text into logical lines. It drops comments, and appends each indented line to
+// the line before it.
 func joined(text string) []line {
 	var lines []line
 	for i, raw := range strings.Split(text, "\n") {
@@ -179,7 +180,8 @@ func (t *table) field(words []string) error {
 	return nil
 }
 
-// elements files a header, trailer or body, or changes the last message's body.
+// elements stores a list of elements as the header, the trailer or the last message's body. For
+// "adds" and "needs", it changes the last message's body.
 func (t *table) elements(what string, v byte, elements []element) error {
 	switch what {
 	case "header":
@@ -195,7 +197,8 @@ func (t *table) elements(what string, v byte, elements []element) error {
 	m := t.messages[len(t.messages)-1]
 	switch what {
 	case "body", "sends":
-		m.body[v], m.onlySent = append([]element(nil), elements...), what == "sends"
+		m.body[v] = append([]element(nil), elements...)
+		m.onlySent = what == "sends"
 	case "adds":
 		m.body[v] = append(m.body[v], elements...)
 	case "needs":
@@ -208,7 +211,8 @@ func (t *table) elements(what string, v byte, elements []element) error {
 	return nil
 }
 
-// markNeeded marks the element with a tag, also inside a group; false: there is none.
+// markNeeded sets needed on the element with the tag, which may be inside a group. It returns false
+// if there is no such element.
 func markNeeded(elements []element, tag int) bool {
 	for i := range elements {
 		if elements[i].tag == tag {
@@ -244,12 +248,13 @@ func (t *table) message(kind string) *message {
 	return nil
 }
 
-// spaced sets brackets apart.
+// spaced splits s into words, and makes each parenthesis a word of its own.
 func spaced(s string) []string {
 	return strings.Fields(strings.NewReplacer("(", " ( ", ")", " ) ").Replace(s))
 }
 
-// readElements reads elements up to a closing bracket or the end, and gives what follows.
+// readElements parses elements up to a closing parenthesis or the end, and returns the remaining
+// words.
 func readElements(words []string) (elements []element, rest []string, err error) {
 	for len(words) > 0 && words[0] != ")" {
 		if words[0] == "(" {
@@ -278,8 +283,9 @@ func readElements(words []string) (elements []element, rest []string, err error)
 	return elements, words, nil
 }
 
-// check holds what must be true of the whole: every element is a field of its version, groups are
-// counted by counts, sayings name fields that some version's body has.
+// check verifies that the table is consistent. Every element must be a field of its version.
+// Exactly the NumInGroup fields must have a group. Every documented field must occur in its message
+// in at least one version.
 func (t *table) check() error {
 	for _, v := range versions {
 		for _, part := range [][]element{t.header[v.letter], t.trailer[v.letter]} {
@@ -332,7 +338,7 @@ func (t *table) checkElements(v version, where string, elements []element) error
 	return nil
 }
 
-// nameIn is the field's name in the first version whose body of the message has it.
+// nameIn returns the field's name in the first version in which the message has that field.
 func (t *table) nameIn(m *message, tag int) (string, bool) {
 	for _, v := range versions {
 		if _, ok := find(m.body[v.letter], tag); ok {
@@ -342,7 +348,7 @@ func (t *table) nameIn(m *message, tag int) (string, bool) {
 	return "", false
 }
 
-// find looks for a tag in elements and their groups.
+// find returns the element with the tag, and also searches inside groups.
 func find(elements []element, tag int) (element, bool) {
 	for _, e := range elements {
 		if e.tag == tag {
@@ -355,7 +361,7 @@ func find(elements []element, tag int) (element, bool) {
 	return element{}, false
 }
 
-// tags gives a version's tags in ascending order.
+// tags returns all tags of a version, in ascending order.
 func (t *table) tags(v version) []int {
 	tags := make([]int, 0, len(t.fields[v.letter]))
 	for tag := range t.fields[v.letter] {

@@ -9,17 +9,18 @@ import (
 	"exchange/fix"
 )
 
-// echo returns NewOrderSingle and SecurityDefinition (D and d), as session suites expect; every
-// other application message is refused as not supported. A message with 97=Y whose ClOrdID was
-// returned before is not returned again. Called under the venue's lock.
+// echo is the fix.Application that sends each NewOrderSingle (D) and SecurityDefinition (d) back,
+// as the session test suites expect. Any other application message is rejected as unsupported. A
+// message with 97=Y gets no answer if its ClOrdID was seen before. The caller must hold the venue's
+// lock.
 type echo struct {
 	version *fix.Version
-	bodies  []string // by the number that an event's text gives; at most maxBodies, the newest
-	first   int      // number of bodies[0]
+	bodies  []string // the newest bodies; an event names its body by a serial number
+	first   int      // the serial number of bodies[0]
 	orders  map[string]bool
 }
 
-// maxBodies bounds what can be sent again.
+// maxBodies is the largest number of messages that are kept for resends.
 const maxBodies = 1 << 16
 
 const (
@@ -27,7 +28,7 @@ const (
 	tagPossResend = 97
 )
 
-// Take keeps the body and has it sent back.
+// Take stores the message's body, and fills in the command that sends the body back.
 func (a *echo) Take(m *fix.Message, c *book.Command) bool {
 	kind := string(m.MsgType())
 	if kind != "D" && kind != "d" {
@@ -50,8 +51,8 @@ func (a *echo) Take(m *fix.Message, c *book.Command) bool {
 	return true
 }
 
-// body writes the fields in ascending order of the tags; the fields of a group stay together behind
-// their count.
+// body returns the message's body, sorted by tag. The members of a repeating group stay together,
+// after their NumInGroup field.
 func (a *echo) body(m *fix.Message) string {
 	type entry struct {
 		tag  int
@@ -87,7 +88,7 @@ func field(b *strings.Builder, tag int, value []byte) {
 	b.WriteByte(0x01)
 }
 
-// Encode appends the body that the event's text names.
+// Encode appends the stored body whose serial number is in the event's ClientID.
 func (a *echo) Encode(dst []byte, ev *book.Event) []byte {
 	n, err := strconv.Atoi(strings.TrimRight(string(ev.ClientID[:]), "\x00"))
 	if err != nil || n < a.first || n-a.first >= len(a.bodies) {

@@ -8,8 +8,8 @@ import (
 	"exchange/fix"
 )
 
-// connection is one TCP connection: what comes in goes through the acceptor, its commands are
-// applied, and what follows goes out, all under the venue's lock.
+// connection is one TCP connection. It passes received bytes to the acceptor, applies the
+// acceptor's commands, and writes the answers. All of this happens under the venue's lock.
 type connection struct {
 	venue    *venue
 	socket   net.Conn
@@ -37,7 +37,7 @@ func (v *venue) serve(socket net.Conn) {
 			rest = rest[taken:]
 			c.settle()
 			if taken == 0 {
-				break // closed: settle has made room otherwise
+				break // the acceptor's input is paused, and its buffer is full
 			}
 		}
 		if err != nil {
@@ -53,7 +53,7 @@ func (v *venue) serve(socket net.Conn) {
 	}
 }
 
-// tick lets time pass.
+// tick runs the acceptor's timers until over is closed.
 func (c *connection) tick(over chan struct{}) {
 	t := time.NewTicker(tickEvery)
 	defer t.Stop()
@@ -70,7 +70,8 @@ func (c *connection) tick(over chan struct{}) {
 	}
 }
 
-// settle applies commands, delivers what follows and writes, until nothing is left to do.
+// settle applies commands, delivers their events and writes the answers, until there is nothing
+// left to do.
 func (c *connection) settle() {
 	for {
 		worked := c.resend()
@@ -96,7 +97,7 @@ func (c *connection) settle() {
 	}
 }
 
-// resend gives the acceptor the range that it asks for.
+// resend serves the acceptor's pending resend, and reports whether there was one.
 func (c *connection) resend() bool {
 	from, to, ok := c.acceptor.ResendRequest()
 	if !ok {
@@ -111,7 +112,7 @@ func (c *connection) resend() bool {
 	return true
 }
 
-// deliver gives the acceptor an event; what a resend holds up waits for its end.
+// deliver passes an event to the acceptor, after it has served any pending resend.
 func (c *connection) deliver(e *book.Event) {
 	c.resend()
 	c.acceptor.Deliver(c.venue.now(), e)
@@ -124,7 +125,7 @@ func (c *connection) write() {
 	}
 	_ = c.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if _, err := c.socket.Write(b); err != nil {
-		c.socket.Close() // the reader ends it
+		c.socket.Close() // the Read in serve then fails, and ends the session
 	}
 	c.acceptor.Sent(len(b))
 }

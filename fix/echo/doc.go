@@ -1,13 +1,13 @@
-// Command echo runs a FIX session of package fix with an application that returns every application
-// message unchanged. It is for test suites that check a session from outside:
+// Command echo is a FIX acceptor for external test suites of the session protocol. It uses package
+// fix, with an application that sends each NewOrderSingle and SecurityDefinition back to the
+// client:
 //
 //	go run ./fix/echo --listen 127.0.0.1:5001 --sender ISLD --target TW --begin-string FIX.4.4 --reset-on-logon
 //
-// It is one session without consensus. The state machine that the exchange replicates applies the
-// commands at once.
+// It serves one session and has no consensus. A book.Market applies each command at once.
 //
-//	main.go         flags
-//	venue.go        the session's state and the messages sent
-//	application.go  returns the messages
+//	main.go         the flags
+//	venue.go        the market, and the store of sent messages
+//	application.go  the application that sends messages back
 //	connection.go   one TCP connection
 package main

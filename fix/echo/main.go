@@ -15,7 +15,7 @@ func main() {
 	os.Exit(1)
 }
 
-// run serves until it fails.
+// run parses the flags and serves connections. It returns only with an error.
 func run(args []string) error {
 	flags := flag.NewFlagSet("echo", flag.ContinueOnError)
 	listen := flags.String("listen", "127.0.0.1:5001", "HOST:PORT to listen on")

@@ -10,22 +10,24 @@ import (
 	"exchange/fix"
 )
 
-// readScript reads our own notation, one step a line:
+// readScript parses a test script in this project's notation, which has one step on each line:
 //
-//	versions 4.4 5.0            the script is for these only
-//	venue reset-on-logon        settings: reset-on-logon, next-expected, no-reset
-//	+                           connect (2+ a second connection, and so on in all lines)
-//	> D 2 11=a|21=1             send MsgType, MsgSeqNum (- for none), fields; header and trailer are added; 49, 52, 56 and 8 given here take their place
-//	< 8 2 11=a                  expect
-//	! 8=FIX.4.4|35=…            send as it stands (BodyLength and CheckSum are added unless given)
-//	> 0 5-1200                  send, once with each number of the range
-//	-                           the venue closes
-//	~                           we close
-//	. 300ms                     wait
-//	@ 30s                       let the venue's clock run ahead
+//	versions 4.4 5.0      run the script only for these FIX versions
+//	venue reset-on-logon  set options of the venue: reset-on-logon, next-expected, no-reset
+//	+                     connect; a digit before any step, as in 2+, selects another connection
+//	> D 2 11=a|21=1       send a message: MsgType, MsgSeqNum (- for none) and fields. The header
+//	                      and trailer are added. The tags 8, 49, 52 and 56 override the header's
+//	< 8 2 11=a            expect this message
+//	! 8=FIX.4.4|35=…      send these bytes; BodyLength and CheckSum are added if they are missing
+//	> 0 5-1200            send the message once with each MsgSeqNum of the range
+//	-                     expect the venue to close the connection
+//	~                     close the connection
+//	. 300ms               wait
+//	@ 30s                 move the venue's clock forward
 //
-// <now>, <now-5>: the present time, or one so many seconds away; <9000x>: so many bytes. A field
-// with @24 behind it is there in those versions only (2, 4, 5).
+// <now> stands for the current time, <now-5> for 5 seconds earlier, and <9000x> for 9000 bytes. A
+// field with a suffix such as @24 exists only in those versions: 2 is FIX.4.2, 4 is FIX.4.4, and 5
+// is FIX.5.0SP2.
 func readScript(t *testing.T, text string, version *fix.Version) (steps []step, with settings, ours bool) {
 	ours = true
 	letter := map[*fix.Version]string{fix.FIX42: "2", fix.FIX44: "4", fix.FIX50SP2: "5"}[version]
@@ -86,8 +88,8 @@ func readScript(t *testing.T, text string, version *fix.Version) (steps []step, 
 	return steps, with, ours
 }
 
-// cutNumbers gives MsgType and MsgSeqNum as they stand, and with each number of the range if there
-// is one.
+// cutNumbers returns the first two words of a step, which are MsgType and MsgSeqNum. each has these
+// words once for every sequence number if MsgSeqNum is a range, and otherwise just once.
 func cutNumbers(t *testing.T, line int, text string) (head string, each []string) {
 	words := strings.SplitN(text, " ", 3)
 	if len(words) < 2 {
@@ -108,7 +110,7 @@ func cutNumbers(t *testing.T, line int, text string) (head string, each []string
 
 var onlyIn = regexp.MustCompile(`@([245]+)$`)
 
-// message completes the fields of a message with its header.
+// message returns the fields of a step's message, with the header added.
 func message(t *testing.T, line int, text string, way byte, version *fix.Version, letter string) []string {
 	words := strings.SplitN(text, " ", 3)
 	if len(words) < 2 {
@@ -170,7 +172,7 @@ func message(t *testing.T, line int, text string, way byte, version *fix.Version
 	return fields
 }
 
-// readDefinition reads the notation of QuickFIX's acceptance tests.
+// readDefinition parses a test script in the notation of QuickFIX's acceptance tests.
 func readDefinition(t *testing.T, text string) (steps []step) {
 	for n, line := range strings.Split(strings.ReplaceAll(text, "\r", ""), "\n") {
 		if line == "" || !strings.ContainsRune("IEie", rune(line[0])) {

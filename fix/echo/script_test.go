@@ -19,12 +19,13 @@ import (
 // step is one line of a script.
 type step struct {
 	line int
-	// kind: + connect, > send, < expect, - expect the end of the connection, ~ hang up, . wait, @
-	// let the venue's clock run ahead, = set a number of the session.
+	// kind is the action: '+' connects, '>' sends, '<' expects a message, '-' expects the end of
+	// the connection, '~' disconnects, '.' waits, '@' moves the venue's clock forward, and '=' sets
+	// a sequence number of the session.
 	kind byte
 	conn int
-	// frame is what is sent, or expected: fields tag=value; a value of * stands for any, <now> for
-	// the present time.
+	// fields has the message to send or to expect, as a list of tag=value. The value * matches any
+	// value, and <now> stands for the current time.
 	fields []string
 	raw    string
 	wait   time.Duration
@@ -34,11 +35,11 @@ type settings struct {
 	resetOnLogon, nextExpected, noReset bool
 }
 
-// patience bounds the wait for what is expected: longer than a connection without a Logon may last,
-// whose time may begin late on a busy machine.
-const patience = time.Minute
+// readTimeout is how long a script waits for an expected message. It is far longer than the venue's
+// logon timeout, because that timer may start late on a busy machine.
+const readTimeout = time.Minute
 
-// script plays steps against a venue of its own.
+// script runs the steps of one test against its own venue.
 type script struct {
 	t       *testing.T
 	version *fix.Version
@@ -112,9 +113,9 @@ func (s *script) step(st step) {
 		s.expectEnd(c)
 		c.socket.Close()
 		delete(s.conns, st.conn)
-	case '~': // the venue closes its side when it has noticed
+	case '~': // half-close, and wait until the venue has closed its side
 		_ = c.socket.(*net.TCPConn).CloseWrite()
-		_ = c.socket.SetReadDeadline(time.Now().Add(patience))
+		_ = c.socket.SetReadDeadline(time.Now().Add(readTimeout))
 		_, _ = io.Copy(io.Discard, c.socket)
 		c.socket.Close()
 		delete(s.conns, st.conn)
@@ -127,9 +128,12 @@ func (s *script) step(st step) {
 	}
 }
 
-// setNumber raises one of the session's numbers, as NEXTSENDERSEQNUM=7 (the venue's) or
-// NEXTTARGETSEQNUM=7 (the client's), through the state machine: a connection that is not there logs
-// on above a gap, so that it consumes nothing, and sends Heartbeats or moves the client's number.
+// setNumber raises one of the session's sequence numbers. text is NEXTSENDERSEQNUM=7 for the
+// venue's, or NEXTTARGETSEQNUM=7 for the client's.
+//
+// It applies commands for a connection that does not exist. That connection logs on with a
+// MsgSeqNum that is far too high, so the Logon uses up no inbound sequence number. It then sends
+// Heartbeats, or skips the client's sequence number forward.
 func (s *script) setNumber(text string) {
 	which, value, _ := strings.Cut(text, "=")
 	want, err := strconv.ParseUint(value, 10, 64)
@@ -140,7 +144,7 @@ func (s *script) setNumber(text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if want == 1 {
-		return // where it begins
+		return // both sequence numbers start at 1
 	}
 	epoch := v.apply(&book.Command{Kind: book.Logon, Protocol: book.FIX, Session: 1, InSeq: 1 << 20, Seconds: 30})[0].Epoch
 	switch which {
@@ -156,7 +160,8 @@ func (s *script) setNumber(text string) {
 	v.apply(&book.Command{Kind: book.Disconnect, Protocol: book.FIX, Session: 1, Epoch: epoch})
 }
 
-// frame completes what is sent: times, and BodyLength and CheckSum where they are not given.
+// frame returns the bytes that a step sends. It fills in the times, and adds BodyLength and
+// CheckSum if they are missing.
 func (s *script) frame(st step) string {
 	text := s.times(st.raw)
 	if text == "" {
@@ -185,9 +190,9 @@ var (
 	bytesWord = regexp.MustCompile(`<\d+x>`)
 )
 
-// times puts the present time, or one so many seconds away, for <now>, <now-5> and the like, and so
-// many bytes for <9000x>. The present is the same in all of a message: 122 must not be a second
-// behind 52.
+// times replaces <now>, <now-5> and the like with timestamps, and <9000x> with that many bytes. It
+// reads the clock only once, so that OrigSendingTime (122) cannot be later than SendingTime (52) by
+// accident.
 func (s *script) times(text string) string {
 	present := time.Unix(0, s.venue.now()).UTC()
 	text = bytesWord.ReplaceAllStringFunc(text, func(w string) string {
@@ -202,7 +207,7 @@ func (s *script) times(text string) string {
 
 // receive reads one frame.
 func (c *client) receive() (string, error) {
-	_ = c.socket.SetReadDeadline(time.Now().Add(patience))
+	_ = c.socket.SetReadDeadline(time.Now().Add(readTimeout))
 	var b bytes.Buffer
 	for {
 		part, err := c.reader.ReadString(1)
@@ -216,7 +221,7 @@ func (c *client) receive() (string, error) {
 	}
 }
 
-// expectEnd reads to the end of the connection; nothing may come before it.
+// expectEnd checks that the venue closes the connection without sending another message.
 func (s *script) expectEnd(c *client) {
 	frame, err := c.receive()
 	if frame != "" {
@@ -227,8 +232,8 @@ func (s *script) expectEnd(c *client) {
 	}
 }
 
-// expect holds the next frame to what is expected: tags in their order, values, BodyLength and
-// CheckSum by counting.
+// expect reads the next frame, and compares its tags, their order and their values with the step.
+// It also checks that BodyLength and CheckSum are correct.
 func (s *script) expect(c *client, st step) {
 	got, err := c.receive()
 	want := strings.Join(st.fields, "|")
@@ -238,7 +243,7 @@ func (s *script) expect(c *client, st step) {
 	fields := strings.Split(strings.TrimSuffix(got, "\x01"), "\x01")
 	s.counts(got, fields)
 	expected := st.fields
-	if !strings.HasPrefix(expected[len(expected)-1], "10=") { // some leave it out
+	if !strings.HasPrefix(expected[len(expected)-1], "10=") { // some scripts omit the CheckSum
 		expected = append(append([]string(nil), expected...), "10=*")
 	}
 	if !strings.HasPrefix(expected[1], "9=") {
@@ -261,7 +266,8 @@ var (
 	lengthOnOwn = map[string]bool{"10": true, "9": true}
 )
 
-// same compares a value. Times are any time; lengths and sums are counted, not compared.
+// same reports whether a received value matches the expected value. Any valid timestamp matches an
+// expected time. BodyLength and CheckSum always match here, because counts checks them.
 func (s *script) same(tag, value, want string) bool {
 	switch {
 	case want == "*":

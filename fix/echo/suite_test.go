@@ -12,12 +12,13 @@ import (
 	"exchange/fix"
 )
 
-// Suites from outside, in the notation of QuickFIX's acceptance tests (I what is sent, E what is
-// expected, i and e CONNECT and DISCONNECT; tags with SOH between), are played with
+// These flags select an external test suite in the notation of QuickFIX's acceptance tests. There,
+// a line that starts with I is a message to send, and E is an expected message. Lines with i and e
+// connect and disconnect. To run such a suite:
 //
 //	go test ./fix/echo -run Outside -suite DIRECTORY -begin FIX.4.4
 //
-// `make fix-suites` plays those that the module of quickfixgo holds.
+// `make fix-suites` runs the suites that come with quickfixgo's module.
 var (
 	suite  = flag.String("suite", "", "directory of .def files to play")
 	begin  = flag.String("begin", "FIX.4.4", "version that they are of")
@@ -25,7 +26,7 @@ var (
 	except = flag.String("except", "", "names of scripts that are left out, without .def and with commas between them")
 )
 
-// TestMain lets all scripts wait at the same time: they mostly do.
+// TestMain lets many scripts run in parallel, because they spend most of their time waiting.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if err := flag.Set("test.parallel", "64"); err != nil {
@@ -34,7 +35,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestScripts plays testdata/*.txt over real connections, in each version that a script is for.
+// TestScripts runs the scripts in testdata over TCP connections, in each FIX version that a script
+// applies to.
 func TestScripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) < 10 {
@@ -52,7 +54,7 @@ func TestScripts(t *testing.T) {
 				s := newScript(t, version)
 				steps, settings, ours := readScript(t, string(text), version)
 				if !ours {
-					return // the script says that it is not for this version
+					return // the script does not apply to this FIX version
 				}
 				s.play(steps, settings)
 			})
@@ -60,7 +62,7 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// TestOutside plays a suite from outside, where one is named.
+// TestOutside runs the external test suite that the flag -suite names, if any.
 func TestOutside(t *testing.T) {
 	if *suite == "" {
 		return

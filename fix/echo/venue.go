@@ -9,24 +9,25 @@ import (
 	"exchange/fix"
 )
 
-// venue is the state machine with one session, and everything that was sent to it.
+// venue is a market with one FIX session, together with the store of that session's outbound
+// events.
 type venue struct {
 	mu      sync.Mutex
 	market  *book.Market
 	session fix.SessionConfig
 	echo    *echo
-	sent    []book.Event // by number - first, the newest maxBodies of them
+	sent    []book.Event // sent[i] has the sequence number first+i; at most maxBodies events
 	first   uint64
 	owner   *connection
-	// ahead is how far its clock is ahead of the system's, in ns: suites that wait for silence move
-	// it.
+	// ahead is how far the venue's clock is ahead of the system clock, in ns. Tests raise it so
+	// that they need not wait for timeouts.
 	ahead atomic.Int64
 }
 
-// now is the time of day in ns since the Unix epoch.
+// now returns the venue's time, in ns since the Unix epoch.
 func (v *venue) now() int64 { return time.Now().UnixNano() + v.ahead.Load() }
 
-// newVenue makes a venue that knows one session, by our CompID and the client's.
+// newVenue returns a venue with one session. ours and client are the two CompIDs.
 func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *venue {
 	v := &venue{
 		market: book.NewMarket(book.Limits{Sessions: 1, Participants: 1}), first: 1,
@@ -38,8 +39,8 @@ func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *ven
 	}
 	participant := book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("echo")}
 	session := book.Command{
-		Kind: book.AddSession, ClientID: book.MakeClientID(client + ">" + ours), OrigID: book.MakeClientID("echo"), Protocol: book.FIX,
-		Flags: book.MayReset,
+		Kind: book.AddSession, ClientID: book.MakeClientID(client + ">" + ours), OrigID: book.MakeClientID("echo"),
+		Protocol: book.FIX, Flags: book.MayReset,
 	}
 	for _, c := range []book.Command{participant, session} {
 		v.market.Apply(&c, nil)
@@ -47,7 +48,8 @@ func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *ven
 	return v
 }
 
-// apply decides a command at once.
+// apply applies a command at once, stores the events that have a sequence number, and returns all
+// events.
 func (v *venue) apply(c *book.Command) []book.Event {
 	c.Time = v.now()
 	events := v.market.Apply(c, nil)
@@ -56,18 +58,19 @@ func (v *venue) apply(c *book.Command) []book.Event {
 		if e.OutSeq == 0 {
 			continue
 		}
-		if e.OutSeq != v.first+uint64(len(v.sent)) { // the numbers were reset
+		if e.OutSeq != v.first+uint64(len(v.sent)) { // the sequence numbers were reset
 			v.sent, v.first = v.sent[:0], e.OutSeq
 		}
 		if len(v.sent) == maxBodies {
-			v.sent, v.first = append([]book.Event(nil), v.sent[maxBodies/2:]...), v.first+maxBodies/2
+			v.sent = append([]book.Event(nil), v.sent[maxBodies/2:]...)
+			v.first += maxBodies / 2
 		}
 		v.sent = append(v.sent, *e)
 	}
 	return events
 }
 
-// between gives what was sent under the numbers from to to, as far as it is kept.
+// between returns the stored events whose sequence numbers are in the range from..to.
 func (v *venue) between(from, to uint64) []book.Event {
 	from = max(from, v.first)
 	to = min(to, v.first+uint64(len(v.sent))-1)
@@ -77,18 +80,18 @@ func (v *venue) between(from, to uint64) []book.Event {
 	return v.sent[from-v.first : to+1-v.first]
 }
 
-// claimant is the venue as the directory of one connection's acceptor.
+// claimant is the fix.Directory for the acceptor of one connection.
 type claimant struct {
 	*venue
 	c *connection
 }
 
-// Session knows one session.
+// Session returns the venue's only session, if the CompIDs match.
 func (d claimant) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	return d.session, string(sender) == d.session.Sender && string(target) == d.session.Target
 }
 
-// Claim gives the session to the connection, if no other has it.
+// Claim gives the session to this connection, unless another connection has it.
 func (d claimant) Claim(uint16) bool {
 	if d.owner != nil {
 		return false
@@ -97,8 +100,8 @@ func (d claimant) Claim(uint16) bool {
 	return true
 }
 
-// Instrument knows none.
+// Instrument always returns false, because the venue has no instruments.
 func (d claimant) Instrument([]byte) (fix.Instrument, bool) { return fix.Instrument{}, false }
 
-// InstrumentByNumber knows none.
+// InstrumentByNumber always returns false, because the venue has no instruments.
 func (d claimant) InstrumentByNumber(uint16) (fix.Instrument, bool) { return fix.Instrument{}, false }

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Holds every message that the exchange sends in the stories of fix/testdata/exchange to the
-# dictionaries of FIX.4.2, 4.4 and 5.0SP2 that come with quickfixgo's module, which is put into the
-# module cache over the Go proxy. Nothing of them is in this tree.
-# Each DIR has the same four files of another engine, such as the folder spec of QuickFIX.
+# Validates every message that the exchange sends in the tests of fix/testdata/exchange against
+# quickfixgo's dictionaries for FIX.4.2, 4.4 and 5.0SP2. The dictionaries are not in this tree: the
+# script downloads quickfixgo's module into Go's module cache.
+# Each DIR has the same four dictionary files of another engine, such as QuickFIX's folder spec.
 #   fix/peers/dictionaries.sh [DIR…]
 set -eu
 for dir in "$@"; do shift; set -- "$@" "$(cd "$dir" && pwd)"; done

@@ -1,7 +1,7 @@
 #!/bin/sh
-# A standard FIX.4.2 client, QuickFIX (C++) with its FIX42.xml and all its checks, trades over a
-# change of leader and rejects no message. Needs g++ and libquickfix-dev; the dictionary is read
-# from quickfixgo's module, which has QuickFIX's files.
+# Runs a standard FIX.4.2 client, QuickFIX (C++) with its FIX42.xml and all its checks. The client
+# trades across a change of leader, and must reject no message. Needs g++ and libquickfix-dev. The
+# dictionary is read from quickfixgo's module, which includes QuickFIX's files.
 #   fix/peers/fix42.sh [BASE-PORT]
 set -eu
 cd "$(dirname "$0")/../.."

@@ -1,5 +1,7 @@
 #!/bin/sh
-# Builds the exchange and both clients written by others, and kills leaders under four of each. Needs g++ and libquickfix-dev; the Go module of quickfixgo comes over the Go proxy.
+# Builds the exchange and the clients on quickfixgo and QuickFIX. It then kills the leader many times
+# while four clients of each engine trade. Needs g++ and libquickfix-dev. quickfixgo is downloaded
+# as a Go module.
 #   fix/peers/run.sh [KILLS [--gateways N | --haproxy docs/examples/haproxy.cfg]]
 set -eu
 cd "$(dirname "$0")/../.."

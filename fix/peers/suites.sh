@@ -1,6 +1,7 @@
 #!/bin/sh
-# Plays the session suites that quickfixgo's module carries (QuickFIX's acceptance tests, and those for NextExpectedMsgSeqNum) against fix/echo. They are read from the
-# module cache, where the Go proxy's module is put; nothing of them is in this tree.
+# Runs the session test suites in quickfixgo's module against fix/echo: QuickFIX's acceptance tests,
+# and the tests for NextExpectedMsgSeqNum. The suites are not in this tree: the script downloads the
+# module into Go's module cache.
 #   fix/peers/suites.sh
 set -eu
 cd "$(dirname "$0")/../.."
@@ -19,7 +20,8 @@ play() {
 play server/fix42 FIX.4.2
 play server/fix44 FIX.4.4
 play server/fix50sp2 FIX.5.0SP2
-# Left out: 2b wants a text of that engine's own, 2c that the Logon's own number is filled over after the Logon was sent.
+# Two scripts are left out. 2b expects a text that is specific to quickfixgo. 2c expects a GapFill for
+# the sequence number of a Logon that was already sent.
 for version in fix44:FIX.4.4 fix50sp2:FIX.5.0SP2; do
 	play "nextexpectedseqnum/${version%%:*}" "${version#*:}" -next-expected -except 2b_NextExpectedMsgSeqNumTooHigh,2c_NextExpectedMsgSeqNumTooLow
 done

@@ -1,4 +1,6 @@
-// An acceptor on QuickFIX (C++) that answers each NewOrderSingle with a New: what `exchange bench fix --with-peers` measures beside the exchange.
+// A FIX acceptor built on QuickFIX (C++). It answers each NewOrderSingle with an ExecutionReport
+// that has the status New. `exchange bench fix --with-peers` uses it as a baseline for the
+// exchange.
 #include <quickfix/Application.h>
 #include <quickfix/MessageStore.h>
 #include <quickfix/Session.h>
@@ -44,8 +46,8 @@ class Venue : public FIX::Application {
   std::atomic<long> orders_{0};
 };
 
-// Without a dictionary QuickFIX takes the members of a group for repeated tags. This one knows the
-// parties of an order and nothing else, so it adds no checks.
+// Without a dictionary, QuickFIX mistakes the members of a repeating group for repeated tags. This
+// dictionary defines only the Parties group of an order, so it adds no other checks.
 FIX::DataDictionaryProvider partiesOnly() {
   FIX::DataDictionary party;
   for (const int tag : {448, 447, 452}) party.addField(tag);

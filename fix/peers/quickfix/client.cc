@@ -1,4 +1,5 @@
-// A FIX client on QuickFIX (C++): enters orders until standard input ends, waits for what is unanswered and says what it saw, as one JSON object.
+// A FIX client built on QuickFIX (C++). It enters orders until its standard input ends. It then
+// waits for the outstanding answers, and prints its result as one JSON object.
 #include <quickfix/Application.h>
 #include <quickfix/FileStore.h>
 #include <quickfix/Log.h>
@@ -26,7 +27,8 @@ struct Options {
   int window = 50, every_us = 2000, patience_s = 60;
 };
 
-// kResting is the first order: it lies in the book, far from all others, for as long as the client comes back in time.
+// kResting is the ClOrdID of the first order. Its price is far from all others, so it stays in the
+// book, unless cancel on disconnect removes it because the client reconnects too late.
 const char kResting[] = "qfc-1";
 
 // Client is the application side of one session.
@@ -81,7 +83,7 @@ class Client : public FIX::Application {
     open_.erase(id);
   }
 
-  // Enter sends an order, if the session is up and not too many are unanswered.
+  // Enter sends one order, if the session is logged on and not too many orders are unanswered.
   void Enter() {
     int n;
     std::string id;
@@ -102,7 +104,7 @@ class Client : public FIX::Application {
     m.setField(44, resting ? "0.01" : std::to_string(10 + n % 3) + ".0" + std::to_string(n % 7));
     m.setField(54, resting ? "1" : std::to_string(1 + n % 2));
     m.setField(55, options_.symbol);
-    m.setField(59, resting ? "1" : "3");  // the book stays small
+    m.setField(59, resting ? "1" : "3"); // immediate-or-cancel keeps the book small
     m.setField(60, Now());
     FIX::Session::sendToTarget(m, session_);
   }
@@ -121,7 +123,8 @@ class Client : public FIX::Application {
   }
 
  private:
-  // NoteReport measures outages: from the last report on one connection to the first on the next.
+  // NoteReport measures outages. An outage lasts from the last report on one connection to the
+  // first report on the next.
   void NoteReport() {
     const auto now = std::chrono::steady_clock::now();
     if (reported_in_ != 0 && reported_in_ != logons_) outages_.push_back(std::chrono::duration<double, std::milli>(now - reported_).count());
@@ -129,19 +132,21 @@ class Client : public FIX::Application {
     reported_in_ = logons_;
   }
 
-  // Outage is the one that such a part of them does not exceed, ms.
+  // Outage returns a quantile of the outages in ms. A part of 0.5 gives the median, and 1 the
+  // maximum.
   double Outage(double part) {
     std::sort(outages_.begin(), outages_.end());
     return outages_.empty() ? 0 : outages_[static_cast<size_t>(part * (outages_.size() - 1))];
   }
 
-  // Number notes what came under a number: it has one content for ever.
+  // Number records the content that arrived under a sequence number, and notes a conflict with
+  // earlier content.
   void Number(int n, const std::string& content) {
     const auto put = numbers_.insert({n, content});
     if (!put.second && put.first->second != content) reused_.push_back(std::to_string(n) + ": " + put.first->second + ", then " + content);
   }
 
-  // Holes are the numbers below the highest that never came.
+  // Holes returns the sequence numbers below the highest one that never arrived.
   std::vector<std::string> Holes() const {
     std::vector<std::string> list;
     int next = 1;
@@ -152,7 +157,8 @@ class Client : public FIX::Application {
     return list;
   }
 
-  // Logout notes a Logout of either side that says that a number was used twice.
+  // Logout records a Logout from either side that says "too low", which means that a sequence
+  // number was used twice.
   void Logout(const FIX::Message& m) {
     if (!m.isSetField(58)) return;
     const std::string text = m.getField(58);
@@ -181,7 +187,7 @@ class Client : public FIX::Application {
   std::mutex mutex_;
   bool up_ = false;
   int sent_ = 0, new_ = 0, rejected_ = 0, logons_ = 0;
-  int reported_in_ = 0;  // the logon after which the last report came
+  int reported_in_ = 0; // the value of logons_ when the last report arrived
   std::chrono::steady_clock::time_point reported_;
   std::vector<double> outages_;
   std::set<std::string> open_, done_, execs_;
@@ -189,7 +195,7 @@ class Client : public FIX::Application {
   std::vector<std::string> doubled_, too_low_, reused_, cancelled_;
 };
 
-// Settings is QuickFIX's settings file, as docs/fix.md recommends it.
+// Settings returns the contents of QuickFIX's settings file, as docs/fix.md recommends it.
 std::string Settings(const Options& o) {
   std::ostringstream s;
   s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=0\nSocketNodelay=Y\nHeartBtInt=5\nFileStorePath=" << o.store

@@ -1,7 +1,7 @@
-// A standard FIX.4.2 client on QuickFIX (C++), with the validation that it has by default and its
-// own dictionary: two sessions trade, replace and ask for states, also over a change of leader. It
-// says "kill" and waits for a line where the leader is to be killed. Exit status 1: an answer was
-// not what FIX.4.2 says, or the engine rejected a message.
+// A standard FIX.4.2 client built on QuickFIX (C++), with the engine's own dictionary and default
+// validation. Two sessions trade, replace orders and request their status, before and after a
+// change of leader. When the leader is to be killed, the client prints "kill" and waits for a line
+// of input. The exit status is 1 if an answer was wrong for FIX.4.2, or if a message was rejected.
 #include <quickfix/Application.h>
 #include <quickfix/FileStore.h>
 #include <quickfix/Session.h>
@@ -53,7 +53,7 @@ class Client : public FIX::Application {
     changed_.notify_all();
   }
 
-  // Send sends a message of a session, once that is logged on.
+  // Send waits until the session is logged on, and then sends a message.
   void Send(const std::string& sender, const std::string& kind, const Fields& fields) {
     {
       std::unique_lock<std::mutex> lock(mutex_);
@@ -66,7 +66,8 @@ class Client : public FIX::Application {
     FIX::Session::sendToTarget(m, FIX::SessionID("FIX.4.2", sender, "EXCHANGE"));
   }
 
-  // Request asks for the prices of a symbol: its groups are not plain fields.
+  // RequestPrices sends a MarketDataRequest for a symbol. Send cannot do that, because the request
+  // has repeating groups.
   void RequestPrices(const std::string& sender, const std::string& symbol) {
     FIX::Message m;
     m.getHeader().setField(35, "V");
@@ -84,8 +85,8 @@ class Client : public FIX::Application {
     FIX::Session::sendToTarget(m, FIX::SessionID("FIX.4.2", sender, "EXCHANGE"));
   }
 
-  // Expect waits for the session's next message, which has to have the fields; an empty value: the
-  // field must not be there.
+  // Expect waits for the session's next message, and checks that it has the given fields. An empty
+  // value means that the message must not have the field.
   void Expect(const std::string& what, const std::string& sender, const std::string& kind, const Fields& fields) {
     std::unique_lock<std::mutex> lock(mutex_);
     auto& queue = received_[sender];
@@ -187,8 +188,8 @@ void Play(Client& c) {
   c.Expect("refused", "BUYER", "8", {{39, "8"}, {103, "1"}, {150, "8"}});
 }
 
-// Settings is QuickFIX's settings file; what is not in it is as the engine has it, with all its
-// checks.
+// Settings returns the contents of QuickFIX's settings file. It leaves all of the engine's default
+// checks on.
 std::string Settings(const std::string& addresses, const std::string& store, const std::string& dictionary) {
   std::ostringstream s;
   s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=5\nFileStorePath=" << store << "\nStartTime=00:00:00\nEndTime=00:00:00\nUseDataDictionary=Y\n"

@@ -1,6 +1,6 @@
-// Puts a session of QuickFIX (C++) on the standard input and output, for `exchange drill week`. The
-// engine keeps its numbers and messages, reconnects and resends as it does for any user.
-// fix/peers/README.md describes the lines.
+// Runs one QuickFIX (C++) session, which `exchange drill week` controls through the standard input
+// and output. The engine itself keeps the sequence numbers and messages, reconnects and resends, as
+// it does for any user. fix/peers/README.md describes the format of the lines.
 #include <quickfix/Application.h>
 #include <quickfix/FileStore.h>
 #include <quickfix/Session.h>
@@ -24,7 +24,7 @@ struct Options {
   std::string addresses, sender, target, username, password, store, clock = "0";
 };
 
-// Utc formats seconds since the Unix epoch.
+// Utc formats a time, given in seconds since the Unix epoch, in UTC.
 std::string Utc(std::time_t seconds, const char* format) {
   std::tm utc;
   gmtime_r(&seconds, &utc);
@@ -33,7 +33,7 @@ std::string Utc(std::time_t seconds, const char* format) {
   return text;
 }
 
-// Pipe prints what the engine passes on.
+// Pipe prints the messages that the engine sends and receives.
 class Pipe : public FIX::Application {
  public:
   explicit Pipe(const Options& o) : options_(o), ahead_ns_(std::stoll(o.clock)) {}
@@ -52,7 +52,7 @@ class Pipe : public FIX::Application {
   void fromAdmin(const FIX::Message& m, const FIX::SessionID&) throw() override { Print("in " + m.toString()); }
   void fromApp(const FIX::Message& m, const FIX::SessionID&) throw() override { Print("in " + m.toString()); }
 
-  // Obey carries out one line of the standard input.
+  // Obey executes one line of the standard input.
   void Obey(const std::string& line) {
     const size_t blank = line.find(' ');
     const std::string word = line.substr(0, blank), rest = line.substr(blank + 1);
@@ -71,7 +71,8 @@ class Pipe : public FIX::Application {
   }
 
  private:
-  // Stamp gives a message the time of the drill's clock. The engine stores it with that time.
+  // Stamp sets the message's SendingTime from the drill's clock. The engine stores the message with
+  // that time.
   void Stamp(FIX::Message& m) {
     const auto now = std::chrono::system_clock::now().time_since_epoch() + std::chrono::nanoseconds(ahead_ns_.load());
     const long long ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -90,8 +91,9 @@ class Pipe : public FIX::Application {
   std::mutex mutex_;
 };
 
-// Settings is QuickFIX's settings file. The engine reads the host's clock, which the drill does not
-// move. So it must not check times, and its own session ends twelve hours from now.
+// Settings returns the contents of QuickFIX's settings file. The engine reads the host's clock,
+// which the drill does not move. So the check of SendingTime is off, and the engine's session day
+// ends twelve hours from now, long after the drill.
 std::string Settings(const Options& o) {
   const std::time_t ends = std::time(nullptr) + 12 * 3600;
   std::ostringstream s;
@@ -140,7 +142,7 @@ int main(int argc, char** argv) {
     }
     *known->second = argv[i + 1];
   }
-  std::cin.tie(nullptr);  // other threads write to std::cout
+  std::cin.tie(nullptr); // reading must not flush std::cout, which other threads write to
   try {
     Run(o);
   } catch (const std::exception& e) {

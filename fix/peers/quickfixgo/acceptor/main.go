@@ -1,5 +1,6 @@
-// Command acceptor answers each NewOrderSingle with a New, on quickfixgo: what `exchange bench fix
-// --with-peers` measures beside the exchange.
+// Command acceptor is a FIX acceptor built on quickfixgo. It answers each NewOrderSingle with an
+// ExecutionReport that has the status New. `exchange bench fix --with-peers` uses it as a baseline
+// for the exchange.
 package main
 
 import (
@@ -62,7 +63,8 @@ func run() error {
 		return err
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "[DEFAULT]\nConnectionType=acceptor\nSocketAcceptHost=%s\nSocketAcceptPort=%s\nSenderCompID=%s\nBeginString=FIX.4.4\n", host, port, *ours)
+	fmt.Fprintf(&b, "[DEFAULT]\nConnectionType=acceptor\nSocketAcceptHost=%s\nSocketAcceptPort=%s\n"+
+		"SenderCompID=%s\nBeginString=FIX.4.4\n", host, port, *ours)
 	for n := 1; n <= *sessions; n++ {
 		fmt.Fprintf(&b, "[SESSION]\nTargetCompID=%s%d\n", *client, n)
 	}

@@ -1,5 +1,5 @@
-// Command client enters orders with quickfixgo until its standard input ends, waits for what is
-// unanswered and says what it saw.
+// Command client enters orders with quickfixgo until its standard input ends. It then waits for the
+// outstanding answers, and prints its result as JSON.
 package main
 
 import (
@@ -18,7 +18,8 @@ import (
 	"github.com/quickfixgo/quickfix/store/file"
 )
 
-// result is what a client saw, the same for every engine.
+// result is what a client has observed during its run. The clients of all engines print these
+// fields.
 type result struct {
 	Engine     string   `json:"engine"`
 	Sent       int      `json:"sent"`
@@ -28,9 +29,9 @@ type result struct {
 	Unanswered []string `json:"unanswered"`
 	Doubled    []string `json:"doubled"`
 	TooLow     []string `json:"too_low"`
-	Holes      []string `json:"holes"`     // numbers that never came
-	Reused     []string `json:"reused"`    // numbers that came with two contents
-	Cancelled  []string `json:"cancelled"` // orders that nobody asked to cancel
+	Holes      []string `json:"holes"`     // sequence numbers that never arrived
+	Reused     []string `json:"reused"`    // sequence numbers that arrived with two different messages
+	Cancelled  []string `json:"cancelled"` // orders that were cancelled without a request
 }
 
 // client is the application side of one session.
@@ -43,7 +44,7 @@ type client struct {
 	open    map[string]bool // ClOrdIDs without an answer
 	done    map[string]bool
 	execs   map[string]bool
-	numbers map[int]string // what came under each number; filled: nothing that is sent again
+	numbers map[int]string // the content received under each sequence number, or the constant filled
 	result  result
 }
 
@@ -108,8 +109,8 @@ func (c *client) FromAdmin(m *quickfix.Message, _ quickfix.SessionID) quickfix.M
 	return nil
 }
 
-// number notes what came under a number: session messages may be filled over, reports are the same
-// for ever.
+// number records the content that arrived under a sequence number, and notes a conflict with
+// earlier content. A session message and a GapFill count as the same content.
 func (c *client) number(n int, content string) {
 	before, seen := c.numbers[n]
 	if seen && before != content {
@@ -118,7 +119,7 @@ func (c *client) number(n int, content string) {
 	c.numbers[n] = content
 }
 
-// holes are the numbers below the highest that never came.
+// holes returns the sequence numbers below the highest one that never arrived.
 func (c *client) holes() (list []string) {
 	list = []string{}
 	for n, seen := 1, 0; seen < len(c.numbers); n++ {
@@ -131,7 +132,8 @@ func (c *client) holes() (list []string) {
 	return list
 }
 
-// logout notes a Logout of either side that says that a number was used twice.
+// logout records a Logout from either side that says "too low", which means that a sequence number
+// was used twice.
 func (c *client) logout(m *quickfix.Message) {
 	if text, _ := m.Body.GetString(tagText); strings.Contains(text, "too low") {
 		c.mu.Lock()
@@ -177,11 +179,11 @@ func (c *client) FromApp(m *quickfix.Message, _ quickfix.SessionID) quickfix.Mes
 	return nil
 }
 
-// resting is the first order: it lies in the book, far from all others, for as long as the client
-// comes back in time.
+// resting is the ClOrdID of the first order. Its price is far from all others, so it stays in the
+// book, unless cancel on disconnect removes it because the client reconnects too late.
 const resting = "qfg-1"
 
-// enter sends an order, if the session is up and not too many are unanswered.
+// enter sends one order, if the session is logged on and fewer than window orders are unanswered.
 func (c *client) enter(symbol string, window int) error {
 	c.mu.Lock()
 	if !c.up || len(c.open) >= window {
@@ -194,7 +196,7 @@ func (c *client) enter(symbol string, window int) error {
 	c.open[id] = true
 	session := c.session
 	c.mu.Unlock()
-	// the book stays small
+	// The orders are immediate-or-cancel, so that the book stays small.
 	price, side, force := fmt.Sprintf("%d.%02d", 10+n%3, n%7), fmt.Sprint(1+n%2), "3"
 	if id == resting {
 		price, side, force = "0.01", "1", "1"
@@ -235,7 +237,7 @@ func run() error {
 	symbol := flag.String("symbol", "XYZ1", "what to trade")
 	window := flag.Int("window", 50, "orders without an answer at most")
 	every := flag.Duration("every", 2*time.Millisecond, "time between two orders")
-	patience := flag.Duration("patience", 60*time.Second, "how long to wait for answers in the end")
+	timeout := flag.Duration("patience", 60*time.Second, "how long to wait for answers in the end")
 	flag.Parse()
 	c := &client{username: *username, password: *password, open: map[string]bool{}, done: map[string]bool{},
 		execs: map[string]bool{}, numbers: map[int]string{}}
@@ -269,7 +271,7 @@ func run() error {
 			}
 		}
 	}
-	for end := time.Now().Add(*patience); c.unanswered() > 0 && time.Now().Before(end); {
+	for end := time.Now().Add(*timeout); c.unanswered() > 0 && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	initiator.Stop()
@@ -282,10 +284,11 @@ func run() error {
 	return json.NewEncoder(os.Stdout).Encode(c.result)
 }
 
-// configuration is quickfixgo's settings file.
+// configuration returns the contents of quickfixgo's settings file.
 func configuration(addresses, sender, target, store string) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=5\nFileStorePath=%s\nResetOnLogon=N\nResetOnLogout=N\nResetOnDisconnect=N\n", store)
+	fmt.Fprintf(&b, "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=5\nFileStorePath=%s\n"+
+		"ResetOnLogon=N\nResetOnLogout=N\nResetOnDisconnect=N\n", store)
 	fmt.Fprintf(&b, "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=%s\nTargetCompID=%s\n", sender, target)
 	for i, address := range strings.Split(addresses, ",") {
 		host, port, _ := net.SplitHostPort(address)

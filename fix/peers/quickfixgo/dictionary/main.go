@@ -1,5 +1,5 @@
-// Command dictionary holds messages that the exchange sends to the dictionaries that come with
-// quickfixgo, as a client with validation does. fix/peers/dictionaries.sh runs it.
+// Command dictionary validates messages of the exchange against data dictionaries in QuickFIX's
+// format, as a quickfixgo client with validation would. fix/peers/dictionaries.sh runs it.
 package main
 
 import (
@@ -17,8 +17,8 @@ import (
 	"github.com/quickfixgo/quickfix/datadictionary"
 )
 
-// must is what the exchange sends in each version, by MsgType: if one is not among the messages,
-// nothing is known of it.
+// must lists the MsgTypes that the input must contain for each FIX version. A missing type is an
+// error, because that type would go unchecked.
 var must = map[string]string{
 	"FIX.4.2":    "0 1 2 3 4 5 8 9 A W X Y f j",
 	"FIX.4.4":    "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ",
@@ -34,12 +34,12 @@ func main() {
 	}
 }
 
-// version is how a client of a version checks what it gets.
+// version has the dictionaries and the validator for one FIX version.
 type version struct {
 	transport, application *datadictionary.DataDictionary
 	validator              quickfix.Validator
 	seen                   map[string]int
-	// values of fields that may have several
+	// several has the allowed values of the fields that may have several values, by tag.
 	several map[int]map[string]datadictionary.Enum
 }
 
@@ -63,10 +63,9 @@ func load(spec, application, transport string) (*version, error) {
 	return v, nil
 }
 
-// openValues takes the lists of values away where quickfixgo looks for less than the field may
-// have: several values with blanks between them, which are checked here, and in FIXT.1.1 the
-// MsgTypes that came with the applications' versions, which have to be messages of theirs in any
-// case.
+// openValues turns off quickfixgo's check of allowed values in two cases where it is too strict. It
+// does not split a field that has several values, so badValue checks these fields instead. And
+// FIXT11.xml lacks the newer MsgTypes, which the application's dictionary checks anyway.
 func (v *version) openValues() {
 	for tag, f := range v.application.FieldTypeByTag {
 		if strings.HasPrefix(f.Type, "MULTIPLE") {
@@ -79,7 +78,8 @@ func (v *version) openValues() {
 	}
 }
 
-// badValue gives a tag whose values are not all among those listed, 0 if there is none.
+// badValue returns the tag of a multi-value field that has a value which is not allowed, or 0 if
+// there is no such field.
 func (v *version) badValue(frame []byte) int {
 	for field := range bytes.SplitSeq(frame, []byte{1}) {
 		name, values, _ := strings.Cut(string(field), "=")

@@ -14,8 +14,9 @@ import (
 	"time"
 )
 
-// The manual's HAProxy has a host of its own, and each replica has one with the same ports. Here
-// HAProxy has proxyHost, and the replicas share clientHost with the clients.
+// In the manual's configuration, HAProxy and each replica have their own hosts, and all use the
+// same ports. In this drill, HAProxy listens on proxyHost, and the replicas share clientHost with
+// the clients.
 const (
 	proxyHost  = "127.0.0.2"
 	clientHost = "127.0.0.1"
@@ -30,28 +31,29 @@ const (
 // balancer is a running HAProxy.
 type balancer struct {
 	cmd  *exec.Cmd
-	base int // of the cluster's ports
+	base int // the base port of the cluster
 }
 
-// port is the cluster's port for one of the manual's.
+// port maps a port in the manual's configuration to the corresponding port of the test cluster.
 func (b *balancer) port(manual int) int {
 	if manual == webPort {
-		manual += 10 // the demo has its ports admin there
+		manual += 10 // the demo already uses this offset for its admin ports
 	}
 	return manual - manualBase + b.base
 }
 
-// address is where HAProxy serves one of the manual's ports.
+// address returns HAProxy's address for a port in the manual's configuration.
 func (b *balancer) address(port int) string {
 	return fmt.Sprint(proxyHost, ":", b.port(port))
 }
 
-// replica is where a replica serves it.
+// replica returns a replica's address for a port in the manual's configuration.
 func (b *balancer) replica(id, port int) string {
 	return fmt.Sprint(clientHost, ":", b.port(port)+id-1)
 }
 
-// startBalancer prepares the demo whose cluster.json is file, and starts HAProxy before it.
+// startBalancer reconfigures the demo cluster for a proxy, and starts HAProxy in front of it.
+// manual is the path of the manual's haproxy.cfg, and file is the path of the demo's cluster.json.
 func startBalancer(manual, file string, base int) (*balancer, error) {
 	b := &balancer{base: base}
 	text, err := os.ReadFile(manual)
@@ -83,7 +85,8 @@ var (
 	manualProxy   = regexp.MustCompile(`10\.0\.0\.9:(\d+)`)
 )
 
-// moveHere changes the addresses in the manual's configuration, and nothing else.
+// moveHere replaces the addresses in the manual's configuration with those of the test cluster. It
+// changes nothing else.
 func (b *balancer) moveHere(text string) string {
 	text = manualReplica.ReplaceAllStringFunc(text, func(server string) string {
 		m := manualReplica.FindStringSubmatch(server)
@@ -103,8 +106,9 @@ func (b *balancer) moveHere(text string) string {
 	return strings.ReplaceAll(text, "10.0.0.9", proxyHost)
 }
 
-// reconfigure lists the proxy in each replica's file, and has the demo restart the replicas in
-// turn. Sessions accept only the clients' address, so a logon shows that the header counts.
+// reconfigure adds the proxy to each replica's configuration file, and restarts the replicas one at
+// a time. It lets the sessions accept only the clients' address. So a successful logon proves that
+// the replica uses the address in the PROXY header.
 func (b *balancer) reconfigure(file string) error {
 	d, err := waitLeader(file, 0)
 	if err != nil {
@@ -142,7 +146,7 @@ func (b *balancer) reconfigure(file string) error {
 	return nil
 }
 
-// probe asks for an answer on each of HAProxy's other ports.
+// probe checks that the web, ITCH and OUCH ports answer through HAProxy.
 func (b *balancer) probe() error {
 	login := func(user string) string { return fmt.Sprintf("\x00\x2fL%-6s%-10s%10s%20d", user, "", "", 1) }
 	for _, p := range []struct {
@@ -160,10 +164,11 @@ func (b *balancer) probe() error {
 	return nil
 }
 
-// await asks until the answer begins as it should.
+// await sends the request ask on new connections until the reply begins with answer, or until the
+// timeout.
 func await(address, ask, answer string) error {
 	got := make([]byte, len(answer))
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(clientHost)}}
 		conn, err := dialer.Dial("tcp", address)
 		if err != nil {

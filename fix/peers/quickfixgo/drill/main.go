@@ -1,5 +1,6 @@
-// Command drill starts a cluster with `exchange demo`, lets clients written by others enter orders,
-// kills the leader again and again, and holds what the clients saw together.
+// Command drill starts a cluster with `exchange demo`, and lets clients built on other FIX engines
+// enter orders. It kills the leader many times, and then checks the results that the clients
+// report.
 package main
 
 import (
@@ -19,7 +20,7 @@ import (
 	"time"
 )
 
-// description is what the drill needs of the cluster's cluster.json.
+// description has the fields of the demo's cluster.json that the drill needs.
 type description struct {
 	Leader   int `json:"leader"`
 	Replicas []struct {
@@ -38,7 +39,7 @@ type description struct {
 	} `json:"fix_sessions"`
 }
 
-// seen is what a client saw.
+// seen is the result that a client prints at its end.
 type seen struct {
 	Engine     string   `json:"engine"`
 	Sent       int      `json:"sent"`
@@ -60,8 +61,8 @@ func main() {
 	}
 }
 
-// patience bounds the wait for a leader.
-const patience = 60 * time.Second
+// waitTimeout is how long the drill waits for a leader, or for any other step.
+const waitTimeout = 60 * time.Second
 
 func run() (err error) {
 	exchange := flag.String("exchange", "", "the exchange program")
@@ -97,7 +98,7 @@ func run() (err error) {
 		return err
 	}
 	defer func() {
-		if err != nil { // the demo removes its files when it ends
+		if err != nil { // keep the logs, because the demo removes its files when it ends
 			logs, _ := filepath.Glob(filepath.Join(dir, "cluster", "*.log"))
 			for _, l := range logs {
 				_ = os.Link(l, filepath.Join(dir, filepath.Base(l)))
@@ -127,7 +128,7 @@ func run() (err error) {
 	}
 	var programs []*program
 	for i, path := range strings.Split(*clients, ",") {
-		first := i / 2 % len(addresses) // each engine begins at each replica
+		first := i / 2 % len(addresses) // so that each replica is the first choice of both engines
 		p, err := startClient(path, slices.Concat(addresses[first:], addresses[:first]), d, i, dir)
 		if err != nil {
 			return err
@@ -157,11 +158,12 @@ func run() (err error) {
 	return judge(programs, *gateways > 0)
 }
 
-// waitLeader reads the cluster's description until it has a leader other than the process given,
-// and every replica has a vote: a cluster in memory that loses a second replica before the first
-// has taken its state back has lost its majority for ever, and rightly stops.
+// waitLeader polls cluster.json until the cluster has a leader whose process id differs from not,
+// and every replica has caught up. The drill must wait for that before the next kill. A cluster
+// that keeps its state only in memory loses its majority for good if a second replica dies before
+// the first has recovered.
 func waitLeader(file string, not int) (*description, error) {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		var d description
 		text, err := os.ReadFile(file)
 		if err != nil || json.Unmarshal(text, &d) != nil || d.Leader == 0 {
@@ -177,10 +179,10 @@ func waitLeader(file string, not int) (*description, error) {
 			return &d, nil
 		}
 	}
-	return nil, fmt.Errorf("no leader of a whole cluster in %v", patience)
+	return nil, fmt.Errorf("no leader of a whole cluster in %v", waitTimeout)
 }
 
-// status is what the drill needs of a replica's status.
+// status has the fields of a replica's status that the drill needs.
 type status struct {
 	PID      int    `json:"pid"`
 	Role     string `json:"role"`
@@ -188,7 +190,7 @@ type status struct {
 	NonVoter bool   `json:"non_voter"`
 }
 
-// statusOf returns the zero status if the replica does not answer.
+// statusOf returns a replica's status, or the zero status if the replica does not answer.
 func statusOf(address string) (s status) {
 	client := http.Client{Timeout: time.Second}
 	if answer, err := client.Get("http://" + address + "/v1/status"); err == nil {
@@ -198,7 +200,7 @@ func statusOf(address string) (s status) {
 	return s
 }
 
-// votesNow tells whether the process is there and has caught up.
+// votesNow reports whether the replica with this process id is running and has caught up.
 func votesNow(address string, pid int) bool {
 	s := statusOf(address)
 	return s.PID == pid && (s.Voter || s.NonVoter) && s.Role != "learner"
@@ -213,7 +215,8 @@ func (d *description) leader() int {
 	return 0
 }
 
-// kill kills the leader and waits until another leads and the killed one is back with its vote.
+// kill kills the leader. It then waits until another replica leads, and the killed replica has
+// restarted and caught up.
 func kill(file string, d *description) (*description, error) {
 	now, err := waitLeader(file, 0)
 	if err != nil {
@@ -226,20 +229,22 @@ func kill(file string, d *description) (*description, error) {
 	return waitLeader(file, pid)
 }
 
-// stopFor is how long a leader stays stopped: until it counts as silent.
+// stopFor is the shortest time for which a leader stays stopped. It is long enough for the other
+// replicas to regard the leader as failed.
 const stopFor = 300 * time.Millisecond
 
-// handOverAndStop has the leader hand over, and stops the next one until a third leads.
+// handOverAndStop makes the leader hand over. It then pauses the new leader with SIGSTOP until
+// another replica has become the leader.
 func handOverAndStop(exchange, file string) error {
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(waitTimeout); ; {
 		said, err := exec.Command(exchange, "admin", "switchover", "--dir", filepath.Dir(file)).CombinedOutput()
 		if err == nil {
 			break
-		} else if time.Now().After(end) { // on a busy host a leader may give a handover up
+		} else if time.Now().After(end) { // retry until then, because a handover may time out on a busy host
 			return fmt.Errorf("switchover: %w: %s", err, said)
 		}
 	}
-	time.Sleep(stopFor) // the demo notes the new leader
+	time.Sleep(stopFor) // give the demo time to write the new leader into cluster.json
 	d, err := waitLeader(file, 0)
 	if err != nil {
 		return err
@@ -250,14 +255,14 @@ func handOverAndStop(exchange, file string) error {
 	}
 	defer syscall.Kill(pid, syscall.SIGCONT)
 	time.Sleep(stopFor)
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		for _, r := range d.Replicas {
 			if r.PID != pid && statusOf(r.HTTP).Role == "leader" {
 				return nil
 			}
 		}
 	}
-	return fmt.Errorf("no replica replaced the stopped leader in %v", patience)
+	return fmt.Errorf("no replica replaced the stopped leader in %v", waitTimeout)
 }
 
 // program is a running client.
@@ -290,7 +295,8 @@ func startClient(path string, addresses []string, d *description, n int, dir str
 	return &program{c, in, bufio.NewReader(out)}, c.Start()
 }
 
-// judge ends the clients and says whether all is right. once: no connection may have closed.
+// judge stops the clients, and returns an error if any of their results shows a fault. If once is
+// true, each client must also have logged on exactly once.
 func judge(programs []*program, once bool) error {
 	for _, p := range programs {
 		p.stdin.Close()

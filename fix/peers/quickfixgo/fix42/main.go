@@ -1,5 +1,5 @@
-// Command fix42 starts three replicas that speak FIX.4.2 and kills the leader under a client
-// (fix/peers/quickfix/fix42.cc) that says when.
+// Command fix42 starts three replicas with FIX.4.2 sessions, and runs the client
+// fix/peers/quickfix/fix42.cc against them. It kills the leader when the client prints "kill".
 package main
 
 import (
@@ -18,8 +18,8 @@ import (
 
 const replicas = 3
 
-// patience bounds the wait for a leader.
-const patience = 60 * time.Second
+// waitTimeout is how long the program waits for a leader.
+const waitTimeout = 60 * time.Second
 
 func main() {
 	exchange := flag.String("exchange", "", "the exchange program")
@@ -33,16 +33,19 @@ func main() {
 	}
 }
 
-// settings are those of a replica.
+// settings returns the contents of a replica's configuration file.
 func settings(id, port int, dir string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "cluster = 'fix42'\nid = %d\ndir = '%s'\nparticipants = ['FIRM1', 'FIRM2']\n", id, dir)
 	for i := 1; i <= replicas; i++ {
-		fmt.Fprintf(&b, "\n[[members]]\nid = %d\nfix = '127.0.0.1:%d'\nitch = '127.0.0.1:%d'\nhttp = '127.0.0.1:%d'\nreplication = '127.0.0.1:%d'\nmold = ''\n", i, port+i, port+20+i, port+50+i, port+70+i)
+		fmt.Fprintf(&b, "\n[[members]]\nid = %d\nfix = '127.0.0.1:%d'\nitch = '127.0.0.1:%d'\n"+
+			"http = '127.0.0.1:%d'\nreplication = '127.0.0.1:%d'\nmold = ''\n",
+			i, port+i, port+20+i, port+50+i, port+70+i)
 	}
 	b.WriteString("\n[[instruments]]\nsymbol = 'ABC'\ntick = '0.01'\nlot = 1\n")
 	for i, sender := range []string{"BUYER", "SELLER"} {
-		fmt.Fprintf(&b, "\n[[fix_sessions]]\nsender = '%s'\ntarget = 'EXCHANGE'\nparticipant = 'FIRM%d'\nversion = 'FIX.4.2'\n", sender, i+1)
+		fmt.Fprintf(&b, "\n[[fix_sessions]]\nsender = '%s'\ntarget = 'EXCHANGE'\n"+
+			"participant = 'FIRM%d'\nversion = 'FIX.4.2'\n", sender, i+1)
 	}
 	return b.String()
 }
@@ -121,10 +124,10 @@ func run(exchange, client, dictionary string, port int) (err error) {
 	return c.Wait()
 }
 
-// leader waits until a replica other than the one given leads.
+// leader waits until there is a leader whose id differs from not, and returns that leader's id.
 func leader(port, not int) (int, error) {
 	client := http.Client{Timeout: time.Second}
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		for id := 1; id <= replicas; id++ {
 			answer, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d/v1/status", port+50+id))
 			if err != nil {
@@ -140,5 +143,5 @@ func leader(port, not int) (int, error) {
 			}
 		}
 	}
-	return 0, fmt.Errorf("no leader in %v", patience)
+	return 0, fmt.Errorf("no leader in %v", waitTimeout)
 }

@@ -1,6 +1,6 @@
-// Command pipe puts a session of quickfixgo on its standard input and output, for `exchange drill
-// week`. The engine keeps its numbers and messages, reconnects and resends as it does for any user.
-// fix/peers/README.md describes the lines.
+// Command pipe runs one quickfixgo session, which `exchange drill week` controls through the
+// standard input and output. The engine itself keeps the sequence numbers and messages, reconnects
+// and resends, as it does for any user. fix/peers/README.md describes the format of the lines.
 package main
 
 import (
@@ -26,11 +26,11 @@ const (
 	tagPassword    = 554
 )
 
-// application prints what the engine passes on.
+// application prints the messages that the engine sends and receives.
 type application struct {
 	username, password string
 	session            quickfix.SessionID
-	ahead              atomic.Int64 // of the host's clock, ns
+	ahead              atomic.Int64 // how far the drill's clock is ahead of the host's, in ns
 }
 
 func (a *application) OnCreate(id quickfix.SessionID) { a.session = id }
@@ -45,7 +45,8 @@ func (a *application) ToAdmin(m *quickfix.Message, id quickfix.SessionID) {
 	_ = a.ToApp(m, id)
 }
 
-// ToApp gives a message the time of the drill's clock. The engine stores it with that time.
+// ToApp sets the message's SendingTime from the drill's clock. The engine stores the message with
+// that time.
 func (a *application) ToApp(m *quickfix.Message, _ quickfix.SessionID) error {
 	now := time.Now().Add(time.Duration(a.ahead.Load()))
 	m.Header.SetString(tagSendingTime, now.UTC().Format("20060102-15:04:05.000"))
@@ -62,7 +63,7 @@ func (a *application) FromApp(m *quickfix.Message, _ quickfix.SessionID) quickfi
 	return nil
 }
 
-// obey carries out one line of the standard input.
+// obey executes one line of the standard input.
 func (a *application) obey(line string) error {
 	switch word, rest, _ := strings.Cut(line, " "); word {
 	case "clock":
@@ -131,8 +132,8 @@ func run() error {
 	return lines.Err()
 }
 
-// configuration is quickfixgo's settings file. The engine compares times with the host's clock,
-// which the drill does not move: so it must not check them.
+// configuration returns the contents of quickfixgo's settings file. It turns off the check of
+// SendingTime, because the engine would compare it with the host's clock and not with the drill's.
 func configuration(addresses, sender, target, store string) *bytes.Buffer {
 	b := new(bytes.Buffer)
 	fmt.Fprintf(b, "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=20ms\nHeartBtInt=30\nCheckLatency=N\n")
