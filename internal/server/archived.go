@@ -22,12 +22,15 @@ import (
 )
 
 const (
-	// archiveTimeout bounds the wait for the first block of a replica, archiveAnswer all bytes.
+	// archiveTimeout is how long another replica may take to begin its answer to a request for
+	// archive blocks. archiveAnswer is the largest answer that is accepted, in bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
 )
 
-// openArchive keeps reports and feed messages beyond memory, if this replica has a journal.
+// openArchive creates the archive, which keeps on disk the reports and feed messages that no longer
+// fit in memory. There is no archive if the replica has no journal, or if journal.archive_bytes is
+// 0.
 func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
@@ -37,7 +40,8 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
-			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages { // a shorter feed needs no disk
+			// A short feed fits in memory and in a snapshot, so it need not be archived.
+			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages {
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all
@@ -45,7 +49,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		MaxBytes: func() int64 {
 			most := int64(r.cfg.Journal.ArchiveBytes)
 			if free, _, err := disk.Space(dir); err == nil {
-				most = min(most, int64(free)) // the journal must not find the disk full
+				most = min(most, int64(free)) // leave room for the journal on the disk
 			}
 			return most
 		},
@@ -57,7 +61,8 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	messages.UseArchive(r.archive)
 }
 
-// archivePeers asks the other members' archives.
+// archivePeers returns, for each other member, a function that downloads blocks from that member's
+// archive.
 func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(cfg))
 	return eachOther(cfg, func(m config.Member) archive.Peer {
@@ -77,7 +82,8 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 	})
 }
 
-// archivedBlocks answers what archivePeers asks.
+// archivedBlocks answers another replica's request for blocks of this replica's archive. The
+// request comes from archivePeers.
 func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 	if r.archive == nil {
 		return nil, fmt.Errorf("%w: this replica has no archive", replica.ErrGone)
@@ -90,7 +96,8 @@ func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 	return bytes.NewReader(blocks), nil
 }
 
-// archiveFeed lets a session of the feed read its older messages from the archive.
+// archiveFeed lets the store of a feed session read its older messages from the archive, if there
+// is an archive.
 func (r *Replica) archiveFeed(store *feed.Store) {
 	if r.archive != nil {
 		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})

@@ -11,7 +11,8 @@ import (
 	"exchange/internal/state"
 )
 
-// An older program logged its bounds behind the first orders.
+// An older program could write SetBounds to the log after the first orders. A replay of such a log
+// must fail if the tables are too small for those orders.
 func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 100, 1000

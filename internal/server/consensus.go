@@ -12,19 +12,22 @@ import (
 	"exchange/internal/state"
 )
 
-// moveTime is for how long after a failure or a change of role clients may be on their way to the
-// next leader, ns.
+// moveTime is how long clients may need to reconnect to the next leader after a replica has failed
+// or this replica's role has changed, in ns.
 const moveTime = 30_000_000
 
-// electionTime bounds how long connections wait for a candidate: many times as long as an election
-// takes, and short for a client that had better try the next address.
+// electionTime is how long new connections may wait at a candidate for it to become the leader.
+// That is much longer than an election takes, but short enough that the client can soon try its
+// next address.
 const electionTime = 20 * time.Millisecond
 
-// clientsMove tells whether work that can wait should. A replica that has just returned reads its
-// archive and rebuilds the feed's books for seconds, and it may be the next leader.
+// clientsMove reports whether clients may be reconnecting to a new leader right now. Background
+// work pauses during that time. For example, a replica that has just restarted spends seconds
+// reading its archive and rebuilding the feed's books, and it may become the next leader meanwhile.
 func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
 
-// notice writes a line about each change of the node, and gets ready for clients that move.
+// notice logs an event of the consensus node. If the event may lead to a new leader, notice also
+// prepares this replica for the clients that will reconnect.
 func (r *Replica) notice(e consensus.Event) {
 	if e.Kind == consensus.RoleChanged && e.Role == consensus.Candidate {
 		r.entry.Expect(electionTime)
@@ -50,24 +53,25 @@ func (r *Replica) notice(e consensus.Event) {
 	line.Msg(e.Kind.String())
 }
 
-// replayed writes a line while the journal is replayed at the start, and at the end.
+// replayed logs the progress of the journal's replay when the replica starts.
 func (r *Replica) replayed(p replica.Replay) {
 	r.log.Info().Uint64("snapshot", p.Snapshot).Uint64("entry", p.At).Uint64("of",
 		p.Of).Dur("took", p.Took).Msg("journal replayed")
 }
 
-// snapshotFailed writes a line when there is no new snapshot on disk.
+// snapshotFailed logs that a snapshot could not be saved.
 func (r *Replica) snapshotFailed(err error) {
 	r.log.Error().Err(err).Msg("no snapshot was saved; the journal has every entry, and a start takes longer")
 }
 
-// volatile writes a line if the journal has no memory that outlasts the process.
+// volatile logs that the journal would lose its unsynced entries if this process were killed.
 func (r *Replica) volatile(why string) {
 	r.log.Warn().Str("why",
 		why).Msg("if this process is killed, entries that are not on disk yet are lost here")
 }
 
-// damaged writes a line when something in the journal was damaged.
+// damaged logs damage in the journal. from is the replica whose entries repaired the damage, or 0
+// if it was not repaired.
 func (r *Replica) damaged(why error, from int) {
 	if from != 0 {
 		r.log.Warn().Int("from",
@@ -77,16 +81,17 @@ func (r *Replica) damaged(why error, from int) {
 	r.log.Error().Err(why).Msg("the journal is damaged; check the disk")
 }
 
-// setAside writes a line when entries have left the journal.
+// setAside logs that entries were moved out of the journal into a separate folder.
 func (r *Replica) setAside(a journal.Aside) {
 	r.log.Warn().Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).
 		Uint64("orders", a.Orders).Int("snapshots", a.Snapshots).Int64("bytes", a.Bytes).Str("why", a.Why).
 		Msgf("entries with %d orders were set aside; exchange journal dump --dir FOLDER reads them", a.Orders)
 }
 
-// ordersOf counts the new orders in an entry of the journal.
+// ordersOf returns the number of new orders in a journal entry.
 func ordersOf(entry []byte) (orders int) {
-	commands, _ := state.AppendCommands(nil, state.Payload(entry)) // those that can be read count
+	// After an error, count the commands that could be decoded.
+	commands, _ := state.AppendCommands(nil, state.Payload(entry))
 	for i := range commands {
 		if commands[i].Kind == book.Enter {
 			orders++
@@ -95,7 +100,8 @@ func ordersOf(entry []byte) (orders int) {
 	return orders
 }
 
-// inForce writes a line when the leader has brought another durability into force.
+// inForce logs that another durability policy has taken effect. The line is a warning if that
+// policy differs from this replica's configuration.
 func (r *Replica) inForce(durability string) {
 	line := r.log.Info()
 	if durability != r.cfg.Durability {
@@ -105,10 +111,12 @@ func (r *Replica) inForce(durability string) {
 		Msg("the durability in effect has changed")
 }
 
-// BehaviourVersion is the version of the rules under which the next entry is applied.
+// BehaviourVersion returns the cluster version under which the next entry is applied.
 func (r *Replica) BehaviourVersion() uint32 { return uint32(r.market.Behaviour()) }
 
-// stateTaken begins what needs a state, when one was taken over.
+// stateTaken is called after each attempt to copy the state of another replica. It logs the result,
+// and starts the feed if the copy succeeded. A non-voter whose tables are too small for the state
+// stops.
 func (r *Replica) stateTaken(t replica.Transfer, err error) {
 	if errors.Is(err, book.ErrTables) && r.loop.Status().NonVoter {
 		r.fail(fmt.Errorf("%w: %w", ErrStaysOut, err))

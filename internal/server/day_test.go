@@ -18,11 +18,11 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// day is a market by itself, and what it puts on the feed.
+// day is a replica without consensus or ports. The test gives it commands, and reads its feed.
 type day struct {
 	t    *testing.T
 	r    *Replica
-	next map[uint16]uint64 // inbound number by session
+	next map[uint16]uint64 // the next inbound sequence number, by session
 	time int64
 }
 
@@ -45,7 +45,7 @@ func (d *day) give(commands ...book.Command) {
 	d.r.outbox.Flush(func([]uint16) {})
 }
 
-// of gives a session's command.
+// of applies a command as the session's next message.
 func (d *day) of(session uint16, c book.Command) {
 	c.Session, c.Epoch, c.InSeq = session, 1, d.next[session]
 	d.next[session]++
@@ -60,7 +60,8 @@ func (d *day) enter(session uint16, id string, side book.Side, price, qty int64,
 	d.of(session, c)
 }
 
-// end does so many steps of the day's end, as a leader does, and tells how many there were.
+// end applies at most the given number of steps of the day's end, as a leader does. It returns the
+// number of steps that it has applied.
 func (d *day) end(most int) (steps int) {
 	for ; steps < most; steps++ {
 		next := admin.EndOfDay(d.r.market, nil)
@@ -72,8 +73,8 @@ func (d *day) end(most int) (steps int) {
 	return steps
 }
 
-// kinds lists what is on the feed, from a number on: of system events and trading actions with
-// their code.
+// kinds lists the types of the feed's messages, from the given feed number on. System events and
+// trading actions also have their code.
 func (d *day) kinds(from uint64) (all []string) {
 	for number := from; number < d.r.outbox.Feed.Next(); number++ {
 		b, err := d.r.outbox.Feed.Read(number)
@@ -93,20 +94,20 @@ func (d *day) kinds(from uint64) (all []string) {
 	return all
 }
 
-// The venue produces every message that docs/marketdata.md says it does, and no other.
+// The exchange produces every kind of message that docs/marketdata.md lists, and no other kind.
 func TestTheFeedOfADay(t *testing.T) {
 	d := openDay(t)
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
-	// executes
+	// This order causes the feed message Order Executed.
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
-	// cancel
+	// A reduction causes Order Cancel.
 	d.of(1, book.Command{Kind: book.Reduce, OrigID: clientID("a"), ClientID: clientID("a1"), Qty: 20})
-	// replace
+	// A replacement causes Order Replace.
 	d.of(1, book.Command{Kind: book.Replace, OrigID: clientID("a1"), ClientID: clientID("a2"), Price: 999, Qty: 90})
-	// delete
+	// A cancel causes Order Delete.
 	d.of(1, book.Command{Kind: book.Cancel, OrigID: clientID("a2"), ClientID: clientID("a3")})
 	d.enter(1, "h", book.Buy, 1000, 10, func(c *book.Command) { c.Conditions = book.Hidden })
-	d.enter(2, "i", book.Sell, 1000, 10, nil) // a trade with an order that was not shown
+	d.enter(2, "i", book.Sell, 1000, 10, nil) // a trade with a hidden order
 	d.give(book.Command{Kind: book.TradingAction, Instrument: 1, Code: 'H'}, book.Command{Kind: book.TradingAction, Instrument: 1, Code: 'T'})
 	d.enter(1, "today", book.Buy, 990, 10, nil)
 	d.enter(1, "longer", book.Buy, 991, 10, func(c *book.Command) { c.TIF = book.GoodTillCancel })
@@ -118,7 +119,7 @@ func TestTheFeedOfADay(t *testing.T) {
 	if d.r.market.Resting() != 0 {
 		t.Errorf("%d orders outlive the session", d.r.market.Resting())
 	}
-	// Nothing that comes later is on the feed.
+	// Commands after the end of the day add nothing to the feed.
 	after := d.r.outbox.Feed.Next()
 	d.enter(1, "late", book.Buy, 990, 10, nil)
 	d.of(1, book.Command{Kind: book.Cancel, OrigID: clientID("longer"), ClientID: clientID("l1")})
@@ -140,10 +141,10 @@ func TestTheFeedOfADay(t *testing.T) {
 	}
 }
 
-// A day's end that was begun by a leader is ended by the next one, wherever the first one died, and
-// by nothing else.
+// If a leader dies at any step of the day's end, the next leader completes it. A new leader does
+// not begin the day's end by itself.
 func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
-	const steps = 3 // M; the orders that would outlive the day; E and C
+	const steps = 3 // event M; cancelling the GTC orders; events E and C
 	for done := range steps + 1 {
 		t.Run(fmt.Sprint(done), func(t *testing.T) {
 			d := openDay(t)
@@ -166,8 +167,8 @@ func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
 	}
 }
 
-// An order whose client asks for attribution and names a firm, or has one by its account, is added
-// with it. Others are added without. A snapshot has them the same way.
+// The feed shows an order's firm if the client asks for attribution, and the order or its account
+// names a firm. It shows no firm for other orders. A snapshot shows the same firms.
 func TestOrdersWithAttribution(t *testing.T) {
 	cfg := transferConfig()
 	cfg.OUCHAccounts[0].Firm, cfg.OUCHAccounts[0].Firms = "ACCT", []string{"FIRM"}
@@ -176,7 +177,7 @@ func TestOrdersWithAttribution(t *testing.T) {
 	if _, err := client.Write(soup.Login(nil, "OUCH1", "change-me1", 0)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.Read(make([]byte, 1)); err != nil { // the login is answered
+	if _, err := client.Read(make([]byte, 1)); err != nil { // wait for the answer to the login
 		t.Fatal(err)
 	}
 	var packets []byte
@@ -192,7 +193,7 @@ func TestOrdersWithAttribution(t *testing.T) {
 	enter(2, ouch.DisplayAttributable, "")
 	enter(3, ouch.DisplayVisible, "FIRM")
 	enter(4, ouch.DisplayHidden, "FIRM")
-	enter(5, ouch.DisplayAttributable, "BANK") // another's: refused, as the feed below shows
+	enter(5, ouch.DisplayAttributable, "BANK") // not a firm of this account, so it is rejected
 	if _, err := client.Write(packets); err != nil {
 		t.Fatal(err)
 	}

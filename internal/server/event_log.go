@@ -6,7 +6,7 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// logEvents writes a line for each event that an operator should know of.
+// logEvents writes to the server log those events of a command that an operator should know about.
 func (r *Replica) logEvents(c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.SetPhase, book.CallTimer:
@@ -18,7 +18,8 @@ func (r *Replica) logEvents(c *book.Command, events []book.Event) {
 	}
 }
 
-// warnOfStuckCall logs that a call has been extended without an end.
+// warnOfStuckCall logs each call phase that has been extended without an end time. Only an operator
+// can end such a call phase.
 func (r *Replica) warnOfStuckCall(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.CallTimed && e.CallTiming().EndsAt == 0 {
@@ -28,10 +29,10 @@ func (r *Replica) warnOfStuckCall(events []book.Event) {
 	}
 }
 
-// actionRecord is the Code of the events about a book.ActionNote.
+// actionRecord is the value of Event.Code in the events of a book.ActionNote record.
 const actionRecord = 9
 
-// logActions writes a line about each action that is done.
+// logActions logs each operator's action that the events report as completed.
 func (r *Replica) logActions(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.Operated {
@@ -50,12 +51,14 @@ func (r *Replica) logActions(events []book.Event) {
 	}
 }
 
-// warnOfLostReports logs that a session's reports could not be carried over a reset.
+// warnOfLostReports logs that undelivered reports of a session were dropped when its sequence
+// numbers were reset.
 func (r *Replica) warnOfLostReports(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.ReportsLost {
 			r.log.Warn().Str("session", r.market.Session(e.Session).Name).Int64("reports", e.Qty).
-				Msg("too many reports were undelivered at a reset, and the oldest are dropped: send the participant its trades (exchange trades)")
+				Msg("too many reports were undelivered at a reset, and the oldest are dropped: " +
+					"send the participant its trades (exchange trades)")
 		}
 	}
 }

@@ -22,7 +22,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// tradingDays gives the same commands to some replicas, at times that the test moves.
+// tradingDays applies the same commands to several replicas, with a clock that the test controls.
+// The tests check the figures: the candles and statistics that span several days.
 type tradingDays struct {
 	t        testing.TB
 	cfg      *config.Config
@@ -32,7 +33,7 @@ type tradingDays struct {
 	days     int
 }
 
-// openTradingDays begins with one replica of the default sizes, under a version of the rules.
+// openTradingDays starts one replica with the default sizes, under the cluster version rules.
 func openTradingDays(t testing.TB, rules byte) *tradingDays {
 	cfg := config.Default()
 	cfg.Durability = replica.DurabilityNone
@@ -55,7 +56,7 @@ func (d *tradingDays) give(commands ...book.Command) {
 	}
 }
 
-// trade makes a trade of ABC, at a price in cents.
+// trade makes a trade in ABC. price is in cents.
 func (d *tradingDays) trade(shares, price int64) {
 	m := d.replicas[0].market
 	for i, side := range []book.Side{book.Buy, book.Sell} {
@@ -77,7 +78,7 @@ func (d *tradingDays) newDay(after time.Duration) {
 	}
 }
 
-// load gives a replica a state, and from then on the commands.
+// load installs a state in a replica. That replica then gets all further commands too.
 func (d *tradingDays) load(into *Replica, from func(has string) io.Reader) {
 	s := into.Stage().(*staged)
 	if err := s.Restore(from(s.Has())); err != nil {
@@ -104,10 +105,11 @@ func (d *tradingDays) state(has string) io.Reader {
 	return &b
 }
 
-// sections divides the first replica's snapshot around the figures.
+// sections splits the first replica's snapshot into three parts: the market, the figures and the
+// stores.
 func (d *tradingDays) sections() (market, figures, stores []byte) {
 	var piece bytes.Buffer
-	p, err := d.replicas[0].Piece("") // a small state fits into one
+	p, err := d.replicas[0].Piece("") // the stores are small enough for one piece
 	if err == nil {
 		_, err = p.WriteTo(&piece)
 	}
@@ -119,14 +121,16 @@ func (d *tradingDays) sections() (market, figures, stores []byte) {
 	return all[:from], all[from:to], all[to:]
 }
 
-// restartWith replaces the replicas by one that has loaded their snapshot with other figures.
+// restartWith replaces all replicas with a new one. The new replica loads their snapshot, in which
+// the section of the figures is replaced by the argument.
 func (d *tradingDays) restartWith(figures []byte) {
 	market, _, stores := d.sections()
 	d.replicas = nil
 	d.load(bareReplica(d.cfg), func(string) io.Reader { return bytes.NewReader(slices.Concat(market, figures, stores)) })
 }
 
-// get asks all replicas about ABC, and gives their common answer.
+// get sends a REST request about ABC to all replicas, and returns their answer, which must be the
+// same.
 func (d *tradingDays) get(request string) (answer string) {
 	d.t.Helper()
 	for i, r := range d.replicas {
@@ -153,8 +157,9 @@ func (d *tradingDays) expect(request, want string) {
 	}
 }
 
-// figuresSpanDays trades on 35 days: n shares at 10.00 plus n cents on day n, an hour before the
-// next day begins. One replica is away for most of them, another one is new.
+// figuresSpanDays trades on 35 days. On day n it trades n shares at 10.00 plus n cents, an hour
+// before the next day begins. One replica is down on most of these days, and another replica is
+// new.
 func figuresSpanDays(t testing.TB) {
 	d := openTradingDays(t, book.KnownBehaviour())
 	away := bareReplica(d.cfg)
@@ -195,8 +200,9 @@ func figuresSpanDays(t testing.TB) {
 
 func TestFiguresSpanDaysAndReplicas(t *testing.T) { figuresSpanDays(t) }
 
-// Under older rules no state has figures, and they begin anew each day. The day on which the rules
-// are raised counts as a whole, also on a replica that loaded an older state on that day.
+// Under older cluster versions, a snapshot has no figures, and the figures start again each day.
+// The day on which the version is raised counts in full, even on a replica that loaded a snapshot
+// without figures on that day.
 func TestFiguresOfAnUpgrade(t *testing.T) {
 	d := openTradingDays(t, book.FiguresBehaviour-1)
 	d.trade(1, 1000)
@@ -212,7 +218,8 @@ func TestFiguresOfAnUpgrade(t *testing.T) {
 	d.expect("stats", `{"open":"10.01","high":"10.02","low":"10.01","last":"10.02","volume":"320","volume_30day":"320"}`)
 }
 
-// The figures' section of a state stays readable. KEEP_FIGURES=1 writes the file.
+// A stored section of figures must stay readable. Run the test with KEEP_FIGURES=1 to write the
+// stored file.
 func TestStoredFigures(t *testing.T) {
 	const path = "testdata/figures-01"
 	d := openTradingDays(t, book.FiguresBehaviour)
@@ -242,8 +249,9 @@ func (d *tradingDays) cancelTrade(c book.TradeCancel) {
 	d.give(commands...)
 }
 
-// A trade that is older than the last 1,000 leaves the figures of a replica that applied the
-// cancel, of one that was away meanwhile, of a new one, and those of the next day.
+// The cancel of a trade that is older than the last 1,000 trades removes it from the figures. That
+// must hold on a replica that applied the cancel, on a replica that was down meanwhile, on a new
+// replica, and on the next day.
 func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	d := openTradingDays(t, book.VenueBehaviour)
 	away := bareReplica(d.cfg)
@@ -272,7 +280,8 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	}
 }
 
-// The section of trade cancels stays readable. KEEP_CANCELS=1 writes the file.
+// A stored section of trade cancels must stay readable. Run the test with KEEP_CANCELS=1 to write
+// the stored file.
 func TestStoredCancels(t *testing.T) {
 	const path = "testdata/cancels-01"
 	d := openTradingDays(t, book.VenueBehaviour)

@@ -9,7 +9,7 @@ import (
 	"exchange/internal/planted"
 )
 
-// findings collects what a test reports with Errorf, in place of failing.
+// findings is a testing.TB that collects the messages of Errorf instead of failing the test.
 type findings struct {
 	testing.TB
 	all []string

@@ -2,7 +2,8 @@ package server
 
 import "time"
 
-// continuedAt returns when the present history began, ns since the Unix epoch; 0: it is the first.
+// continuedAt returns when the current history began, in ns since the Unix epoch. A restore, a
+// forced recovery or a takeover begins a new history. It returns 0 in the cluster's first history.
 func (r *Replica) continuedAt() int64 {
 	if r.history.IsZero() {
 		return 0
@@ -10,7 +11,9 @@ func (r *Replica) continuedAt() int64 {
 	return r.history.UnixNano()
 }
 
-// continueHistory is called before the loop turns.
+// continueHistory switches the replica to the history that began at the given time, if that is not
+// the current one. The feed session and the OUCH sessions then get new ids, so that clients cannot
+// confuse them with those of the lost history. It is called before the loop starts.
 func (r *Replica) continueHistory(history time.Time) {
 	if history.Equal(r.history) {
 		return

@@ -13,27 +13,30 @@ import (
 	"exchange/internal/state"
 )
 
-// An ExecID has the command's place in the log, and a new history uses places again. So ExecIDs
-// also name the history in which the command was decided:
+// A restore, a forced recovery or a takeover begins a new history of the cluster. An ExecID
+// contains the index of its command, and a new history may use the same indexes again. So an ExecID
+// also gets a suffix that names the history in which the command was committed:
 //
-//  1. The first leader of a history proposes a mark before all other commands
-//     (state.MarkCommand).
-//  2. Every replica files the mark and its index among the reports, under no session. So the
-//     marks are in each snapshot, backup and state transfer, and a report that is sent again gets
-//     the suffix that it had.
-//  3. The gateways get the list, and look up the index of each report.
+//  1. The first leader of a history proposes a special command, the history mark
+//     (state.MarkCommand), before any client's command.
+//  2. Every replica stores the mark and its index in the report store, under no real session. So
+//     each snapshot, backup and state transfer has the marks, and a resent report gets its original
+//     suffix.
+//  3. The gateways get the list of marks, and find the history of each report by its command index.
 //
-// Under older rules the mark changes nothing in the market, and no format: an older program applies
-// it as a Tick, and loads the reports of that session like any others.
+// Under older cluster versions, the mark changes neither the market nor any stored format. An older
+// program applies it as a Tick, and loads the stored marks like any other reports.
 
-// publishHistories gives the marks to the gateways, the records and the ledger.
+// publishHistories passes the list of history marks to the gateways, the daily records and the
+// ledger.
 func (r *Replica) publishHistories() {
 	var all []gateway.History
 	var marks []records.History
 	var jumps []ledger.Jump
 	for _, mark := range r.outbox.HistoryMarks() {
 		began := time.Unix(0, int64(mark.Began)).UTC()
-		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.FirstMatch, Began: began, Suffix: records.ExecIDSuffix(began)})
+		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.FirstMatch, Began: began,
+			Suffix: records.ExecIDSuffix(began)})
 		marks = append(marks, records.History{Command: mark.Index, Began: began})
 		jumps = append(jumps, ledger.Jump{First: mark.Index, Skipped: mark.SkippedIDs})
 	}
@@ -42,18 +45,22 @@ func (r *Replica) publishHistories() {
 	r.entry.Directory().SetHistories(all)
 }
 
-// lacksHistoryMark reports whether the log lacks the mark of the present history.
+// lacksHistoryMark reports whether the mark of the current history still has to be proposed.
 func (r *Replica) lacksHistoryMark() bool {
 	history := r.history
 	if history.IsZero() {
 		return false
 	}
 	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
-		return false // an older program has served this history, and may still be a member
+		// An older program has already executed commands in this history. It may still be a member,
+		// and it would resend reports without the suffix.
+		return false
 	}
 	return r.lastHistoryMark() != uint64(history.UnixNano())
 }
 
+// lastHistoryMark returns when the newest marked history began, in ns since the Unix epoch. It
+// returns 0 if there is no mark.
 func (r *Replica) lastHistoryMark() uint64 {
 	marks := r.outbox.HistoryMarks()
 	if len(marks) == 0 {
@@ -62,14 +69,16 @@ func (r *Replica) lastHistoryMark() uint64 {
 	return marks[len(marks)-1].Began
 }
 
-// followsTakeOver reports whether a takeover has happened since the last mark.
+// followsTakeOver reports whether a takeover has happened since the last history mark.
 func (r *Replica) followsTakeOver() bool {
 	tookOver := r.loop.TookOver()
 	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
 }
 
-// awaitsRulesOfMark reports whether the other replicas are being asked which rules they know. Only
-// the newest rules treat every mark alike, so a backup of an older program gets them first.
+// awaitsRulesOfMark reports whether the leader must still wait to learn which cluster versions the
+// other replicas support. The first call sends the question. Only book.TurnsBehaviour and later
+// versions treat the mark of a restore like that of a takeover. So after a backup of an older
+// program is restored, the leader tries to raise the version before it proposes the mark.
 func (r *Replica) awaitsRulesOfMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
@@ -81,13 +90,16 @@ func (r *Replica) awaitsRulesOfMark() bool {
 	return !r.lead.rulesKnown.Load()
 }
 
-// mayRaiseForMark is false for a market without commands: its founding settles the rules.
+// mayRaiseForMark reports whether the cluster version may be raised before the history mark. It
+// returns false for a market without commands, because a new market chooses its version when it
+// starts.
 func (r *Replica) mayRaiseForMark() bool {
 	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
 }
 
-// missingHistoryMark returns the mark if the log lacks it, behind the rules that it needs. It is
-// called when a leadership begins.
+// missingHistoryMark returns the commands that begin the current history, or nil if the log already
+// has its mark. If the mark needs a newer cluster version, the command that raises the version
+// comes first. It is called when a leadership begins.
 func (r *Replica) missingHistoryMark() []book.Command {
 	if !r.lacksHistoryMark() {
 		return nil
@@ -104,14 +116,16 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	case known >= book.TurnsBehaviour:
 		return append(r.raiseTo(book.TurnsBehaviour), mark)
 	case takesOver:
-		return append(r.raiseTo(book.IsolationBehaviour), mark) // every program that takes over has them
+		// Every program that can do a takeover supports this version.
+		return append(r.raiseTo(book.IsolationBehaviour), mark)
 	case r.mayRaiseForMark() && max(known, r.market.Behaviour()) == book.IsolationBehaviour:
 		return append(r.raiseTo(book.IsolationBehaviour), r.markLikeTakeOver(mark)...)
 	}
 	return []book.Command{mark}
 }
 
-// raiseTo returns the command that brings rules into effect, unless the market has them.
+// raiseTo returns the command that raises the cluster version to rules. It returns nil if the
+// market already has that version or a newer one.
 func (r *Replica) raiseTo(rules int) []book.Command {
 	if r.market.Behaviour() >= rules {
 		return nil
@@ -120,10 +134,14 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}}
 }
 
-// markLikeTakeOver returns the commands that begin a history while a member may run the previous
-// program. The only command of that program which skips ids is the mark of a takeover. That mark
-// also halts the market, counts as a Logout, and has no line in the audit log, so the commands
-// after it make up for these three.
+// markLikeTakeOver returns the commands that begin a history while a member may still run the
+// previous program. In that program, only the mark of a takeover skips the ids that the lost
+// history may have used. So that mark is used here too. It has three unwanted effects, which the
+// commands after it correct:
+//
+//   - It counts as a Logout, so some sessions keep orders that a disconnect would cancel.
+//   - It halts the market.
+//   - It leaves no line in the audit log.
 func (r *Replica) markLikeTakeOver(mark book.Command) []book.Command {
 	all := r.entry.AppendSparedCancels([]book.Command{book.AsTakeOver(mark)}, r.market)
 	if !r.market.Halted() {
@@ -133,7 +151,7 @@ func (r *Replica) markLikeTakeOver(mark book.Command) []book.Command {
 		Result: fmt.Sprintf("what had happened after command %d is given up", r.market.Index())}
 	noted, err := r.market.AppendRecord(all, note, 0)
 	if err != nil {
-		return all // the rules in effect have no notes
+		return all // the cluster version in effect has no audit notes
 	}
 	return noted
 }

@@ -10,18 +10,20 @@ import (
 	"exchange/internal/state"
 )
 
-// A time of an older program's history, and one with the tag.
+// These are the start times of two histories. An older program began the first one. The second one
+// has the tag that replica.HistoryIsTagged looks for.
 var (
 	untaggedHistory = time.Date(2026, 12, 28, 9, 31, 12, 345_678_901, time.UTC)
 	taggedHistory   = time.Date(2026, 12, 28, 9, 31, 12, 345_000_001, time.UTC)
 )
 
-// restoredLoop is that of a cluster whose histories no takeover began.
+// restoredLoop is the loop of a cluster that has never had a takeover.
 type restoredLoop struct{ loop }
 
 func (restoredLoop) TookOver() time.Time { return time.Time{} }
 
-// beginHistory lets a replica lead in a history, and gives the entry that it proposes first.
+// beginHistory makes a replica the leader in the given history, and returns the first entry that it
+// proposes.
 func beginHistory(r *Replica, history time.Time) []byte {
 	r.history, r.loop = history, restoredLoop{}
 	r.Lead()
@@ -73,7 +75,8 @@ func TestEachReplicaKnowsTheHistoryOfEachCommand(t *testing.T) {
 	}
 }
 
-// An older program would resend reports without the suffix.
+// If an older program has served a history, that history gets no mark. The older program would
+// resend reports without the ExecID suffix.
 func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	r := bareReplica(transferConfig())
 	if replica.HistoryIsTagged(untaggedHistory) || len(beginHistory(r, time.Time{})) > 0 {

@@ -9,39 +9,45 @@ import (
 	"exchange/internal/store/oldids"
 )
 
-// host is what a replica takes from the machine it runs on. A served replica has the system's; one
-// whose loop is called has virtual time (virtual.go).
+// host is what a replica needs from the machine that it runs on. A real replica uses the system's
+// clocks and disk (see system). A simulated replica uses virtual time (virtual.go).
 type host struct {
-	// monotonic never falls, wall is the time of day in ns since the Unix epoch and may jump.
+	// monotonic returns a time that never decreases, in ns. wall returns the time of day in ns
+	// since the Unix epoch, and may jump.
 	monotonic, wall func() int64
-	// ahead is the time of the replica's peers.Clock, which counts from steady: wall is their sum.
-	// Both are nil without such a clock.
+	// ahead returns the offset that the replica's peers.Clock keeps, and steady returns the clock
+	// to which that offset is added. So wall is steady plus ahead. Both are nil if the replica has
+	// no peers.Clock.
 	steady, ahead func() int64
-	// pause is how a gateway waits for room.
+	// pause sleeps. A gateway calls it while it waits for room in a full queue.
 	pause func(time.Duration)
-	// check, if not nil, lets the time pass that a check of credentials takes.
+	// check, if not nil, lets a simulation spend virtual time on a check of credentials.
 	check func() bool
-	// limits of the state machine; the same on every replica.
+	// limits are the limits of the state machine, such as the sizes of its tables.
 	limits book.Limits
-	// newest: a leader brings the newest rules into force before it takes orders.
+	// newest makes a leader raise the cluster version to the newest one before it takes orders.
 	newest bool
-	// secret decides the random ends of calls. It is not 0.
+	// secret is the seed for the random end times of call phases. It is never 0.
 	secret uint64
-	// ids says where older client ids are. With its Go, gateways cannot wait for them.
+	// ids configures the store of older client order ids. Only simulations and tests set ids.Go,
+	// and a session then is not paused while its ids are looked up.
 	ids oldids.Options
-	// applied, if not nil, is told of each command that was applied.
+	// applied, if not nil, is called after each command that the replica applies.
 	applied func(c *book.Command, events []book.Event)
-	// planted, if not nil, is the same for a state that is being loaded: see PlantPanic.
+	// planted, if not nil, is called after each command that is applied to a state that is still
+	// being loaded. Only PlantPanic sets it.
 	planted func(c *book.Command)
 }
 
-// timeOfRecords returns the time by which the daily records age: the earlier of this host's clock
-// and the market's time. So one of them alone removes no day. Any goroutine may call it.
+// timeOfRecords returns the time that is used to find the age of the daily records. It is the
+// earlier of this host's clock and the time that the cluster keeps, so that one wrong clock cannot
+// remove records too early. Any goroutine may call it.
 func (r *Replica) timeOfRecords() time.Time {
 	return time.Unix(0, min(peers.HostTime(r.cfg).UnixNano(), r.host.wall()))
 }
 
-// system is the host of a served replica.
+// system returns the host of a real replica, which uses the system's clocks and disk. It also
+// creates r.clock.
 func (r *Replica) system() host {
 	clock := peers.NewClock(peers.OwnClock(r.cfg))
 	clock.FollowsJumps = r.cfg.FollowsJumps

@@ -15,7 +15,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// forHTTP returns what the HTTP ports have of this replica.
+// forHTTP returns the parts and functions of this replica that the HTTP server needs.
 func (r *Replica) forHTTP() httpapi.Replica {
 	return httpapi.Replica{
 		Config: r.cfg, Log: r.log, Ports: r.ports, Entry: r.entry, Orders: r.web, Feed: r.feed, Peers: r.peers,
@@ -37,7 +37,7 @@ func (r *Replica) forHTTP() httpapi.Replica {
 	}
 }
 
-// forMetrics returns what /metrics is read from.
+// forMetrics returns the parts and functions of this replica that /metrics reads.
 func (r *Replica) forMetrics() *metrics.Replica {
 	return &metrics.Replica{
 		Config: r.cfg, Log: r.log, Status: r.status.Load, Ready: func() bool { return r.http.Ready() },

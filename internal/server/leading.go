@@ -10,7 +10,16 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// forLeader returns what the leader's duties have of this replica.
+// This file has what the loop calls on the leader:
+//
+//  1. Lead is called when this replica has become the leader and its state is current. It begins to
+//     propose once it knows the time of a majority of the clocks (beginToLead).
+//  2. Propose builds each log entry. It takes the leader's own commands first (package leader),
+//     then clients' commands, and gives them the entry's timestamp. A command that may take long to
+//     execute ends the entry.
+//  3. Follow is called when the leadership ends.
+
+// forLeader returns the parts and functions of this replica that package leader needs.
 func (r *Replica) forLeader() leader.Replica {
 	return leader.Replica{
 		Config: r.cfg, Log: r.log, Market: func() *book.Market { return r.market },
@@ -25,7 +34,9 @@ func (r *Replica) forLeader() leader.Replica {
 	}
 }
 
-// appendChores appends what order entry and the store of older ids want from a leader.
+// appendChores appends the commands that other parts of the replica need the leader to propose:
+// those for disconnected sessions, and those that move client order ids to disk. A replica with a
+// command stream sends the former through its stream instead (tendGateway).
 func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 	if !r.wantsStream() {
 		queue = r.entry.Absences(now, queue)
@@ -33,29 +44,34 @@ func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 	return r.appendIDSteps(queue)
 }
 
-// Lead begins to lead: the state is current.
+// Lead is called by the loop when this replica is the leader and has applied all entries of earlier
+// leaders.
 func (r *Replica) Lead() {
 	r.keepAwake.Expects(r.host.monotonic())
 	r.orderTimes.Begin()
-	r.intake, r.ids.warned = takenRecords{}, false
+	r.intake = takenRecords{}
+	r.ids.warned = false
 	r.lead = awaitedLead{due: true, since: r.host.monotonic()}
 	r.beginToLead()
 }
 
-// awaitedLead is a leadership that has not begun to propose.
+// awaitedLead describes a leadership that has begun, but may not propose anything yet.
 type awaitedLead struct {
+	// due is true from Lead until beginToLead has started the leader.
 	due   bool
-	since int64 // monotonic ns
-	// rulesKnown is set when the other replicas have said which rules they know; nil: they were not
-	// asked.
+	since int64 // when Lead was called, in monotonic ns
+	// rulesKnown becomes true when the other replicas have reported their cluster versions, or the
+	// question has timed out. It is nil if they were not asked.
 	rulesKnown *atomic.Bool
 }
 
-// readingsTimeout is how long a leader waits for the clocks of the other voters, ns.
+// readingsTimeout is how long a new leader waits to read the clocks of the other voters, in ns.
 const readingsTimeout = int64(10 * time.Second)
 
-// beginToLead starts the leader's duties, unless something has to be known first. The first command
-// must have the time of a majority, because the market's time does not go back by itself.
+// beginToLead lets the leader begin to propose, unless it still waits for the other replicas'
+// clocks or cluster versions. In that case Turn calls it again. Even the first command must have a
+// timestamp that a majority of the clocks supports, because only an operator can set the market's
+// time back.
 func (r *Replica) beginToLead() {
 	if r.clock != nil {
 		r.clock.Review(r.marketTime(), r.host.monotonic()-r.lead.since > readingsTimeout)
@@ -75,8 +91,9 @@ func (r *Replica) marketTime() peers.MarketTime {
 	return peers.TimeOf(r.market.Time(), r.market.Behaviour(), r.host.steady())
 }
 
-// followSetTime gives a follower the time that an operator has just set. Otherwise it would bring
-// the old time back if it became the leader before it had read the clocks again.
+// followSetTime updates a follower's clock after an operator has set the market's time. Otherwise
+// the follower would bring the old time back if it became the leader before it had read the other
+// clocks again.
 func (r *Replica) followSetTime() {
 	switch {
 	case r.clock == nil || r.leader.Active():
@@ -87,8 +104,8 @@ func (r *Replica) followSetTime() {
 	}
 }
 
-// timeOfLog returns the time of the last command that this replica has proposed or applied, ns
-// since the Unix epoch.
+// timeOfLog returns the timestamp of the last command that this replica has proposed as the leader,
+// or applied as a follower, in ns since the Unix epoch.
 func (r *Replica) timeOfLog() int64 {
 	if r.leader.Active() {
 		return r.lastTime
@@ -96,7 +113,8 @@ func (r *Replica) timeOfLog() int64 {
 	return r.market.Time()
 }
 
-// Follow ends a leadership.
+// Follow is called by the loop when this replica stops leading. It always returns true, which keeps
+// the state: the market executes only committed commands.
 func (r *Replica) Follow(string) (keep bool) {
 	r.leader.End()
 	r.lead = awaitedLead{}
@@ -106,7 +124,9 @@ func (r *Replica) Follow(string) (keep bool) {
 	return true
 }
 
-// Propose encodes what waits, stamped with the leader's time: from here on, time is data.
+// Propose builds the next log entry from the waiting commands, and appends at most room bytes to
+// dst. It gives the commands the leader's time, which is the only time that replicas use to execute
+// them.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	if r.lead.due {
 		return dst
@@ -126,7 +146,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			r.outbox.Full() || !r.takeClients(end-len(dst)-r.intake.reserved(), &q) {
 			break
 		}
-		if n == 0 { // an entry's commands are sequenced at one moment
+		if n == 0 { // all commands of an entry get the same timestamp
 			r.lastTime = max(r.lastTime, wall)
 		}
 		dst = r.appendRequest(dst, &q)
@@ -146,7 +166,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// appendRequest appends a request's commands with the entry's time.
+// appendRequest appends the commands of a request to dst, with the timestamp of the current entry.
 func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 	if len(q.encoded) > 0 {
 		dst = append(dst, q.encoded...)
@@ -162,8 +182,9 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 	return dst
 }
 
-// endsTurn reports whether a command is long. It takes a whole entry then, so its firm lets the
-// other firms in the inbox have as many turns as an entry has commands.
+// endsTurn reports whether c is a long command (see isLong), which must be the last one in its
+// entry. Firms take turns in the inbox, and a long command counts as a whole entry. So endsTurn
+// also makes the sender's firm skip as many turns as a full entry has commands.
 func (r *Replica) endsTurn(c *book.Command) bool {
 	if !r.isLong(c) {
 		return false
@@ -174,8 +195,9 @@ func (r *Replica) endsTurn(c *book.Command) bool {
 	return true
 }
 
-// isLong reports whether a command looks at many orders: an entry has one of those, so that a turn
-// is not longer than it has to be. A request that has no work is not long.
+// isLong reports whether a command may have to visit many orders. An entry has at most one such
+// command, which keeps the loop's turns short. A mass request that is already rejected, or that can
+// find no orders, is not long.
 func (r *Replica) isLong(c *book.Command) bool {
 	switch c.Kind {
 	case book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
@@ -190,8 +212,9 @@ func (r *Replica) isLong(c *book.Command) bool {
 	return false
 }
 
-// mayFindOrders is false if the firm that asks for many orders has none. The market may not have
-// applied the firm's newest orders yet, but those are few.
+// mayFindOrders reports whether a mass cancel or mass status request may find any orders of its
+// firm. The market may not have applied the firm's newest orders yet, but there are only few of
+// those.
 func (r *Replica) mayFindOrders(c *book.Command) bool {
 	m := r.market
 	if c.Session == 0 || int(c.Session) > m.NumSessions() || m.Behaviour() < book.TurnsBehaviour ||

@@ -11,7 +11,8 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// followLogons lets those log on whom a market admits that has just been installed. The loop's.
+// followLogons updates the credentials of all sessions, API keys and operators from a market that
+// has just been installed. Only the loop calls it.
 func (r *Replica) followLogons() {
 	for n := 1; n <= r.market.NumSessions(); n++ {
 		r.entry.Directory().FollowLogon(r.market, uint16(n))
@@ -20,7 +21,8 @@ func (r *Replica) followLogons() {
 	r.operators.follow(r.market)
 }
 
-// followLogonChanges does the same for what a command has changed.
+// followLogonChanges updates the credentials of the sessions, API keys and operators that a command
+// has changed.
 func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 	if c.Kind != book.RecordPart && c.Kind != book.AddSession {
 		return
@@ -45,7 +47,8 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 	}
 }
 
-// followReplacedOwners tells the gateways whose sessions belong to an earlier holder of a name.
+// followReplacedOwners updates the gateways' view of the removed sessions whose participant was
+// replaced by a new participant with the same name.
 func (r *Replica) followReplacedOwners() {
 	m := r.market
 	for n := uint16(1); int(n) <= m.NumSessions(); n++ {
@@ -59,7 +62,9 @@ func changesOperator(e book.Event) bool {
 	return e.Kind == book.ReferenceChanged && e.Code == book.OfOperator
 }
 
-// readmit takes another file for all who have no settings in the state. The loop's.
+// readmit takes the credentials from a reloaded configuration file. They apply only to the
+// sessions, accounts and operators that have no settings in the replicated state. Only the loop
+// calls it.
 func (r *Replica) readmit(file *config.Config) {
 	if !r.file.superseded.Load() {
 		r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
@@ -68,10 +73,10 @@ func (r *Replica) readmit(file *config.Config) {
 	r.operators.follow(r.market)
 }
 
-// operatorLogins are those who may log in to the port admin: the operators of the newest state that
-// this replica has, and those of its file that this state has never had. So a replica without a
-// state admits all of its file, and a new name in the file is a way in when nobody knows a
-// password.
+// operatorLogins has the operators who may log in at the port admin. These are the operators in
+// this replica's newest state, and the operators in its configuration file that the state has never
+// had. So a replica without a state admits all operators of its file. If all passwords are lost,
+// adding a new operator to the file restores access.
 type operatorLogins struct {
 	*gateway.Operators
 
@@ -79,15 +84,16 @@ type operatorLogins struct {
 	file []logon.Operator
 }
 
-// setFile takes the operators of a file. They count from the next follow on.
+// setFile stores the operators of the configuration file. They take effect with the next call of
+// follow.
 func (o *operatorLogins) setFile(all []logon.Operator) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.file = all
 }
 
-// follow takes the operators of a market. The market's owner calls it: the loop, or the goroutine
-// that loads a state.
+// follow rebuilds the list of operators from a market and the configuration file. Only the
+// goroutine that owns the market may call it: the loop, or the goroutine that loads a state.
 func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

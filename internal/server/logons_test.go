@@ -15,8 +15,8 @@ func operatorWith(name, password string) config.Operator {
 	return config.Operator{Name: name, PasswordHash: logon.HashPassword(password, logon.PassingHashCost)}
 }
 
-// Operators come from the state, also from one that is loaded and not installed yet. The file adds
-// only names that the state has never had.
+// The operators come from the state, even from a state that is loaded but not installed yet. The
+// configuration file adds only operators that the state has never had.
 func TestOperatorsFollowTheState(t *testing.T) {
 	cfg := transferConfig()
 	cfg.Operators = []config.Operator{operatorWith("ann", "file"), operatorWith("bob", "file")}

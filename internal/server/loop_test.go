@@ -13,10 +13,10 @@ import (
 	"exchange/testnet"
 )
 
-// testLoop stands for the loop where a test turns itself: it runs what others have for the loop by
-// serve.
+// testLoop replaces the loop in tests that run the turns themselves. Do queues a function, and
+// serve runs it.
 type testLoop struct {
-	*replica.Replica // nil: nothing but the following is called
+	*replica.Replica // nil: only the methods that testLoop defines may be called
 	requests         chan func()
 	stopping         atomic.Bool
 	stopped          chan struct{}
@@ -47,7 +47,7 @@ func (l *testLoop) Do(f func()) bool {
 	}
 }
 
-// serve runs one function that waits, if there is one.
+// serve runs one function that Do has queued, if there is one.
 func (l *testLoop) serve() {
 	select {
 	case f := <-l.requests:
@@ -56,8 +56,8 @@ func (l *testLoop) serve() {
 	}
 }
 
-// serveOUCH makes a replica with an OUCH port and a loop that decides at once, and gives a
-// connection to it.
+// serveOUCH starts a replica with an OUCH port and a loop that commits each entry at once. It
+// returns the replica and a connection to that port.
 func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	t.Helper()
 	cfg.Members[0].FIX, cfg.Members[0].OUCH = "127.0.0.1:0", testnet.Address(t, "127.0.0.1")
@@ -92,7 +92,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	})
 	client, err := net.Dial("tcp", cfg.Members[0].OUCH)
 	for end := time.Now().Add(time.Minute); err != nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
-		// the port refuses until the replica leads
+		// The port refuses connections until the replica leads.
 		client, err = net.Dial("tcp", cfg.Members[0].OUCH)
 	}
 	if err != nil {
@@ -103,7 +103,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	return r, client
 }
 
-// queue has a leader propose a command, as for an operator.
+// queue makes a leader queue a command, in the same way as for an operator's request.
 func queue(t *testing.T, r *Replica, c book.Command) {
 	t.Helper()
 	if err := r.leader.Propose(func(*book.Market) ([]book.Command, error) { return []book.Command{c}, nil }); err != nil {

@@ -8,18 +8,21 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// mandate is the admin.Replica of one request. It checks the operator's login at the moment when
-// the request's first command is queued: step 2 of httpapi/logins.go.
+// mandate is the admin.Replica for one request of an operator. It checks that the operator's login
+// is still valid at the moment when the request's first command is queued. That is step 2 in
+// httpapi/logins.go.
 type mandate struct {
 	operated
 	login leader.Login
-	// begun: the request has a place in the log. It may then put its result on record, even if it
-	// has changed its own operator. The loop's.
+	// begun is true once the request has passed the login check. The login is not checked again, so
+	// a request that changes or removes its own operator can still write its result to the audit
+	// log. Only the loop uses begun.
 	begun bool
 }
 
-// serve carries an operation out. A change of members is no command of the leader's queue, so it
-// keeps the operators from being changed meanwhile.
+// serve executes an operation. A change of members does not go through the leader's queue, so the
+// login cannot be checked there. For such a change, serve checks the login first, and blocks all
+// changes of operators until the operation has ended.
 func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 	if o.ChangesMembers() && m.login.Name != "" {
 		defer m.r.leader.BlockEditors()()
@@ -32,13 +35,15 @@ func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 
 func (m *mandate) holds() bool { return m.begun || !m.r.leader.Revokes(m.login) }
 
-// begin returns leader.ErrRevoked unless the request may take effect from now on.
+// begin checks the login on the loop, and marks the request as begun. It returns leader.ErrRevoked
+// if the login is no longer valid.
 func (m *mandate) begin() error {
 	holds := false
-	switch running := m.r.do(func() {
+	running := m.r.do(func() {
 		holds = m.holds()
 		m.begun = holds
-	}); {
+	})
+	switch {
 	case !running:
 		return admin.ErrStopping
 	case !holds:
@@ -58,7 +63,8 @@ func (m *mandate) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	})
 }
 
-// Edit checks the login once it has the editor: nobody else can change operators then.
+// Edit checks the login only after it has obtained the editor, because nobody else can change
+// operators from then on.
 func (m *mandate) Edit() (admin.Editor, error) {
 	editor, err := m.operated.Edit()
 	if err != nil {

@@ -16,20 +16,21 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// The replica host has the members in force. All parts of the replica read them from
-// config.Config.Current, which membersChanged keeps up to date.
+// Package consensus/replica keeps the list of members that is in effect. The parts of this replica
+// read that list from config.Config.Current, which membersChanged keeps up to date.
 
-// members is what the replica knows of the list.
+// members has the list of members in effect, and the list in this replica's configuration file.
 type members struct {
 	host   atomic.Pointer[membership.Host] // nil until the replica is open
 	status atomic.Pointer[replicaapi.MemberStatus]
 
 	mu   sync.Mutex
-	list replica.Membership  // the last one that the host has reported
-	file []membership.Member // nil: the replica has joined, and its file has none
+	list replica.Membership  // the last list that membersChanged received
+	file []membership.Member // nil if the file uses join and so lists no members
 }
 
-// version is that of the list which config.Config.Current has. Any goroutine may call it.
+// version returns the version of the list of members in effect, which is 0 until the members first
+// change. Any goroutine may call it.
 func (m *members) version() uint64 {
 	if s := m.status.Load(); s != nil {
 		return s.Version
@@ -37,8 +38,8 @@ func (m *members) version() uint64 {
 	return 0
 }
 
-// prepareMembers gives the replica the members and the ports with which it starts. It comes before
-// Config.Host.
+// prepareMembers chooses the members and the ports with which the replica starts, and stores them
+// in r.cfg. It must be called before Open calls Config.Host.
 func (r *Replica) prepareMembers() error {
 	cfg := r.cfg
 	cfg.Follow(nil)
@@ -47,7 +48,7 @@ func (r *Replica) prepareMembers() error {
 	}
 	r.members.file = config.Listed(cfg.Members)
 	on, err := cfg.Host()
-	if err == nil && cfg.RolledOut { // its ports are those of the file
+	if err == nil && cfg.RolledOut { // with rolled_out, the ports come from the file
 		founders, err := membership.Founders(&on, r.members.file)
 		cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), func(m config.Member) bool {
 			_, is := membership.Find(founders, m.ID)
@@ -66,7 +67,8 @@ func (r *Replica) prepareMembers() error {
 	return err
 }
 
-// membersChanged is replica.Config.MembersChanged.
+// membersChanged is called when a list of members takes effect. It publishes the list, and forgets
+// what is known about the members that were added, moved or removed.
 func (r *Replica) membersChanged(list replica.Membership) {
 	r.members.mu.Lock()
 	defer r.members.mu.Unlock()
@@ -85,7 +87,9 @@ func (r *Replica) membersChanged(list replica.Membership) {
 		Msg("a list of members is in effect")
 }
 
-// publishMembers compares the file with the list. Under members.mu.
+// publishMembers compares the members in the configuration file with the list in effect. It stores
+// the result for the status, and returns the differences. Once the replica runs, the caller must
+// hold r.members.mu.
 func (r *Replica) publishMembers() (differences []string) {
 	s := &replicaapi.MemberStatus{Version: r.members.list.Version, Members: config.Listed(r.cfg.Current())}
 	if s.Version > 0 {
@@ -106,8 +110,9 @@ func (r *Replica) publishMembers() (differences []string) {
 	return s.Differences
 }
 
-// reloadMembers takes the members of the file after a SIGHUP. If the operator has edited the
-// addresses of a member that does not answer, the leader moves it. All else needs a command.
+// reloadMembers takes the members from the configuration file after a SIGHUP. If the file has new
+// addresses for a member that does not answer, the leader moves that member to them. Every other
+// change of members needs an operator's command.
 func (r *Replica) reloadMembers(fresh *config.Config) {
 	if fresh.Join != "" {
 		return
@@ -125,7 +130,8 @@ func (r *Replica) reloadMembers(fresh *config.Config) {
 	}
 }
 
-// eachOther makes something for each other member, from the list that is in force when it is used.
+// eachOther returns a sequence of of(m) for each other member m. Each iteration uses the list of
+// members that is in effect at that time.
 func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for _, m := range cfg.Others() {
@@ -145,15 +151,17 @@ func (o operated) MemberDifferences() []string {
 	return nil
 }
 
-// ErrStaysOut ends a replica that another start would not help.
+// ErrStaysOut is the error with which a non-voter stops if its tables are too small for the market.
+// A restart with the same configuration would fail again.
 var ErrStaysOut = errors.New("this non-voter stays out")
 
-// checkRoom ends a non-voter whose tables are smaller than the limits in effect, because the leader
-// does not lower the limits for it. A new market settles its limits before it opens.
+// checkRoom stops a non-voter whose tables are smaller than the limits in effect, because the
+// leader does not lower the limits for a non-voter. A new market is not checked until it has
+// opened, because its limits may still change until then.
 func (r *Replica) checkRoom() {
-	inEffect, decided := r.market.Bounds()
+	inEffect, committed := r.market.Bounds()
 	own := r.host.limits.Bounds()
-	if !decided || own.Min(inEffect) == inEffect || r.market.Phase() == 0 || r.market.Phase() == book.StartOfMessages {
+	if !committed || own.Min(inEffect) == inEffect || r.market.Phase() == 0 || r.market.Phase() == book.StartOfMessages {
 		return
 	}
 	if status := r.loop.Status(); status.NonVoter && status.Role == consensus.Follower.String() {

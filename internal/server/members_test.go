@@ -9,7 +9,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// After a restore or a recovery, the file's list may follow a list that a change has made.
+// After a restore or a recovery, the list of members from the configuration file may replace a list
+// that a change of members has made.
 func TestTheMembersOfTheFileReturn(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{config.MemberAt("127.0.0.1", 9100, 1)}

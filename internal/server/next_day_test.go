@@ -13,17 +13,17 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// scheduled is the leader of three replicas, with a clock that the test moves. The other two exist
-// only as their answers.
+// scheduled is the leader of three replicas, with a clock that the test controls. The other two
+// replicas do not run. The test only supplies their answers.
 type scheduled struct {
 	t          *testing.T
 	r          *Replica
 	wall, mono int64
-	// clocksDiffer: no majority of the clocks agrees with wall.
+	// If clocksDiffer is true, no majority of the clocks agrees with wall.
 	clocksDiffer bool
 }
 
-// awakeLoop is a loop that the test turns itself.
+// awakeLoop is a loop that needs no waking, because the test runs the turns itself.
 type awakeLoop struct{ loop }
 
 func (awakeLoop) Wake() {}
@@ -35,7 +35,7 @@ func scheduledConfig(beginsAt string) *config.Config {
 	return cfg
 }
 
-// newScheduled founds a market on Tuesday, 2026-12-01, at noon in New York.
+// newScheduled opens a new market on Tuesday, 2026-12-01, at noon in New York.
 func newScheduled(t *testing.T, cfg *config.Config) *scheduled {
 	s := &scheduled{t: t}
 	s.at("01 12:00")
@@ -47,7 +47,7 @@ func newScheduled(t *testing.T, cfg *config.Config) *scheduled {
 	return s
 }
 
-// at sets the clock to a day of December and a time in New York.
+// at sets the clock. when has a day of December 2026 and a time in New York, as in "01 12:00".
 func (s *scheduled) at(when string) {
 	local, err := time.Parse("2006-01-02 15:04 -07", "2026-12-"+when+" -05")
 	if err != nil {
@@ -56,7 +56,8 @@ func (s *scheduled) at(when string) {
 	s.wall = local.UnixNano()
 }
 
-// lead starts a replica with a file and the state of the one before, and makes it the leader.
+// lead starts a replica with the configuration own and the previous leader's state, and makes it
+// the leader. others are the configurations of the other replicas.
 func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	r := bareReplica(own, func(h *host) {
 		h.wall, h.secret = func() int64 { return s.wall }, 1
@@ -75,7 +76,7 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	s.r = r
 }
 
-// turn does the leader's chores once, and applies what it proposes.
+// turn lets the leader do its periodic work once, and applies what it proposes.
 func (s *scheduled) turn() {
 	s.mono += int64(time.Second)
 	s.readClocks()
@@ -83,7 +84,8 @@ func (s *scheduled) turn() {
 	s.propose()
 }
 
-// readClocks gives the replica a clock that a majority has agreed with, unless the clocks differ.
+// readClocks gives the replica a new Clock. A majority agrees with that Clock, unless
+// s.clocksDiffer is true.
 func (s *scheduled) readClocks() {
 	s.r.clock = peers.NewClock(0)
 	if !s.clocksDiffer {
@@ -124,7 +126,7 @@ func TestADueDayBeginsBeforeTheGatewaysOpen(t *testing.T) {
 	if got := s.r.market.FeedSession(); got != "DAY0000002" || s.clocksDiffer || !s.r.entry.Serving() {
 		t.Fatalf("the gateways open in session %s", got)
 	}
-	s.expect("DAY0000002") // one new day for all that were missed
+	s.expect("DAY0000002") // a single new day replaces all missed days
 }
 
 func TestNoOrderIsSequencedIntoADayThatIsOver(t *testing.T) {
@@ -151,7 +153,8 @@ func TestAChangedScheduleHoldsFromItsNextTime(t *testing.T) {
 	s.at("02 17:00")
 	s.expect("DAY0000002")
 
-	// The day that was missed under the old schedule begins, although the files have none now.
+	// The day that was missed under the old schedule still begins, although the files no longer
+	// have a schedule.
 	none := scheduledConfig("")
 	s.at("03 18:00")
 	s.lead(none, none, none)
@@ -200,7 +203,7 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 		reset  string
 	}{
 		{"04 17:00", false, "[1]"}, {"05 16:00", true, "[1]"}, {"05 17:00", false, "[1 2]"}, {"06 17:00", false, "[1]"},
-		{"14 09:00", false, "[1 2]"}, // stopped over the week's beginning
+		{"14 09:00", false, "[1 2]"}, // the cluster was down when the week began
 	} {
 		for session := uint16(1); session <= 3; session++ {
 			s.r.entry.Submit(&book.Command{Kind: book.Logon, Session: session, InSeq: s.r.market.Session(session).NextIn, Seconds: 30})
@@ -224,7 +227,8 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 	s.expect("BYHAND0003")
 }
 
-// heldOutput is a replica whose output waits for the disks, so that its feed is behind its market.
+// heldOutput is a replica whose output waits for the durability policy, so that its feed lags
+// behind its market.
 type heldOutput struct{ operated }
 
 func (h heldOutput) Read(f func(*book.Market, bool)) error {
@@ -255,7 +259,8 @@ func TestNewDayNamesTheSessionThatBegan(t *testing.T) {
 	t.Fatal("there is no new-day")
 }
 
-// No majority has agreed with the leader's clock, but another voter's is past the day's time too.
+// No majority agrees with the leader's clock. The day still begins when a second voter's clock has
+// passed the scheduled time too.
 func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
 	cfg := scheduledConfig("17:00")
 	s := newScheduled(t, cfg)
@@ -264,7 +269,7 @@ func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
 	s.expect("DAY0000001")
 	answer := answerOf(s.r, cfg)
 	answer.Wall = s.wall + int64(5*time.Second)
-	for !s.r.peers.Peers()[0].ClockKnown { // a busy machine may make the answer look slow
+	for !s.r.peers.Peers()[0].ClockKnown { // on a busy machine, a reading may be dropped as too slow
 		s.r.peers.Learn(2, answer, time.Now())
 	}
 	s.expect("DAY0000002")

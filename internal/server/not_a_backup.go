@@ -9,15 +9,16 @@ import (
 	"exchange/internal/config"
 )
 
-// refuseBackup keeps a replica from running on a backup, or on a copy of one: only restore checks
-// that it is whole. A directory in which a replica has run is none.
+// refuseBackup returns an error if dir is a backup or a copy of a backup. A replica must not run on
+// one, because only the command restore checks that a backup is complete. A directory with the file
+// "epoch" is accepted, because a replica has already run in it.
 func refuseBackup(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, "epoch")); dir == "" || err == nil {
 		return nil
 	}
 	if _, err := os.Lstat(filepath.Join(dir, config.BackupManifest)); err != nil {
 		if view, err := journal.Inspect(dir, journal.Options{}); err != nil || !view.HasLabel(config.BackupLabel) {
-			return nil // the start reports what cannot be read
+			return nil // if the journal is unreadable, opening it reports that later
 		}
 	}
 	return fmt.Errorf("journal %s: this is a backup, and only a restore checks that it is whole; "+

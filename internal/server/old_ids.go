@@ -20,26 +20,42 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
+// A trading day may have more client order ids than fit in memory, so the older ids move to disk
+// (book/session_id_seal.go). This file has the replica's part in that:
+//
+//  1. When the market's table of ids is full enough, the leader proposes SealIDs (appendIDSteps).
+//     The market then seals the table, which means that it takes no new ids, and continues with a
+//     spare table (prepareTable).
+//  2. The replicas write the sealed table to their disks, one after the other (takeTurnToSeal).
+//  3. When the leader has written the table, it proposes ForgetIDs, which drops the table from
+//     memory.
+//  4. From then on, the ids in each request are looked up on disk before the request is proposed
+//     (takeRequest). Each id that is found goes into the log as a Recall command, just before the
+//     request.
+
 const (
-	// leftForJournal is how much of the disk stays free when ids are moved there.
+	// leftForJournal is how many bytes of the disk must stay free after ids are written to it.
 	leftForJournal = 1 << 30
-	// waitingInboxes is how many times the inbox's commands may wait for older ids.
+	// waitingInboxes limits the commands that wait for a lookup on disk, as a multiple of the
+	// inbox's capacity.
 	waitingInboxes = 8
 )
 
-// olderIDs connects package oldids with the replica.
+// olderIDs has the replica's state for the client order ids on disk (package oldids).
 type olderIDs struct {
 	store *oldids.Store
-	// The loop's: queue is for the commands of this replica's clients, again for Replica.lookAgain.
+	// queue has the commands of this replica's clients that wait for a lookup on disk. again has
+	// the command for which the leader repeats a lookup (Replica.lookAgain). Only the loop uses
+	// them.
 	queue, again *oldids.Queue
-	// free is the room on the disk a moment ago, bytes.
+	// free is the free space on the journal's disk in bytes. It is updated once a second.
 	free atomic.Int64
-	// spares are tables for the market; making: one more is being made.
+	// spares has empty id tables for the market. making is true while one more is being created.
 	spares chan *book.IDTable
 	making atomic.Bool
-	// before is how many replicas write a sealed table before this one does.
+	// before is the number of replicas that write a sealed table to disk before this replica does.
 	before atomic.Int32
-	// warned: the log says, in this leadership, that ids cannot go to the disk.
+	// warned is true if the current leadership has already logged that ids cannot be moved to disk.
 	warned bool
 }
 
@@ -48,12 +64,14 @@ func (r *Replica) openOlderIDs() {
 	if o.Go != nil {
 		delay = func(uint16, bool) {}
 	}
-	o.Stopping, o.Fail = func() bool { return r.loop.Stopping() }, r.fail
+	o.Stopping = func() bool { return r.loop.Stopping() }
+	o.Fail = r.fail
 	o.Warn = func(err error) {
 		r.log.Error().Err(err).Msg("older client ids cannot be read; check the disk")
 	}
 	o.Before = func() int { return int(r.ids.before.Load()) }
-	r.ids.store, r.ids.spares = oldids.New(o), make(chan *book.IDTable, r.cfg.SpareIDTables())
+	r.ids.store = oldids.New(o)
+	r.ids.spares = make(chan *book.IDTable, r.cfg.SpareIDTables())
 	r.ids.queue = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
 		Most: waitingInboxes * r.cfg.Limits.InboxCommands, Delay: delay, Wake: func() { r.loop.Wake() },
 	})
@@ -62,13 +80,15 @@ func (r *Replica) openOlderIDs() {
 	})
 }
 
-// follow is called whenever the market has applied an entry, or is another one.
+// follow updates the queues from the market's id tables. It is called after each applied entry, and
+// when the market is replaced.
 func (o *olderIDs) follow(m *book.Market) {
 	o.queue.Follow(m)
 	o.again.Follow(m)
 }
 
-// idsOnDisk says where a served replica has its older ids, and gets those that it lacks.
+// idsOnDisk returns the options for a real replica's store of older ids: its directory, and how it
+// downloads missing files from the other members.
 func idsOnDisk(c *config.Config) (o oldids.Options) {
 	if dir := c.JournalDir(); dir != "" {
 		o.Dir = filepath.Join(dir, config.IDsDir)
@@ -86,7 +106,8 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 	return o
 }
 
-// idFile answers what idsOnDisk's peers ask.
+// idFile answers another replica's request for a file of older ids. The request comes from
+// idsOnDisk.
 func (r *Replica) idFile(q *fasthttp.Args) (io.WriterTo, error) {
 	mark, is := oldids.MarkOf(string(q.Peek("file")))
 	if !is {
@@ -99,7 +120,7 @@ func (r *Replica) idFile(q *fasthttp.Args) (io.WriterTo, error) {
 	return sentOnce{file}, nil
 }
 
-// sentOnce is closed when it has been written.
+// sentOnce is an io.WriterTo that closes its file after it has written the file's content.
 type sentOnce struct{ file io.ReadCloser }
 
 func (s sentOnce) WriteTo(w io.Writer) (int64, error) {
@@ -107,28 +128,32 @@ func (s sentOnce) WriteTo(w io.Writer) (int64, error) {
 	return io.Copy(w, s.file)
 }
 
-// watchIDFiles looks at the disk, and removes the files of earlier days, until the replica stops.
+// watchIDFiles measures the free disk space and removes the id files that are no longer needed. It
+// does so once a second until the replica stops.
 func (r *Replica) watchIDFiles() {
 	dir := r.cfg.JournalDir()
 	for ; dir != "" && !r.loop.Stopping(); time.Sleep(time.Second) {
 		if free, _, err := disk.Space(dir); err == nil {
 			r.ids.free.Store(int64(free))
 		} else {
-			r.ids.free.Store(1 << 62) // this system does not tell
+			r.ids.free.Store(1 << 62) // the free space is unknown, so assume that it is enough
 		}
-		if r.loop.Status().State { // else nobody knows which are needed
+		if r.loop.Status().State { // without a state, it is unknown which files are needed
 			r.ids.store.Prune(time.Now())
 		}
 	}
 }
 
+// idsDue returns the number of new ids at which the market's table should be sealed, or 0 if it
+// never should.
 func (r *Replica) idsDue() int {
 	bounds, _ := r.market.Bounds()
 	return r.cfg.IDsDue(r.market.Resting(), bounds.ClientIDs)
 }
 
-// takeRequest gives a client's next command, behind the Recalls that it needs; nothing: none waits.
-// The entry has room for so many bytes, and for one command at least.
+// takeRequest returns the next command of a client, preceded by the Recalls that it needs. It
+// returns nil if no command is ready. room is the space that is left in the entry, in bytes, and
+// must be enough for one command.
 func (r *Replica) takeRequest(room int) []book.Command {
 	q := r.ids.queue
 	if room >= book.MaxRecalledLen+book.MaxAddedLen() {
@@ -144,8 +169,9 @@ func (r *Replica) takeRequest(room int) []book.Command {
 	return nil
 }
 
-// makeSpares makes the further tables of ids before the replica serves. Each reserves gigabytes,
-// which takes a collection, and all replicas would need it at the same command.
+// makeSpares creates the spare id tables before the replica serves clients. Each table reserves
+// gigabytes, which causes a garbage collection. If the tables were created on demand, all replicas
+// would pause at the same command.
 func (r *Replica) makeSpares() { r.addSpares(cap(r.ids.spares)) }
 
 func (r *Replica) addSpares(count int) {
@@ -156,14 +182,16 @@ func (r *Replica) addSpares(count int) {
 	})
 }
 
-// prepareTable gives the market its next table of ids before that is needed. The replica keeps the
-// spares until then, since the market may be replaced.
+// prepareTable gives the market a spare id table shortly before the market needs it. Until then the
+// spares stay with the replica, because a state transfer may replace the market.
 func (r *Replica) prepareTable() {
 	o, m, due := &r.ids, r.market, r.idsDue()
 	if soonSealed := due > 0 && m.NeedsSpare() && m.NewIDs() > due/2; !soonSealed && !m.NewDayNeedsSpare() {
 		return
 	}
-	making := o.making.Load() // first: a table that is made arrives before this ends
+	// Read making before the channel. A new table is sent before making becomes false, so this
+	// order never starts to create a second table needlessly.
+	making := o.making.Load()
 	select {
 	case t := <-o.spares:
 		m.Spare(t)
@@ -178,8 +206,9 @@ func (r *Replica) prepareTable() {
 	}
 }
 
-// takeTurnToSeal says when this replica writes a sealed table. The leader is first, since it has to
-// be done before it proposes ForgetIDs. Nobody waits once half of the next table is filled.
+// takeTurnToSeal computes how many replicas write a sealed table to disk before this one. The
+// leader writes first, because it cannot propose ForgetIDs until it is done. The others follow in
+// the order of their ids. Once the next table is half full, no replica waits for its turn any more.
 func (r *Replica) takeTurnToSeal() {
 	if r.market.NewIDs() > r.idsDue()/2 {
 		r.ids.store.Hurry()
@@ -195,8 +224,8 @@ func (r *Replica) takeTurnToSeal() {
 	r.ids.before.Store(int32(before))
 }
 
-// appendIDSteps appends the next step by which ids leave the memory (book/session_id_seal.go). Without room
-// on the disk they stay, until limits.client_ids is reached.
+// appendIDSteps appends the commands that are due to move ids out of memory: ForgetIDs and SealIDs.
+// If the disk has no room, the ids stay in memory until limits.client_ids is reached.
 func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
 	m, o := r.market, &r.ids
 	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {
@@ -211,7 +240,8 @@ func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
 	} else if !o.warned {
 		o.warned = true
 		r.log.Warn().Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
-			Msg("client ids stay in memory until limits.client_ids is reached: free the journal's disk, or raise journal.ids_on_disk")
+			Msg("client ids stay in memory until limits.client_ids is reached: " +
+				"free the journal's disk, or raise journal.ids_on_disk")
 	}
 	return queue
 }

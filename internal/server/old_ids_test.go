@@ -8,8 +8,9 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// A table of ids reserves gigabytes, and all replicas would make it at the same command. So large
-// days, in which ids are sealed, get by with the tables that were made before the replica served.
+// Creating a table of ids reserves gigabytes, and all replicas would do that at the same command.
+// So even on days with so many orders that tables are sealed, a replica must use only the tables
+// that it created before it began to serve.
 func TestNoTableOfIDsIsMadeWhileServing(t *testing.T) {
 	const idsOfADay, idsInMemory = 150_000, 80_000
 	cfg := transferConfig()

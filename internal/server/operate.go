@@ -16,7 +16,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// operated is a replica as an admin.Replica.
+// operated implements admin.Replica, through which operators' actions reach the replica.
 type operated struct{ r *Replica }
 
 func (o operated) Config() *config.Config { return o.r.cfg }
@@ -43,20 +43,23 @@ func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err err
 	return err
 }
 
-// switchoverLook is how often it is looked whether the leader has handed over. An earlier answer
-// would take a processor from the clients, which are on their way to the next leader.
+// switchoverLook is how often HandOver checks whether the handover is complete. It is long on
+// purpose. An earlier answer to the operator would use a processor just when the clients reconnect
+// to the next leader.
 const switchoverLook = 15 * time.Millisecond
 
-// HandOver asks consensus to hand over and waits until this replica has stepped down, or goes on
-// leading. Orders that come meanwhile wait in the inbox; those that are not proposed any more get
-// no answer here, as with any change of leader: their owners come to the next leader and send them
-// again.
+// HandOver asks consensus to pass the leadership to the replica with the id to. If to is 0,
+// consensus chooses a follower. HandOver waits until this replica has stepped down, or until the
+// handover has failed. Orders that arrive meanwhile wait in the inbox. If this replica serves
+// clients only as the leader, it does not answer those orders, and the clients send them again to
+// the next leader.
 func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 	r, done := o.r, &admin.Handover{From: o.r.cfg.ID}
 	var s consensus.Status
 	running := r.do(func() {
 		if err = r.loop.Node().HandOver(rdmaio.NodeID(to)); err == nil {
-			done.At, s = monotonic(), r.loop.Node().Status()
+			done.At = monotonic()
+			s = r.loop.Node().Status()
 		}
 	})
 	done.To = int(s.Successor)
@@ -75,7 +78,9 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 
 func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }
 
-// ConfirmClocks makes the leader's time that of a majority of the clocks, as they are now.
+// ConfirmClocks reads the voters' clocks, and sets the leader's time to the time on which a
+// majority agrees. It fails if that time is before earliest. Both earliest and the returned time
+// are in ns since the Unix epoch.
 func (o operated) ConfirmClocks(earliest int64) (now int64, err error) {
 	r := o.r
 	if r.peers != nil {

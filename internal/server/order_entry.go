@@ -10,7 +10,7 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// orderEntry makes the settings of order entry.
+// orderEntry returns the gateway's settings from the replica's configuration.
 func orderEntry(c *config.Config) gateway.Config {
 	m, _ := c.Member(c.ID)
 	return gateway.Config{
@@ -22,8 +22,8 @@ func orderEntry(c *config.Config) gateway.Config {
 	}
 }
 
-// forOrderEntry is what order entry has of this replica. Its feed and its loop are there when the
-// first of these functions is called.
+// forOrderEntry returns the parts and functions of this replica that the gateway needs. r.feed and
+// r.loop are still nil here, but they are set before the gateway calls any of these functions.
 func (r *Replica) forOrderEntry(messages *reports.Store) gateway.Exchange {
 	return gateway.Exchange{
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,

@@ -8,13 +8,16 @@ import (
 	"exchange/internal/server/publish"
 )
 
-// outboxGateways passes the outbox's notices on to the directory of the gateways.
+// outboxGateways implements state.Gateways. It tells the gateways' directory about changed
+// instruments, and about new sequence periods. A sequence period lasts from one reset of a
+// session's sequence numbers to the next.
 type outboxGateways struct {
 	r *Replica
-	// history is when the present history began: see records.ServedAs.
+	// history points to the time at which the current history began. The ids that clients see
+	// depend on it (records.ServedAs).
 	history *time.Time
-	// staged: the outbox is not that of the replica's market. The gateways learn of its instruments
-	// when it is installed.
+	// staged is true if the outbox belongs to a state that is still being loaded. The gateways
+	// learn about the instruments of that state only when it is installed.
 	staged bool
 }
 
@@ -32,7 +35,8 @@ func (g outboxGateways) NamePeriods(id string) {
 	g.r.entry.Directory().NameStreams(records.ServedAs(id, *g.history))
 }
 
-// namePeriods sets the ids that the sequence periods of OUCH accounts have in the present history.
+// namePeriods gives the gateways the id of each OUCH account's current sequence period, as clients
+// see it in the current history.
 func (r *Replica) namePeriods() {
 	m, gateways := r.market, outboxGateways{r: r, history: &r.history}
 	gateways.NamePeriods(cmp.Or(m.Streams(), r.cfg.FeedSession))
@@ -43,10 +47,10 @@ func (r *Replica) namePeriods() {
 	}
 }
 
-// feedSession returns the id under which the feed's session is served.
+// feedSession returns the id of the feed session, as clients see it in the current history.
 func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSession(), r.history) }
 
-// servedFeed returns the feed's session for its ports.
+// servedFeed returns the current feed session for package publish.
 func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
 	takenOver := !r.tookOver.IsZero() && r.tookOver.UnixNano() > r.market.DayBegan()

@@ -18,43 +18,54 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Each replica compares the reference data in its own file with its state, whenever either changes:
+// Each replica compares the reference data in its own configuration file with its state, whenever
+// either of them changes. To follow a file means to make the changes that the file is allowed to
+// make (reference.State.Follow).
 //
-//  1. If the file changes something (reference.State.Follow), the replica gives the file to the
-//     leader, which decides by its own state.
-//  2. What differs then goes to the log, the status and the metrics.
+//  1. If the file would change something, the replica sends the file to the leader. The leader
+//     compares the file with its own state, and proposes the changes.
+//  2. The remaining differences appear in the server log, the status and the metrics.
 //
-// A leader follows its own file before it opens the market, and before it follows any other. So the
-// first leader under the rules for reference data completes the older entries.
+// A leader follows its own file before it opens the market, and before it follows the file of any
+// other replica. So the first leader under book.ReferenceBehaviour fills in the settings that older
+// cluster versions did not keep in the state.
 
 const (
-	// fileEvery is how often the state's revision is looked at.
+	// fileEvery is how often watchFile checks whether the file or the state's reference data has
+	// changed.
 	fileEvery = 25 * time.Millisecond
-	// fileRest is how many times as long as a comparison has taken the next one waits.
+	// After a comparison, watchFile waits fileRest times as long as the comparison took, but at
+	// most longestRest, before it compares the same file again.
 	fileRest    = 4
 	longestRest = 5 * time.Second
-	// fileRetry is the pause after a failed request, and fileTimeout bounds a request.
+	// fileRetry is the shortest pause after a failed comparison. fileTimeout is the timeout of a
+	// request to the leader.
 	fileRetry   = 100 * time.Millisecond
 	fileTimeout = time.Minute
-	// differencesEvery is how often differences are looked at again: some end with the orders.
+	// differencesEvery is how often the comparison is repeated while there are differences. Some
+	// changes become possible only when open orders have ended.
 	differencesEvery = 30 * time.Second
-	// reloadPatience is how long a reload waits for its changes.
+	// reloadPatience is how long a reload waits for the file's changes to take effect.
 	reloadPatience = 2 * time.Second
-	// differencesNamed bounds the differences in the log and the status.
+	// differencesNamed is the length of lists, such as the list of differences, in the server log
+	// and the status.
 	differencesNamed = 10
 )
 
-// ownFile is the reference data in this replica's file.
+// ownFile has the reference data in this replica's configuration file, and the state of its
+// comparison with the market.
 type ownFile struct {
 	file atomic.Pointer[reference.File]
-	// watched: watchFile runs. It is set before the loop runs.
+	// watched is true if watchFile runs. It is set before the loop starts.
 	watched bool
-	// followed: the file has been followed since the replica started.
+	// followed is true once the file's changes have been made since the replica started. A leader
+	// also sets it after a failed attempt, so that the market can open.
 	followed atomic.Bool
-	// superseded: the state has all that it takes from the file, and alone says who may log on.
+	// superseded is true once the state has all changes from the file. From then on, only the state
+	// decides which sessions and accounts may log on.
 	superseded atomic.Bool
 	status     atomic.Pointer[replicaapi.ReferenceStatus]
-	// mu guards replacing file.
+	// mu is held while the value of file is replaced.
 	mu     sync.Mutex
 	client *replicaapi.Client
 }
@@ -64,12 +75,13 @@ func (f *ownFile) read(cfg *config.Config) {
 	f.status.Store(new(replicaapi.ReferenceStatus))
 }
 
-// reloaded takes the file after a SIGHUP, and waits a little for its changes.
+// reloaded stores the file's new content after a SIGHUP. It then waits up to reloadPatience for the
+// changes to take effect.
 func (f *ownFile) reloaded(cfg *config.Config) {
 	data := reference.OfConfig(cfg)
 	f.mu.Lock()
 	next := *f.file.Load()
-	if next.Before == nil { // otherwise the edits of an earlier SIGHUP still wait
+	if next.Before == nil { // otherwise the edits of an earlier SIGHUP are still pending
 		next.Before = next.Data
 	}
 	next.Data = data
@@ -80,7 +92,8 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 	}
 }
 
-// done notes that a file has been followed, and returns it as it is from now on.
+// done is called when file has been followed. It returns a copy without File.Before, and stores
+// that copy unless a reload has replaced the file meanwhile.
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -89,14 +102,16 @@ func (f *ownFile) done(file *reference.File) *reference.File {
 	return next
 }
 
-// watchFile compares the file with the state until ended is closed.
+// watchFile keeps comparing the configuration file with the state until ended is closed.
 func (r *Replica) watchFile(ended <-chan struct{}) {
 	f := &r.file
 	f.client = replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	var compared *reference.File
 	var revision uint64
-	var at, rested time.Time // when it was compared, and when it may be again for a new revision
-	for pause, said := fileEvery, false; ; {
+	// at is when the last comparison began. rested is the earliest time at which a change of the
+	// state may cause the next comparison.
+	var at, rested time.Time
+	for pause, logged := fileEvery, false; ; {
 		select {
 		case <-ended:
 			return
@@ -105,7 +120,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		pause = fileEvery
 		s, file := r.status.Load(), f.file.Load()
 		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 {
-			continue // the state may be old
+			continue // the replica's state may be out of date
 		}
 		due := s.Reference.Revision != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
 		if file == compared && (!due || f.followed.Load() && time.Now().Before(rested)) {
@@ -115,28 +130,33 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		err := r.compareFile(file, s.Leader)
 		rest := min(fileRest*time.Since(at), longestRest)
 		if err == nil {
-			compared, revision, rested, said = f.done(file), s.Reference.Revision, time.Now().Add(rest), false
+			compared = f.done(file)
+			revision = s.Reference.Revision
+			rested = time.Now().Add(rest)
+			logged = false
 			continue
 		}
 		pause = min(max(rest, fileRetry), time.Second)
 		if errors.Is(err, errTryAgain) {
 			continue
 		}
-		if !said {
+		if !logged {
 			r.log.Warn().Err(err).Msg("the changes in this replica's file are not in effect yet; the " +
 				"replica keeps trying")
 		}
-		said = true
+		logged = true
 		if s.Leader == r.cfg.ID {
-			f.followed.Store(true) // the market opens without these changes
+			f.followed.Store(true) // let the market open without the file's changes
 		}
 	}
 }
 
-// errTryAgain: the leader is not ready for a file. That is usual while a leader begins.
+// errTryAgain means that the leader cannot take a file yet. That is normal while a new leader
+// starts, so it is not logged.
 var errTryAgain = errors.New("the leader cannot take the file now")
 
-// compareFile takes the two steps.
+// compareFile compares the file with the state once. It takes the two steps that the top of this
+// file describes.
 func (r *Replica) compareFile(file *reference.File, leader int) error {
 	state, err := reference.Read(r.look, r.cfg.Web.Quote, file.Data)
 	if errors.Is(err, admin.ErrStopping) {
@@ -168,7 +188,7 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	return nil
 }
 
-// look is a reference.Look.
+// look runs f with the market on the loop. It is a reference.Look.
 func (r *Replica) look(f func(*book.Market)) error {
 	if !r.do(func() { f(r.market) }) {
 		return admin.ErrStopping
@@ -176,7 +196,8 @@ func (r *Replica) look(f func(*book.Market)) error {
 	return nil
 }
 
-// offerFile has the leader follow the file.
+// offerFile asks the leader to make the file's changes, and returns the leader's answer. If this
+// replica is the leader, it makes the changes itself.
 func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, error) {
 	if leader == r.cfg.ID {
 		answer, err := admin.Follow(operated{r}, *file)
@@ -200,9 +221,11 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 	return answer, json.Unmarshal(a.Body(), answer)
 }
 
-// differencesOf describes what differs between a state and a file, but for what the leader has just
-// changed. Older rules keep too little of sessions to compare more than their participants.
-func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change, answer *admin.Changes) (all []string) {
+// differencesOf describes the differences between the state and the file, except for those that the
+// leader has just resolved. Before book.ReferenceBehaviour, the state does not have all settings of
+// a session. So only a session's participant is compared then.
+func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change,
+	answer *admin.Changes) (all []string) {
 	followed := map[reference.Key]bool{}
 	for _, c := range planned {
 		followed[c.Key] = c.Action() != ""
@@ -213,14 +236,18 @@ func differencesOf(state *reference.State, file *reference.Data, planned []refer
 		}
 	}
 	for _, c := range state.Differences(file) {
-		undecided := c.Kind == reference.Schedule && c.From == nil // the leader is about to propose it
-		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument || c.To == nil || c.Problem != nil) {
+		// A missing first schedule is no difference, because the leader is about to propose it.
+		firstSchedule := c.Kind == reference.Schedule && c.From == nil
+		counts := state.Managed || c.Kind == reference.Instrument || c.To == nil || c.Problem != nil
+		if !followed[c.Key] && !firstSchedule && counts {
 			all = append(all, c.Difference())
 		}
 	}
 	for _, have := range state.ShutOut {
-		if e := file.Entry(have.Key); !state.Managed && e != nil && e.Settings["participant"] != have.Settings["participant"] {
-			all = append(all, fmt.Sprintf("%v: participant is %s, in the file %s", e.Key, have.Settings["participant"], e.Settings["participant"]))
+		e := file.Entry(have.Key)
+		if !state.Managed && e != nil && e.Settings["participant"] != have.Settings["participant"] {
+			all = append(all, fmt.Sprintf("%v: participant is %s, in the file %s",
+				e.Key, have.Settings["participant"], e.Settings["participant"]))
 		}
 	}
 	return all
@@ -241,13 +268,15 @@ func (r *Replica) publishDifferences(all []string) {
 	}
 }
 
-// managed tells whether the rules in force keep the reference data, by the last status.
+// managed reports whether the cluster version in effect keeps the reference data in the state. It
+// reads the last published status.
 func (r *Replica) managed() bool {
 	s := r.status.Load()
 	return s != nil && s.Behaviour >= book.ReferenceBehaviour
 }
 
-// unwatched returns the file of a replica in virtual time, which has no goroutine to follow it.
+// unwatched returns the file's reference data if watchFile does not run, and nil otherwise. In a
+// simulation no goroutine watches the file, so the leader has to follow the file itself.
 func (f *ownFile) unwatched() *reference.File {
 	if f.watched {
 		return nil

@@ -14,15 +14,16 @@ import (
 )
 
 const (
-	// ownNamesTimeout is how long a replica that starts waits for its own names, and ownNamesRetry
-	// the pause between two lookups.
+	// ownNamesTimeout is how long a starting replica waits for its own host names to resolve.
+	// ownNamesRetry is the pause between two lookups.
 	ownNamesTimeout = 20 * time.Second
 	ownNamesRetry   = 200 * time.Millisecond
 )
 
-// AwaitOwnNames waits until the names at which this replica listens resolve: a name service may
-// learn of a host only after the host has started. waits is called once if they do not at first.
-// If the name servers fail, the addresses of the replica's last start count.
+// AwaitOwnNames waits until the host names in this replica's listen addresses resolve. A name
+// service may learn about a host only after the host has started. If some names do not resolve at
+// first, waits is called once with those names. If the name servers fail, the addresses from the
+// replica's last start are used.
 func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
 	file := names.File(c.Dir, c.ID)
 	names.Recall(file)
@@ -37,9 +38,10 @@ func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
 	return awaitNames(names.Hosts(addresses...), lookup, ownNamesTimeout, waits)
 }
 
-// ownLookup returns the addresses of a replica's own name, if it can listen at one of them. The
-// last address of a container that has moved is useless, and the name servers may still give it to
-// a replica that has run before.
+// ownLookup resolves one of the replica's own host names. It returns an error, so that the caller
+// keeps waiting, if the result may be a stale address at which this host cannot listen. That
+// happens when a container has moved: the name servers may still return its previous address.
+// ranBefore says whether the replica has run before, and so may have a previous address.
 func ownLookup(ctx context.Context, name string, ranBefore bool) ([]netip.Addr, error) {
 	found, err := names.Lookup(ctx, name)
 	if _, isAddress := netip.ParseAddr(name); err != nil || isAddress == nil {
@@ -51,7 +53,7 @@ func ownLookup(ctx context.Context, name string, ranBefore bool) ([]netip.Addr, 
 	if now, err := names.SystemLookup(ctx, name); ranBefore || err != nil || !slices.Contains(found, now[0].Unmap()) {
 		return nil, fmt.Errorf("the last address of %s is not one of this host", name)
 	}
-	return found, nil // the name leads to another host, which the port reports
+	return found, nil // the name really belongs to another host; opening the port will report that
 }
 
 func awaitNames(hosts []string, lookup names.LookupFunc, timeout time.Duration, waits func([]string)) error {

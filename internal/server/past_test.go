@@ -11,8 +11,8 @@ import (
 	"exchange/internal/records"
 )
 
-// TestThePastFromAJournal: the state at each entry is what it was then, from the beginning and from
-// a snapshot.
+// A replay of the journal up to any entry must give the state that the market had at that entry.
+// The test replays both from the beginning and from a snapshot.
 func TestThePastFromAJournal(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s, dir := all[0], t.TempDir()+"/journal"
@@ -70,7 +70,8 @@ func TestThePastFromAJournal(t *testing.T) {
 	if p, err = marketAt(records.Moment{Time: middle}); err != nil || p.Market.Time() > middle || p.Market.Time() == 0 {
 		t.Fatalf("up to a time: %+v, %v", p, err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, records.Dir), nil, 0o600); err != nil { // no folder
+	// Put a file where the folder of the daily records should be, so that they cannot be read.
+	if err := os.WriteFile(filepath.Join(dir, records.Dir), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if p, err = marketAt(records.Moment{}); err != nil || p.At != at.Index {

@@ -7,7 +7,7 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// forPeers returns what the comparison with the other replicas has of this replica.
+// forPeers returns the parts and functions of this replica that package peers needs.
 func (r *Replica) forPeers() peers.Replica {
 	return peers.Replica{
 		Config: r.cfg, Log: r.log, Status: r.status.Load, Hashes: r.hashes, Clock: r.clock, Plan: r.plan,

@@ -13,17 +13,19 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// answerOf returns what a replica with the newest program and a file tells r.
+// answerOf returns the answer that r would get in a comparison of states from a replica with the
+// newest program and the configuration cfg.
 func answerOf(r *Replica, cfg *config.Config) *replicaapi.StateHash {
 	hashes := peers.NewHashes(1)
 	hashes.Store(1, 0)
 	hashes.Publish()
 	answer, _ := peers.New(peers.Replica{Config: cfg, Plan: peers.PlanOf(cfg), Hashes: hashes}).Answer(1, r.plan.Hash)
-	answer.Wall = 0 // the tests have clocks of their own
+	answer.Wall = 0 // the tests use their own clocks
 	return answer
 }
 
-// A replica that has died may return with an older program than it had, as in a roll-back.
+// A replica that has died may return with an older program, as in a rollback. So the cluster
+// version must not be raised meanwhile.
 func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 	r := bareReplica(transferConfig())
 	r.loop, r.peers = idleLoop{}, peers.New(r.forPeers())
@@ -39,12 +41,13 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 	}
 }
 
-// idleLoop has applied nothing.
+// idleLoop is a loop that has applied no entry.
 type idleLoop struct{ loop }
 
 func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
 
-// checkRulesAfterAChange has a voter that never answers.
+// checkRulesAfterAChange checks the result of KnownByAll before and after a change of members,
+// while one voter never answers.
 func checkRulesAfterAChange(t *testing.T) error {
 	r := openDay(t).r
 	s := peers.New(r.forPeers())
@@ -57,8 +60,8 @@ func checkRulesAfterAChange(t *testing.T) error {
 	return nil
 }
 
-// A host that joins has its sessions from the state alone. So a lost member must not keep the rules
-// below those that put the sessions there.
+// A host that joins gets its sessions only from the state. So a lost member must not keep the
+// cluster version below the version that stores sessions in the state.
 func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
 	if err := checkRulesAfterAChange(t); err != nil {
 		t.Error(err)

@@ -8,9 +8,9 @@ import (
 	"exchange/consensus/replica"
 )
 
-// progressing is a loop that only says how far it is.
+// progressing is a fake loop that only reports the index of the last applied entry.
 type progressing struct {
-	*replica.Replica // nil
+	*replica.Replica // nil: only Progress may be called
 	applied          uint64
 }
 
@@ -18,7 +18,8 @@ func (p *progressing) Progress() replica.Progress {
 	return replica.Progress{Applied: consensus.Position{Index: p.applied}}
 }
 
-// holding is a source whose output leaves when the test says so.
+// holding makes a source hold back its reports and feed messages until the test releases their
+// entries. It returns the source's fake loop.
 func holding(s *source) *progressing {
 	at, cfg := &progressing{}, *s.r.cfg
 	cfg.Durability, s.r.cfg = replica.DurabilityMemory, &cfg
@@ -27,16 +28,17 @@ func holding(s *source) *progressing {
 	return at
 }
 
-// TestOutputWaitsUntilItIsReleased: what a replica has in its stores is what followed from the
-// released entries, whatever it has applied. Another replica that takes its state, with entries
-// that are not released, has the same, and both let out the rest in the same order.
+// A replica's stores must have only the output of the released entries, however many entries it has
+// applied. A second replica that copies its state, including unreleased entries, must have the same
+// stores. Both replicas must then release the remaining output in the same order.
 func TestOutputWaitsUntilItIsReleased(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, decide := openSources(t, 2)
-		open, held := all[0], all[1] // open holds nothing back
+		open, held := all[0], all[1] // open releases each entry at once
 		first := uint64(len(held.entries))
-		// behind each entry since first
+		// These have the positions of the two stores after each entry, beginning with the entry
+		// first.
 		feedAt, reportsAt := []uint64{open.r.outbox.Feed.Next()}, []uint64{lastReport(open.r)}
 		at := holding(held)
 		at.applied = first
@@ -55,7 +57,7 @@ func TestOutputWaitsUntilItIsReleased(t *testing.T) {
 		}
 		step := func() {
 			at.applied++
-			if random.IntN(4) == 0 { // it may leave at once
+			if random.IntN(4) == 0 { // sometimes release the entry before it is applied
 				release(at.applied - 1)
 				release(at.applied)
 			}

@@ -27,7 +27,7 @@ import (
 )
 
 // defaultDay is a leader with the default settings and all its background work, in the virtual time
-// of synctest. Its loop decides at once.
+// of synctest. Its loop commits each entry at once.
 type defaultDay struct {
 	*testing.T
 	r      *Replica
@@ -56,7 +56,8 @@ func (l *sharedLog) String() string {
 	return string(l.text)
 }
 
-// decidingLoop has a state, and ends the test when the replica fails.
+// decidingLoop is a fake loop that reports that the replica has a state. It fails the test if the
+// replica fails.
 type decidingLoop struct {
 	*testLoop
 	t *testing.T
@@ -74,9 +75,9 @@ func openDefaultDay(t *testing.T) *defaultDay {
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}
 	now := func() int64 { return time.Now().UnixNano() }
 	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg), newest: true}
-	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
+	r.chores.status = math.MaxInt64 / 2 // no status is needed, so never publish one
 	r.assemble()
-	var served atomic.Pointer[feed.Store] // without ports
+	var served atomic.Pointer[feed.Store] // replaces publish.Feed, which would open ports
 	served.Store(r.outbox.Feed)
 	r.outbox.FeedBegun = func() { served.Store(r.outbox.Feed) }
 	r.openArchive(served.Load)
@@ -86,7 +87,7 @@ func openDefaultDay(t *testing.T) *defaultDay {
 		on.stopping.Store(true)
 		r.archive.Close()
 		r.ids.store.Close()
-		time.Sleep(time.Second) // for watchIDFiles
+		time.Sleep(time.Second) // let watchIDFiles end
 	})
 	d.r = r
 	r.Lead()
@@ -94,7 +95,7 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	return d
 }
 
-// turn decides all that waits.
+// turn proposes and applies entries until no command is waiting.
 func (d *defaultDay) turn() {
 	for entry := []byte{0}; len(entry) > 0; {
 		d.r.Turn(d.r.host.monotonic())
@@ -112,7 +113,8 @@ func (d *defaultDay) pass(duration time.Duration) {
 	synctest.Wait()
 }
 
-// logOn is needed again and again: the leader ends a session that has no connection.
+// logOn logs the session on if it is not connected. The test calls it repeatedly, because the
+// leader disconnects a session that has no real connection.
 func (d *defaultDay) logOn() {
 	d.turn()
 	if !d.r.market.Session(1).Connected {
@@ -130,7 +132,7 @@ func (d *defaultDay) submit(c book.Command) {
 	}
 }
 
-// trade enters orders that fill each other, half a million in a second.
+// trade enters orders that fill each other, at a rate of half a million per second.
 func (d *defaultDay) trade(orders int) {
 	for range orders {
 		if d.orders%5000 == 0 {
@@ -138,7 +140,7 @@ func (d *defaultDay) trade(orders int) {
 		}
 		d.submit(numberedOrder(d.orders))
 		d.orders++
-		if d.orders%2500 == 0 { // a firm's share of the inbox is 4,096
+		if d.orders%2500 == 0 { // stay below a firm's share of the inbox, which is 4,096 commands
 			d.pass(5 * time.Millisecond)
 		}
 	}
@@ -152,7 +154,7 @@ func (d *defaultDay) report(number uint64) book.Event {
 	return e[0]
 }
 
-// answer enters an order with the id of an earlier one.
+// answer enters order n again, with the same client order id, and returns the report for it.
 func (d *defaultDay) answer(n int) book.Event {
 	d.logOn()
 	_, next := d.r.outbox.Reports.Kept(1)
@@ -161,7 +163,8 @@ func (d *defaultDay) answer(n int) book.Event {
 	return d.report(next)
 }
 
-// gaps checks the directory against a snapshot that is taken now, as a backup does.
+// gaps takes a snapshot, and checks that the archive has everything that the snapshot needs, as a
+// backup does. It returns the missing ranges and the loaded snapshot.
 func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
 	d.Helper()
 	dir := d.r.cfg.Journal.Dir
@@ -180,7 +183,8 @@ func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
 	return gaps, stored
 }
 
-// overfill makes a stream as large as the whole archive may be, with a file that takes no space.
+// overfill makes one file of the archive as large as the limit of the whole archive, and checks
+// that the file is then removed. The file is sparse, so it uses no disk space.
 func (d *defaultDay) overfill(stream string) {
 	name := filepath.Join(d.r.cfg.Journal.Dir, config.ArchiveDir, stream+".blocks1")
 	if err := os.Truncate(name, int64(d.r.cfg.Journal.ArchiveBytes)); err != nil {
@@ -192,8 +196,9 @@ func (d *defaultDay) overfill(stream string) {
 	}
 }
 
-// Reports and feed go to the archive, ids are sealed and forgotten, a snapshot relies on both, the
-// archive is trimmed, and a week later the files of this day are removed.
+// This test runs the background work at the default sizes. Reports and feed messages go to the
+// archive, and client order ids move to disk. A snapshot then depends on both. Later the archive is
+// trimmed, and after a week the files of the day are removed.
 func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := openDefaultDay(t)
@@ -213,7 +218,8 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		if e := d.report(2); e.OutSeq != 2 || e.ClientID != clientID("0") {
 			t.Errorf("the first order's report: %+v", e)
 		}
-		if gaps, stored := d.gaps(); len(gaps) > 0 || len(stored.Archived()) != 3 || len(stored.IDFiles()) != 1 { // with the log of trades
+		// The three archived series are the session's reports, the feed and the log of trades.
+		if gaps, stored := d.gaps(); len(gaps) > 0 || len(stored.Archived()) != 3 || len(stored.IDFiles()) != 1 {
 			t.Errorf("a snapshot needs %d streams and %d files of ids; gaps: %+v", len(stored.Archived()), len(stored.IDFiles()), gaps)
 		}
 		d.pass(11 * time.Minute)

@@ -9,7 +9,8 @@ import (
 	"exchange/internal/config"
 )
 
-// calendarConfig has one instrument that trades from 09:30 to 16:00 in New York, with calls.
+// calendarConfig returns a configuration with one instrument that trades from 09:30 to 16:00 in New
+// York, with opening and closing auctions.
 func calendarConfig(beginsAt string) *config.Config {
 	cfg := scheduledConfig(beginsAt)
 	cfg.Calendars = []config.Calendar{{Name: "NY", OpeningCall: "09:00", Continuous: "09:30", ClosingCall: "15:50",
@@ -43,12 +44,13 @@ func (s *scheduled) expectPhase(phase book.TradingPhase, trades uint64, open int
 	}
 }
 
-// inClosingCall has two orders that cross.
+// inClosingCall returns a leader whose instrument is in its closing call, with two orders that
+// cross.
 func inClosingCall(t *testing.T, cfg *config.Config) *scheduled {
 	s := newScheduled(t, cfg)
 	s.order(book.Buy, 1000)
 	s.at("01 15:50")
-	s.order(book.Sell, 1000) // the call begins in front of it
+	s.order(book.Sell, 1000) // the closing call begins just before this order
 	s.expectPhase(book.PhaseClosingCall, 0, 2)
 	return s
 }
@@ -58,7 +60,7 @@ func TestInstrumentsFollowTheirCalendar(t *testing.T) {
 	s := inClosingCall(t, cfg)
 	s.at("01 16:00")
 	s.lead(cfg, cfg, cfg)
-	s.expectPhase(book.PhaseClosingCall, 0, 2) // the end is random
+	s.expectPhase(book.PhaseClosingCall, 0, 2) // the call continues until its random end
 	for _, c := range []struct {
 		when  string
 		phase book.TradingPhase
@@ -78,7 +80,8 @@ func TestTheClosingAuctionComesBeforeTheNextDay(t *testing.T) {
 	s.expectPhase(book.PhaseClosed, 1, 0)
 }
 
-// Yesterday's orders do not trade after an outage, with or without a schedule of days.
+// If the cluster was down at the close, the previous day's orders must not trade afterwards. That
+// holds with and without a schedule of days.
 func TestAClusterThatWasDownOverTheClose(t *testing.T) {
 	for _, beginsAt := range []string{"", "16:00"} {
 		cfg := calendarConfig(beginsAt)

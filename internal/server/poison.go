@@ -12,10 +12,12 @@ import (
 	"exchange/internal/state"
 )
 
-// The exchange's part in setting a poisoned command aside. Package consensus/replica finds the
-// command and replaces its entry; book.Market.SetAside says what takes the command's place.
+// A command is poisoned if replicas crash when they execute it. An operator can set such a command
+// aside. Package consensus/replica finds the command and replaces its entry, and
+// book.Market.SetAside chooses the commands that take its place. This file connects the two.
 
-// Describe says in words what a command of the next entry is, and whose.
+// Describe returns a text that says what a command of the next entry is, and who sent it. The
+// entry's first command has the number 1.
 func (s *staged) Describe(payload []byte, command int) string {
 	commands, err := commandsUpTo(payload, command)
 	if err != nil {
@@ -24,7 +26,7 @@ func (s *staged) Describe(payload []byte, command int) string {
 	return s.Market.Explain(&commands[command-1])
 }
 
-// Amend returns the next entry with the poisoned command set aside.
+// Amend returns the payload of the next entry, with the poisoned command set aside.
 func (s *staged) Amend(payload []byte, p replica.Poison) ([]byte, error) {
 	return amend(s.Market, payload, p)
 }
@@ -34,9 +36,9 @@ func amend(m *book.Market, payload []byte, p replica.Poison) (amended []byte, er
 	if err != nil {
 		return nil, err
 	}
-	decided := time.Unix(0, p.SetAside).UTC().Format(time.RFC3339)
+	when := time.Unix(0, p.SetAside).UTC().Format(time.RFC3339)
 	commands, err = m.SetAside(commands, p.Command-1, book.ActionNote{
-		Operator: p.Operator, Subject: p.String(), Result: "set aside at " + decided + "; the market is halted",
+		Operator: p.Operator, Subject: p.String(), Result: "set aside at " + when + "; the market is halted",
 	})
 	for i := range commands {
 		amended = commands[i].AppendTo(amended)
@@ -44,7 +46,8 @@ func amend(m *book.Market, payload []byte, p replica.Poison) (amended []byte, er
 	return amended, err
 }
 
-// commandsUpTo decodes all commands of an entry, which must have at least so many.
+// commandsUpTo decodes all commands of an entry. It returns an error unless the entry has a command
+// with the number least, counted from 1.
 func commandsUpTo(payload []byte, least int) (all []book.Command, err error) {
 	if all, err = state.AppendCommands(nil, payload); err != nil {
 		return nil, fmt.Errorf("the entry cannot be read: %w", err)
@@ -55,9 +58,9 @@ func commandsUpTo(payload []byte, least int) (all []book.Command, err error) {
 	return all, nil
 }
 
-// PlantPanic is for drills: the replica panics when it has executed a request whose client id has
-// the text, unless that request is refused beforehand. If the id also has "KILL", the process gets
-// SIGKILL instead. It is called before Run.
+// PlantPanic is for drills. It makes the replica panic after it has executed a request whose client
+// order id contains text, unless the gateway has already rejected that request. If the id also
+// contains "KILL", the process sends itself SIGKILL instead. PlantPanic must be called before Run.
 func (r *Replica) PlantPanic(text string) {
 	r.host.planted = func(c *book.Command) {
 		if c.Session == 0 || c.Reason != book.NoReason || !bytes.Contains(c.ClientID[:], []byte(text)) {

@@ -2,13 +2,15 @@ package server
 
 import "exchange/book"
 
-// prefaulter has the market's next pages made ready outside the loop.
+// prefaulter makes the kernel map the memory pages that the market will use next. It does that on
+// its own goroutine, so that the loop does not wait for page faults.
 type prefaulter struct {
-	work  chan func() // nil: the replica has no goroutines
-	index uint64      // the market's, at the last look
+	work  chan func() // nil if start was not called, as in a simulation
+	index uint64      // the market's command index when work was last sent
 }
 
-// start is called before the loop turns.
+// start starts the goroutine, which runs until ended is closed. It must be called before the loop
+// starts.
 func (p *prefaulter) start(ended <-chan struct{}) {
 	p.work = make(chan func(), 1)
 	go func() {
@@ -23,7 +25,8 @@ func (p *prefaulter) start(ended <-chan struct{}) {
 	}()
 }
 
-// follow runs on the loop, and never waits.
+// follow gives the goroutine the next pages to map, if the market has applied commands since the
+// last time. It runs on the loop, and never blocks.
 func (p *prefaulter) follow(m *book.Market) {
 	if m.Index() != p.index && len(p.work) < cap(p.work) {
 		p.index = m.Index()

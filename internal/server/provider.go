@@ -7,8 +7,8 @@ import (
 	"exchange/rdmaio/shm"
 )
 
-// OpenProvider joins a process that is no replica, a benchmark's, to the memory of the others in
-// its configuration. watch may be nil.
+// OpenProvider opens the transport to the members in cfg for a process that is not a replica, such
+// as a benchmark. watch may be nil.
 func OpenProvider(cfg *config.Config, incarnation uint64, watch shm.Watch) (rdmaio.Provider, error) {
 	on, err := cfg.Host()
 	if err != nil {

@@ -2,7 +2,7 @@ package server
 
 import "exchange/internal/server/publish"
 
-// forFeed returns what market data has of this replica.
+// forFeed returns the parts and functions of this replica that package publish needs.
 func (r *Replica) forFeed() publish.Replica {
 	return publish.Replica{
 		Config: r.cfg, Log: r.log, Ports: r.ports, Status: r.status.Load, Directory: r.entry.Directory(),

@@ -8,16 +8,19 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// The loop's part in a read that has to see every write: see httpapi/read_index.go.
+// Some reads must see every write that any replica has acknowledged. httpapi/read_index.go
+// describes how that works. This file has the steps that run on the loop.
 
-// condition is what a goroutine waits for. The loop evaluates it in each turn.
+// condition is something for which a goroutine waits in awaitOnLoop. The loop calls holds in each
+// turn, and closes met when holds returns true.
 type condition struct {
 	holds func() bool
-	until int64 // monotonic ns
+	until int64 // the deadline, in monotonic ns
 	met   chan struct{}
 }
 
-// awaitOnLoop waits until holds, which runs on the loop, returns true; false: it did not in time.
+// awaitOnLoop waits until holds returns true, and reports whether that happened before the timeout.
+// holds runs on the loop.
 func (r *Replica) awaitOnLoop(timeout time.Duration, holds func() bool) bool {
 	c, met := condition{holds, r.host.monotonic() + int64(timeout), make(chan struct{})}, false
 	running := r.do(func() {
@@ -37,7 +40,8 @@ func (r *Replica) awaitOnLoop(timeout time.Duration, holds func() bool) bool {
 	}
 }
 
-// followConditions ends the waits of awaitOnLoop.
+// followConditions wakes the callers of awaitOnLoop whose conditions are true, and drops the
+// conditions that have timed out.
 func (r *Replica) followConditions() {
 	now := r.host.monotonic()
 	r.serving.conditions = slices.DeleteFunc(r.serving.conditions, func(c condition) bool {
@@ -49,7 +53,9 @@ func (r *Replica) followConditions() {
 	})
 }
 
-// ownReadIndex has a majority confirm that this replica leads; nil: it has not in time.
+// ownReadIndex asks a majority to confirm that this replica is still the leader. It then returns
+// the index of the last committed entry, and whether the login of is revoked. It returns nil if
+// this replica does not lead, or if the confirmation does not come in time.
 func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) *replicaapi.ReadIndex {
 	var round uint64
 	var confirmed *replicaapi.ReadIndex
@@ -71,7 +77,8 @@ func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) *replicaa
 	return confirmed
 }
 
-// awaitApplied waits until the entry with the index is applied, and reports whether it was in time.
+// awaitApplied waits until this replica has applied the entry with the given index. It reports
+// whether that happened before the timeout.
 func (r *Replica) awaitApplied(index uint64, timeout time.Duration) bool {
 	return r.awaitOnLoop(timeout, func() bool {
 		on := r.loop.Progress()

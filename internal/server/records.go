@@ -23,22 +23,25 @@ import (
 )
 
 const (
-	// trimEvery is how often the records' age and size are looked at.
+	// trimEvery is how often the daily records are checked for days that must be removed because of
+	// their age or size.
 	trimEvery = 5 * time.Second
-	// fillAtLatest bounds the pause between two tries to fill a gap, which doubles from trimEvery.
+	// fillAtLatest is the longest pause between two attempts to fill gaps in the daily records. The
+	// pause starts at trimEvery, and doubles after each failure.
 	fillAtLatest = 5 * time.Minute
 )
 
-// keptRecords connects package records with the replica.
+// keptRecords has the replica's state for its daily records (package records).
 type keptRecords struct {
-	keeper    *records.Keeper // nil: none are kept
+	keeper    *records.Keeper // nil if the replica keeps no daily records
 	histories atomic.Pointer[[]records.History]
 	jumps     atomic.Pointer[[]ledger.Jump]
-	// wanted ends the pause before the next try to fill the gaps.
+	// wanted gets a value to start the next attempt to fill gaps immediately.
 	wanted chan struct{}
 }
 
-// openRecords lets the journal pass its entries on to the records.
+// openRecords creates the keeper of the daily records, if the configuration asks for them. It sets
+// on.Keeper, so that the journal passes its entries to the keeper.
 func (r *Replica) openRecords(on *replica.Config) {
 	if !r.cfg.KeepsRecords() {
 		return
@@ -48,13 +51,14 @@ func (r *Replica) openRecords(on *replica.Config) {
 	r.records.wanted = make(chan struct{}, 1)
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
 		JournalDir: dir, Venue: venue, SetAside: r.setAside,
-		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
-		Now:    r.timeOfRecords,
+		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes),
+			KeepFree: int64(settings.KeepFreeBytes)},
+		Now: r.timeOfRecords,
 		Free: func() int64 {
 			if free, _, err := disk.Space(dir); err == nil {
 				return int64(free)
 			}
-			return math.MaxInt64 / 2 // this system does not tell
+			return math.MaxInt64 / 2 // the free space is unknown, so assume that it is enough
 		},
 		Warn: func(warning string) { r.log.Warn().Msg(warning) },
 		Removed: func(p records.Removal) {
@@ -66,7 +70,8 @@ func (r *Replica) openRecords(on *replica.Config) {
 	on.Keeper = r.records.keeper
 }
 
-// watchRecords removes old days and fills gaps, until the returned function is called.
+// watchRecords starts two goroutines. One removes old days from the daily records, and the other
+// fills gaps from other replicas. The returned function stops both, and waits for them.
 func (r *Replica) watchRecords() (stop func()) {
 	k := r.records.keeper
 	if k == nil {
@@ -74,7 +79,8 @@ func (r *Replica) watchRecords() (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	trimmed, filled := make(chan struct{}), make(chan struct{})
-	// every calls do as soon as the replica has a state, and then after the pause that it returns.
+	// every calls do repeatedly while the replica has a state. It waits between two calls for the
+	// pause that do returns, or until wanted receives a value.
 	every := func(ended, wanted chan struct{}, do func() time.Duration) {
 		defer close(ended)
 		for pause := time.Second; ; {
@@ -131,7 +137,8 @@ func recordsPeers(c *config.Config) (all []records.Peer) {
 	return all
 }
 
-// recordsPart answers what recordsPeers ask.
+// recordsPart answers another replica's request for a part of the daily records (recordsPeers), or
+// for the list of the records that this replica has (mayLeave).
 func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	if r.records.keeper == nil {
 		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)
@@ -150,7 +157,7 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	return part, err
 }
 
-// status is nil if no records are kept.
+// status returns the status of the daily records, or nil if the replica keeps none.
 func (k *keptRecords) status() *records.Status {
 	if k.keeper == nil {
 		return nil
@@ -158,7 +165,8 @@ func (k *keptRecords) status() *records.Status {
 	return new(k.keeper.Status())
 }
 
-// ReplayDay reads this replica's own records.
+// ReplayDay replays the day of a feed session from this replica's daily records. It calls visit
+// with the market and the events after each command.
 func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Event)) error {
 	cfg := o.r.cfg
 	if cfg.JournalDir() == "" {
@@ -177,12 +185,13 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 			return nil
 		}})
 	if err == nil && len(result.Missing) > 0 {
-		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover", cfg.ID, result.Missing[0])
+		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover",
+			cfg.ID, result.Missing[0])
 	}
 	return err
 }
 
-// allHistories lists the restores and recoveries that the cluster has continued from.
+// allHistories lists the histories that a restore, a forced recovery or a takeover has begun.
 func (k *keptRecords) allHistories() []records.History {
 	if marks := k.histories.Load(); marks != nil {
 		return *marks

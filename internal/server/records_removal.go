@@ -14,28 +14,32 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// A member that was added fetches the earlier days by and by. So a member leaves only when the
-// others have all its daily records.
+// A new member fetches the daily records of earlier days in the background, which takes time. To
+// avoid losing records, a member may be removed only when the other members have all of its daily
+// records.
 
-// holdingsKey in the query of replicaapi.RecordsPath asks for the records.Holdings.
+// holdingsKey is the query parameter of replicaapi.RecordsPath that asks a replica which daily
+// records it has. The answer is a records.Holdings.
 const holdingsKey = "holdings"
 
-// holdingsTimeout is how long a member may take to say them.
+// holdingsTimeout is how long a member may take to answer that request.
 const holdingsTimeout = 2 * time.Second
 
-// answerHoldings also has this replica fill its gaps now, because a removal may wait for that.
+// answerHoldings returns the list of this replica's daily records as JSON. It also starts an
+// attempt to fill the gaps in them, because the removal of a member may be waiting for that.
 func (r *Replica) answerHoldings() (io.WriterTo, error) {
 	select {
 	case r.records.wanted <- struct{}{}:
 	default:
 	}
 	h, err := r.records.keeper.Holdings()
-	text, _ := json.Marshal(h) // this type has no errors
+	text, _ := json.Marshal(h) // encoding this type cannot fail
 	return bytes.NewReader(text), err
 }
 
-// mayLeave is membership.Host.MayLeave. A member that does not say what it has holds nothing back,
-// because its host may be lost. The warning then names what the others lack.
+// mayLeave implements membership.Host.MayLeave. It returns an error if only the member id has some
+// of the daily records. A member that does not answer may always be removed, because its host may
+// be lost. The warning then names the records that the other members lack.
 func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	defer client.CloseIdleConnections()

@@ -10,17 +10,19 @@ import (
 	"exchange/internal/logon"
 )
 
-// Reload takes over what can change while the replica runs: passwords, certificates and their keys,
-// and what else decides who may log on. Everything else is compared only, and needs a restart.
+// A reload applies the settings that can change while the replica runs: passwords, certificates and
+// their keys, other settings that decide who may log on, and the reference data. Changes of all
+// other settings are only reported, and need a restart.
 
-// reloads is the configuration in force, after earlier reloads.
+// reloads has the configuration that is in effect after the reloads so far.
 type reloads struct {
 	mu  sync.Mutex
-	now *config.Config // nil: that of the start
+	now *config.Config // nil until the first reload
 }
 
-// Reload takes over a configuration that was checked. It lists the settings that have changed, and
-// those that will with a restart only. After an error all are as they were.
+// Reload applies a new configuration, which the caller must have checked. It returns the settings
+// that it has changed, and the settings that will change only with a restart. If it returns an
+// error, no setting has changed.
 func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err error) {
 	r.reloads.mu.Lock()
 	defer r.reloads.mu.Unlock()
@@ -28,7 +30,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	if old == nil {
 		old = r.cfg
 	}
-	// All that may fail comes first.
+	// Load the certificates before anything is changed, because loading may fail.
 	wanted, replication := fresh.Gateway, fresh.Replication
 	pairs := []struct {
 		setting          string
@@ -57,27 +59,30 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		})
 	}
 	next := *old
-	next.LogLevel, next.Operators = fresh.LogLevel, fresh.Operators // the log is the caller's
+	next.LogLevel, next.Operators = fresh.LogLevel, fresh.Operators // the caller applies the log level
 	next.FIXSessions = admitted(r.cfg.FIXSessions, fresh.FIXSessions, logon.FIXSession.Name,
 		func(s *config.FIXSession, of config.FIXSession) {
 			s.Username, s.PasswordHash, s.Networks, s.Certificate = of.Username, of.PasswordHash, of.Networks,
 				of.Certificate
 		})
-	next.OUCHAccounts = admitted(r.cfg.OUCHAccounts, fresh.OUCHAccounts, func(a config.OUCHAccount) string { return a.Username },
+	next.OUCHAccounts = admitted(r.cfg.OUCHAccounts, fresh.OUCHAccounts,
+		func(a config.OUCHAccount) string { return a.Username },
 		func(a *config.OUCHAccount, of config.OUCHAccount) {
 			a.Password, a.PasswordHash, a.Certificate = of.Password, of.PasswordHash, of.Certificate
 		})
 	if !r.do(func() { r.readmit(&next) }) {
 		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
 	}
-	if r.managed() { // a restart would change no more than this does
-		next.Instruments, next.Participants, next.ParticipantGroups = fresh.Instruments, fresh.Participants, fresh.ParticipantGroups
+	if r.managed() { // the reference data is in the state, so its changes need no restart
+		next.Instruments = fresh.Instruments
+		next.Participants = fresh.Participants
+		next.ParticipantGroups = fresh.ParticipantGroups
 		next.FIXSessions, next.OUCHAccounts = fresh.FIXSessions, fresh.OUCHAccounts
 		next.Calendars, next.ParticipantLimits = fresh.Calendars, fresh.ParticipantLimits
 	}
 	r.reloadMembers(fresh)
 	if s := r.members.status.Load(); fresh.Join != "" || s != nil && s.Version > 0 {
-		next.Members, next.Join = fresh.Members, fresh.Join // the list in force stays, also over a restart
+		next.Members, next.Join = fresh.Members, fresh.Join // a restart would not change the members either
 	}
 	r.file.reloaded(fresh)
 	r.peers.Reloaded(next.SharedSettings())
@@ -99,8 +104,9 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	return slices.Compact(changed), config.Differing(&next, fresh), nil
 }
 
-// admitted returns the sessions or accounts of the start that a fresh file still has, with that
-// file's credentials. Older rules let these log on.
+// admitted returns those of the started sessions or accounts that the fresh file still lists, with
+// the credentials from that file. Before book.ReferenceBehaviour, only these may log on after a
+// reload.
 func admitted[S any](started, fresh []S, name func(S) string, take func(s *S, of S)) (all []S) {
 	byName := map[string]S{}
 	for _, f := range fresh {

@@ -35,59 +35,73 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Replica is one replica of the exchange: the state machine as an application of consensus/replica,
-// and what is wired around it. Its methods Apply to Stage are called by that loop
-// (replica.Application), which never waits for I/O; everything else reads what it publishes.
+// The life of a replica:
+//
+//  1. Open builds the parts that need no other process (assemble). It then opens the loop, which
+//     calls openPorts.
+//  2. Run starts the goroutines of the parts, and runs the loop. The loop calls joined when the
+//     replica has joined its cluster.
+//  3. The loop calls Apply for each committed entry, and Released when the entry meets the
+//     durability policy. Answer and Turn then send the reports. Turn also does the periodic work.
+//  4. The loop calls close when it has ended.
+
+// Replica is one replica of the exchange. It implements replica.Application with the market as the
+// state machine, and owns the gateway, the feed and the HTTP ports. The loop calls the methods of
+// that interface, and they never wait for I/O. Other goroutines read what the loop publishes, or
+// ask the loop to run a function.
 type Replica struct {
 	cfg  *config.Config
 	log  zerolog.Logger
 	host host
 	loop loop
-	// streams are the loop's; nil in tests that call the replica themselves.
+	// streams carries clients' commands to the leader. Only the loop uses it. It is nil in tests
+	// that run without a loop.
 	streams *replica.Streams
 
-	// Of the loop alone.
+	// Only the loop uses the fields from market to phases.
 	market *book.Market
-	// placeholder takes the place of the first market while a state is loaded into that, from disk
-	// or from another replica.
+	// placeholder is a tiny empty market. It is in r.market while the first state is loaded, from
+	// disk or from another replica, into the memory of the original market.
 	placeholder *book.Market
 	memory      state.Memory
 	outbox      state.Outbox
-	// history is when the present history began; zero: it is the first. See records.ServedAs.
+	// history is when the current history began, or zero in the cluster's first history. The
+	// session ids that clients see depend on it (records.ServedAs).
 	history    time.Time
-	tookOver   time.Time // the same for the last takeover
+	tookOver   time.Time // when the last takeover happened, or zero
 	standby    standby.Watch
 	leader     *leader.Leader
 	intake     takenRecords
 	serving    serving
 	lead       awaitedLead
-	lastTime   int64 // of the last command that this replica has proposed; see timeOfLog
+	lastTime   int64 // timestamp of the last command that this replica proposed
 	taken      [1]book.Command
 	executor   state.Executor
-	then       func(*book.Command, []book.Event) // followed
+	then       func(*book.Command, []book.Event) // r.followed, bound once
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
 	orderTimes metrics.OrderTimes
 	lastHour   metrics.LastHour
 	phases     countedPhases
 
-	// Shared.
-	clock  *peers.Clock // nil: host.wall is given from outside
-	plan   *peers.Plan  // the schedule in this replica's file
+	// The loop shares the following fields with other goroutines.
+	clock  *peers.Clock // nil if a simulation or a test supplies host.wall
+	plan   *peers.Plan  // the schedule in this replica's configuration file
 	entry  *gateway.Entry
 	web    *webgateway.Gateway
 	ledger *ledger.Reader
 	status atomic.Pointer[replicaapi.Status]
-	turned atomic.Int64 // when the loop last published its status, monotonic ns; 0: never
-	// statusWanted: somebody waits for the next status.
+	turned atomic.Int64 // when the loop last published its status, in monotonic ns, or 0
+	// statusWanted is true while a goroutine waits for a fresh status.
 	statusWanted atomic.Bool
-	// movedBy is until when clients may be on their way to the next leader, monotonic ns.
+	// movedBy is the time until which clients may be reconnecting to the next leader, in monotonic
+	// ns.
 	movedBy atomic.Int64
 	hashes  *peers.Hashes
 	feed    *publish.Feed
 	http    *httpapi.Server
 	peers   *peers.Monitor
-	// archive has older reports and feed messages; nil: there is none.
+	// archive has the older reports and feed messages on disk. It is nil if there is no archive.
 	archive *archive.Archive
 	ids     olderIDs
 	records keptRecords
@@ -95,9 +109,9 @@ type Replica struct {
 	ports     *ports.Ports
 	operators operatorLogins
 
-	gathered   int // bytes in large pages
+	gathered   int // bytes of memory in large pages at the start
 	prefaulter prefaulter
-	// how long the journal's syncs take; nil: there is no journal
+	// syncs measures how long the journal's syncs take. It is nil if there is no journal.
 	syncs   prometheus.Histogram
 	ended   sync.Once
 	reloads reloads
@@ -105,7 +119,7 @@ type Replica struct {
 	file    ownFile
 }
 
-// loop is what the exchange runs on: a replica.Replica.
+// loop has the methods of replica.Replica that this package uses. Tests replace it with fakes.
 type loop interface {
 	httpapi.Loop
 	Run() error
@@ -121,7 +135,8 @@ type loop interface {
 	TookOver() time.Time
 }
 
-// choreTimes says when the loop last did what it does now and then, monotonic ns.
+// choreTimes has the times at which Turn last published the status and last did its other periodic
+// work, in monotonic ns.
 type choreTimes struct{ status, leadership int64 }
 
 const (
@@ -129,7 +144,8 @@ const (
 	leadershipEvery = int64(20 * time.Millisecond)
 )
 
-// Open makes a replica from its configuration: memory, sockets, consensus. Nothing runs before Run.
+// Open creates a replica from its configuration. It allocates the market, opens the ports and
+// prepares consensus. The replica serves nothing until Run is called.
 func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: logOf(cfg, log), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
@@ -147,18 +163,32 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	if on.Journal != "" {
 		on.JournalDisk, r.syncs = metrics.TimeSyncs(on.Disk())
 	}
-	on.Notice, on.Connection, on.StateTaken = r.notice, r.noticeConnection, r.stateTaken
-	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.logWaiting, cfg.Found
-	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
-	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
-	on.MembersChanged, on.Amends, on.EntryTime = r.membersChanged, true, state.EntryTime
-	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages } // the next start begins the next day
+	on.Notice = r.notice
+	on.Connection = r.noticeConnection
+	on.StateTaken = r.stateTaken
+	on.Ready = r.openPorts
+	on.Ended = r.close
+	on.Joined = r.joined
+	on.Waits = r.logWaiting
+	on.Found = cfg.Found
+	on.Replayed = r.replayed
+	on.SnapshotFailed = r.snapshotFailed
+	on.Damaged = r.damaged
+	on.Volatile = r.volatile
+	on.SetAside = r.setAside
+	on.Orders = ordersOf
+	on.InForce = r.inForce
+	on.MembersChanged = r.membersChanged
+	on.Amends = true
+	on.EntryTime = state.EntryTime
+	// If a market without a journal has ended its day, the next start begins a new day.
+	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages }
 	r.assemble()
 	r.makeSpares()
-	book.Prefault(r.market)() // the first orders may come faster than the prefaulter looks
+	book.Prefault(r.market)() // the first orders may arrive before the prefaulter has run
 	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)
-	r.outbox.AwaitReleases() // the loop says what is
+	r.outbox.AwaitReleases() // hold each entry's output until the loop calls Released
 	opened, err := replica.Open(on, r)
 	if err != nil {
 		return nil, err
@@ -169,19 +199,20 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		MayLeave: r.mayLeave})
 	if r.cfg.KeepAwake {
 		if why := r.keepAwake.Open(); why != nil {
-			r.log.Info().Str("why", why.Error()).Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
+			r.log.Info().Str("why", why.Error()).
+				Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
 		}
 	}
 	return r, nil
 }
 
-// logOf returns a log whose lines name the replica.
+// logOf returns a logger that adds the replica's id to each line.
 func logOf(cfg *config.Config, log zerolog.Logger) zerolog.Logger {
 	return log.With().Int("replica", cfg.ID).Logger()
 }
 
-// openPorts opens all sockets, before any memory is joined to the cluster: a port in use is told
-// first.
+// openPorts opens all sockets. The loop calls it before it opens the transport, so that a port in
+// use is reported before the other replicas see this replica.
 func (r *Replica) openPorts() (err error) {
 	admission.GrowTable()
 	if err = r.entry.Listen(); err != nil {
@@ -194,7 +225,7 @@ func (r *Replica) openPorts() (err error) {
 		return err
 	}
 	r.outbox.FeedBegun = func() { r.feed.Begin(r.servedFeed()) }
-	r.members.mu.Lock() // membersChanged uses peers
+	r.members.mu.Lock() // membersChanged reads r.peers under this lock
 	r.peers = peers.New(r.forPeers())
 	r.members.mu.Unlock()
 	r.http, err = httpapi.Listen(r.forHTTP())
@@ -202,14 +233,19 @@ func (r *Replica) openPorts() (err error) {
 		return err
 	}
 	r.peers.OpenSecret()
-	r.gathered = pages.Gather() // before others see memory whose owner stands still
+	// Moving memory into large pages pauses the process. Do it before the other replicas can see
+	// the heartbeat counter, so that they do not take the pause for a failure.
+	r.gathered = pages.Gather()
 	return nil
 }
 
-// assemble makes what needs no other process: the state machine and what lies before and behind it.
+// assemble creates the parts that need no other process and no socket: the market, the gateway, the
+// outbox and the leader.
 func (r *Replica) assemble() {
-	r.ports, r.plan = ports.New(r.cfg, r.log), peers.PlanOf(r.cfg)
-	r.executor, r.then = state.NewExecutor(), r.followed
+	r.ports = ports.New(r.cfg, r.log)
+	r.plan = peers.PlanOf(r.cfg)
+	r.executor = state.NewExecutor()
+	r.then = r.followed
 	r.file.read(r.cfg)
 	r.market = book.NewMarket(r.host.limits)
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
@@ -217,12 +253,14 @@ func (r *Replica) assemble() {
 	r.web = webgateway.New(r.forWebOrders(messages))
 	r.outbox = state.NewOutbox(r.cfg, messages, outboxGateways{r: r, history: &r.history})
 	r.entry.Directory().DescribedBy(r.market)
-	r.operators.Operators, r.operators.file = gateway.NewOperators(r.cfg.Operators, monotonic), r.cfg.Operators
+	r.operators.Operators = gateway.NewOperators(r.cfg.Operators, monotonic)
+	r.operators.file = r.cfg.Operators
 	r.openOlderIDs()
 	r.leader = leader.New(r.forLeader())
 }
 
-// Run joins the cluster and serves until Stop, or until the replica cannot go on.
+// Run joins the cluster and serves clients. It returns after Stop, or with an error when the
+// replica cannot continue.
 func (r *Replica) Run() error {
 	r.entry.Serve()
 	r.feed.Serve()
@@ -242,12 +280,12 @@ func (r *Replica) Run() error {
 	return r.loop.Run()
 }
 
-// joined is called when the cluster is joined, before the loop turns.
+// joined is called when the replica has joined its cluster, before the loop's first turn.
 func (r *Replica) joined() {
 	r.outbox.Beat = r.loop.Node().Beat
 	number, learner := r.loop.Incarnation()
 	if r.market == r.placeholder && !learner {
-		r.market = book.NewMarket(r.host.limits) // what was loaded is not needed
+		r.market = book.NewMarket(r.host.limits) // no loaded state was installed, so start empty
 		r.entry.Directory().DescribedBy(r.market)
 	}
 	r.log.Info().Uint64("incarnation", number).Bool("learner", learner).
@@ -265,22 +303,23 @@ func (r *Replica) joined() {
 	}
 }
 
-// logWaiting writes a line while the replica has not joined.
+// logWaiting logs why the replica has not joined its cluster yet.
 func (r *Replica) logWaiting(why string) { r.log.Warn().Msg(why) }
 
-// noticeConnection writes a line about a connection to another replica.
+// noticeConnection logs a change in the connection to another replica.
 func (r *Replica) noticeConnection(peer rdmaio.NodeID, what string) {
 	r.log.Info().Int("peer", int(peer)).Msg(what)
 }
 
-// Stop makes Run return. It may be called by any goroutine, more than once.
+// Stop makes Run return. Any goroutine may call it, and it may be called more than once.
 func (r *Replica) Stop() { r.loop.Stop() }
 
-// fail ends the replica with the error.
+// fail stops the replica, and makes Run return err.
 func (r *Replica) fail(err error) { r.loop.Fail(err) }
 
-// read runs f in the loop, and waits until what followed from the entries that it saw may leave
-// this replica; false: the replica has stopped.
+// read runs f on the loop. It then waits until all entries that f could see are released, so that
+// the caller reveals nothing that the durability policy still holds back. It returns false if the
+// replica has stopped.
 func (r *Replica) read(f func()) bool {
 	seen, out := uint64(0), true
 	running := r.do(func() {
@@ -297,15 +336,17 @@ func (r *Replica) read(f func()) bool {
 	return running
 }
 
-// releaseLook is how often it is looked whether entries have been released.
+// releaseLook is how often read checks whether entries have been released. freshStatus polls at the
+// same interval.
 const releaseLook = 200 * time.Microsecond
 
-// do runs f in the loop and waits for it; false: the replica has stopped.
+// do runs f on the loop, and waits until f has returned. It returns false if the replica has
+// stopped.
 func (r *Replica) do(f func()) bool { return r.loop.Do(f) }
 
 func (r *Replica) close() {
 	r.ended.Do(func() {
-		r.entry.Close() // the loop has ended
+		r.entry.Close() // the loop has ended, so it no longer uses the gateway
 		r.web.Refuse()
 		if r.peers != nil {
 			r.peers.Stop()
@@ -324,7 +365,8 @@ func (r *Replica) close() {
 	})
 }
 
-// Apply gives a decided entry's commands to the state machine, and what follows to the outbox.
+// Apply executes the commands of a committed entry in the market, and passes their events to the
+// outbox.
 func (r *Replica) Apply(payload []byte) {
 	if r.outbox.AwaitsReleases() {
 		r.outbox.BeginEntry(r.loop.Progress().Applied.Index, len(payload))
@@ -340,13 +382,16 @@ func (r *Replica) Apply(payload []byte) {
 	r.ids.follow(r.market)
 }
 
-// Skip counts a change of members as an entry without commands.
+// Skip is called instead of Apply for an entry that is not for the market, such as a change of
+// members. It counts as an entry without commands.
 func (r *Replica) Skip() { r.Apply(nil) }
 
-// Released lets out what followed from the entries up to the index.
+// Released is called when the entries up to index meet the durability policy. Their reports and
+// feed messages may then be sent.
 func (r *Replica) Released(index uint64) { r.outbox.Release(index) }
 
-// followed takes what followed from a decided command.
+// followed is called after the market has executed a command. It passes the command and its events
+// to each part of the replica that needs them.
 func (r *Replica) followed(c *book.Command, events []book.Event) {
 	r.outbox.NoteCommand(r.market, c)
 	if state.MarksHistory(c) {
@@ -368,20 +413,25 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 }
 
-// Receive is that of replica.Prompt.
+// Receive implements replica.Prompt. It reads what clients have sent, and reports whether any
+// command waits in the inbox.
 func (r *Replica) Receive(now int64) (waiting bool) {
 	r.orderTimes.Turn(now)
 	r.entry.Poll(now)
 	return r.entry.Waiting() > 0
 }
 
-// Answer is that of replica.Prompt.
+// Answer implements replica.Prompt. It sends the reports of the released entries. It returns true
+// if a client has just used a shared-memory ring, and so may send its next command within
+// microseconds.
 func (r *Replica) Answer(now int64) (soon bool) {
 	r.outbox.Answer(func(sessions []uint16) { r.answer(sessions, now) })
 	return r.entry.RingsBusy(now)
 }
 
-// Turn lets out what followed from the turn's commands, and does the chores whose time has come.
+// Turn is called near the end of a turn of the loop. It sends the reports and feed messages that
+// are released, and does the periodic work that is due. It reports whether clients have sent
+// anything.
 func (r *Replica) Turn(now int64) (worked bool) {
 	if r.lead.due {
 		r.beginToLead()
@@ -391,7 +441,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	}
 	r.followReleases()
 	r.outbox.Flush(func(sessions []uint16) { r.answer(sessions, now) })
-	if !r.leader.Active() { // a leader does both when its turn begins, in Receive and Propose
+	if !r.leader.Active() { // a leader does this earlier in its turn, in Receive and Propose
 		r.entry.Poll(now)
 		r.sendRequests()
 	}
@@ -399,7 +449,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if worked {
 		r.keepAwake.Received(now)
 	}
-	r.hashes.Publish() // if a reader was in Apply's way
+	r.hashes.Publish() // Apply could not publish the hashes if a reader held the lock
 	if now-r.chores.leadership >= leadershipEvery || r.leader.Active() && !r.leader.Ready() {
 		r.chores.leadership = now
 		r.leader.Tend(now)
@@ -418,9 +468,9 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	return worked
 }
 
-// Rest tells whether the loop may sleep.
+// Rest reports whether the loop may sleep, because no client's command is ready.
 func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() && !r.ids.again.Ready() }
 
-// monotonic is CLOCK_MONOTONIC in ns: what the loop is driven by, and comparable between processes
-// of one host.
+// monotonic returns CLOCK_MONOTONIC in ns. The loop uses the same clock, and its values are
+// comparable between the processes of one host.
 func monotonic() int64 { return replica.Now() }

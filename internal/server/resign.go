@@ -7,16 +7,16 @@ import (
 	"exchange/consensus"
 )
 
-// errNoHandOver: the replica goes on leading, or nobody knows.
+// errNoHandOver means that the handover was not completed, so the replica may still be the leader.
 var errNoHandOver = errors.New("the leader stays the same: no other replica has all entries")
 
-// Resign hands the leadership over, if this replica has it, and waits for that so long at most. It
-// is for a replica that is about to stop: clients then find another leader at once. An error says
-// why it still leads.
-func (r *Replica) Resign(patience time.Duration) error {
+// Resign hands the leadership to another replica, if this replica is the leader. Call it before the
+// replica stops, so that clients find a new leader at once. It waits for at most timeout, and
+// returns an error if the replica may still be the leader then.
+func (r *Replica) Resign(timeout time.Duration) error {
 	ended := make(chan error, 1)
-	go func() { // a loop that stands still must not keep the replica from stopping
-		until := time.Now().Add(patience)
+	go func() { // use a goroutine, so that a stalled loop cannot delay Resign beyond its timeout
+		until := time.Now().Add(timeout)
 		for led := false; ; led = true {
 			s, err := r.handOver()
 			switch {
@@ -36,26 +36,27 @@ func (r *Replica) Resign(patience time.Duration) error {
 	select {
 	case err := <-ended:
 		return err
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return errNoHandOver
 	}
 }
 
-// successorPatience bounds awaitSuccessor.
+// successorPatience is the longest time that awaitSuccessor waits.
 const successorPatience = 250 * time.Millisecond
 
-// awaitSuccessor waits for the next leader's first entry. The others would take an earlier end of
-// this replica for the death of their leader.
-func (r *Replica) awaitSuccessor(resigned consensus.Status, patience time.Duration) {
-	decided := resigned.FUO
-	for until := time.Now().Add(patience); decided == resigned.FUO && time.Now().Before(until); {
+// awaitSuccessor waits until the next leader has committed its first entry. If this replica stopped
+// before that, the other replicas would think that their leader had died.
+func (r *Replica) awaitSuccessor(resigned consensus.Status, timeout time.Duration) {
+	committed := resigned.FUO
+	for until := time.Now().Add(timeout); committed == resigned.FUO && time.Now().Before(until); {
 		time.Sleep(time.Millisecond)
-		r.do(func() { decided = r.loop.Node().Status().FUO })
+		r.do(func() { committed = r.loop.Node().Status().FUO })
 	}
 }
 
-// handOver asks consensus to hand over, unless it does so already or does not lead, and gives its
-// status. A replica that does not run leads nothing.
+// handOver asks consensus to start a handover, if this replica is the leader and no handover is in
+// progress. It returns the status of consensus from before that request. A replica that has stopped
+// counts as a follower.
 func (r *Replica) handOver() (s consensus.Status, err error) {
 	s.Role = consensus.Follower
 	r.do(func() {

@@ -13,7 +13,8 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// benchSize reads a size from the environment.
+// benchSize returns the number in the environment variable name, or usual if the variable has no
+// number.
 func benchSize(name string, usual int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
 		return n
@@ -21,8 +22,8 @@ func benchSize(name string, usual int) int {
 	return usual
 }
 
-// BenchmarkRestart measures how long a replica takes to have its state from disk: the snapshot, and
-// the commands behind it. A busy day is
+// BenchmarkRestart measures how long a replica takes to load its state from disk: the snapshot, and
+// the commands after it. To measure a busy day, run:
 //
 //	RESTART_RESTING=1000000 RESTART_COMMANDS=50000000 RESTART_BEHIND=5000000 go test -run - -bench Restart -benchtime 1x -timeout 1h ./internal/server
 func BenchmarkRestart(b *testing.B) {
@@ -51,7 +52,7 @@ func BenchmarkRestart(b *testing.B) {
 		r.Apply(payload[1:])
 		r.outbox.Flush(func([]uint16) {})
 	}
-	const first, second = 3, 4 // sessions of OUCH
+	const first, second = 3, 4 // the numbers of two OUCH sessions
 	decide(append(leader.AppendStart(cfg, r.market, nil), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))
 	orders := 0
 	order := func(side book.Side, price int64) book.Command {

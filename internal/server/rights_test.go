@@ -17,7 +17,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// change has the leader apply records.
+// change makes the leader propose the records.
 func (c *virtualCluster) change(records ...book.Record) {
 	c.t.Helper()
 	for _, record := range records {
@@ -29,7 +29,8 @@ func (c *virtualCluster) change(records ...book.Record) {
 	c.run(5 * time.Millisecond)
 }
 
-// Replica 2 checks a logon against settings that the leader has replaced.
+// Replica 2 lags behind, and checks a logon against settings that the leader has already replaced.
+// The logon must fail.
 func TestAnOldPasswordOpensNothingAtALaggingReplica(t *testing.T) {
 	c := newVirtualCluster(t, [3]string{"all", "all", "all"})
 	session := func(name string) book.SessionChange {
@@ -73,7 +74,7 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 			"participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
 			request, _ := url.ParseQuery(query + "&operator=ann")
 			if editing && strings.Contains(route, "/") {
-				continue // it waits for the editor
+				continue // this request would wait for the open editor
 			}
 			if _, err := as("ann", "first").serve(admin.At("/v1/"+route), request); !errors.Is(err, leader.ErrRevoked) {
 				t.Errorf("%s, %s: %v", when, route, err)
@@ -127,7 +128,7 @@ func TestASessionNumberThatIsUsedAgainBeginsEmpty(t *testing.T) {
 				t.Errorf("replica %d has %d reports for %+v", id+1, v.LastReport(number), entry)
 			}
 		}
-		if protocol == book.Web { // as in a state that an older program has stored
+		if protocol == book.Web { // build a state like one that an older program has stored
 			older := c.all[1].r
 			older.outbox.Reports.Append(&book.Event{Kind: book.Accepted, Session: number, OutSeq: 1})
 			older.outbox.Reports.Publish()

@@ -10,62 +10,73 @@ import (
 	"exchange/internal/planted"
 )
 
-// serving decides when this replica takes clients' connections. There are two ways:
+// serving has the state that decides when this replica accepts clients' connections. A replica
+// serves clients in one of two ways:
 //
-//   - Through a stream (streams.go), in any role, from the moment at which the stream's beginning
-//     is released here until it is closed. A change of leader closes no connection.
-//   - Directly: a leader proposes the commands of its inbox, and closes its connections when it
-//     stops leading. So it is while the rules in force have no gateways, and with
-//     gateway.serve = 'leader' while no other replica has a stream.
+//   - Through a command stream (streams.go), in any role. It serves from the moment when the entry
+//     that opens its stream is released here, until the stream is closed. A change of leader closes
+//     no connection.
+//   - Directly, as the leader. It proposes the commands from its own inbox, and closes its
+//     connections when it stops leading. This way is used before book.GatewayBehaviour. It is also
+//     used with gateway.serve = 'leader', as long as no other replica has a stream.
 //
-// A leader may change from the second way to the first, and keeps its connections then.
+// A leader may change from the direct way to a stream, and keeps its connections when it does.
 //
-// Invariant: no direct command follows the beginning of a stream within one leadership. So all of
-// them are decided when the stream opens, and each Logon among gateways names its own.
+// Invariant: within one leadership, no direct command is proposed after the command that opens a
+// stream. So all direct commands are committed when a stream opens, and every Logon after that
+// names the gateway that received it.
 type serving struct {
-	streamed   bool           // the replica's stream is open
-	queue      []book.Command // the gateway's own, to be sent before those of the inbox
+	streamed   bool           // this replica's stream is open
+	queue      []book.Command // the gateway's own commands, which are sent before those of the inbox
 	awaited    []awaited      // in the order of their entries
-	conditions []condition    // see awaitOnLoop
-	record     []byte         // the one that is being sent
-	longSent   int            // long commands since the stream was last empty
-	why        string         // the last stream was closed
+	conditions []condition    // what the callers of awaitOnLoop wait for
+	record     []byte         // buffer for the stream record that is being sent
+	longSent   int            // long commands sent since the stream was last empty
+	why        string         // why the last stream was closed
 }
 
-// awaited is an applied entry for whose release the gateway waits.
+// awaited is an action of the gateway that waits until the entry with the given index is released.
 type awaited struct {
-	index   uint64
-	barrier int64 // see gateway.Entry.Barrier; 0: the ports open
+	index uint64
+	// barrier is the value to pass to gateway.Entry.Reached. If it is 0, the action is to open the
+	// ports for order entry.
+	barrier int64
 }
 
-// Streaming is that of replica.Streamer.
-func (r *Replica) Streaming() (inForce, own bool) {
-	inForce = r.market.Behaviour() >= book.GatewayBehaviour
-	return inForce, inForce && (r.cfg.Gateway.ServesAll() || r.leader.Ready() && r.intake.amongGateways)
+// Streaming implements replica.Streamer. inEffect says whether the cluster version allows command
+// streams, and own says whether this replica needs a stream.
+func (r *Replica) Streaming() (inEffect, own bool) {
+	inEffect = r.market.Behaviour() >= book.GatewayBehaviour
+	return inEffect, inEffect && (r.cfg.Gateway.ServesAll() || r.leader.Ready() && r.intake.amongGateways)
 }
 
-// wantsStream tells whether the commands of this replica's clients have to go through a stream.
+// wantsStream reports whether the commands of this replica's clients have to go through a stream.
 func (r *Replica) wantsStream() bool {
 	_, own := r.Streaming()
 	return own
 }
 
-// Stream is that of replica.Streamer.
+// Stream implements replica.Streamer. It returns the position up to which the market has applied a
+// member's stream.
 func (r *Replica) Stream(member int) replica.Stream {
 	return replica.Stream(r.market.GatewayStream(member))
 }
 
-// StreamOpened lets clients come once the answers to earlier connections have been released: a new
-// connection must not take one of those for its own.
+// StreamOpened is called when this replica has applied the start of its stream. The ports open only
+// when that entry is released. By then the reports for earlier connections are released too, so a
+// new connection cannot mistake one of them for its own.
 func (r *Replica) StreamOpened() {
 	r.serving.streamed = true
 	r.awaitRelease(0)
 }
 
-// StreamClosed resets all connections: their clients continue at another replica.
+// StreamClosed is called when this replica's stream has ended. It resets all connections, so that
+// their clients continue at another replica.
 func (r *Replica) StreamClosed(reason string) {
 	s := &r.serving
-	s.streamed, s.queue, s.why = false, s.queue[:0], reason
+	s.streamed = false
+	s.queue = s.queue[:0]
+	s.why = reason
 	if planted.Bug("connections outlive their stream") {
 		return
 	}
@@ -75,7 +86,8 @@ func (r *Replica) StreamClosed(reason string) {
 	r.stopServing(reason)
 }
 
-// serveAsLeader is called when a leader has brought the market to its start.
+// serveAsLeader is called when a new leader has completed the market's start. It opens the ports
+// for order entry, unless the replica serves through a stream.
 func (r *Replica) serveAsLeader() {
 	r.intake.amongGateways = r.market.HasGateways()
 	if !r.wantsStream() {
@@ -85,7 +97,8 @@ func (r *Replica) serveAsLeader() {
 	}
 }
 
-// stopServingAsLeader is called when a leadership ends.
+// stopServingAsLeader is called when a leadership ends. It closes the clients' connections, unless
+// the replica serves in every role through a stream.
 func (r *Replica) stopServingAsLeader() {
 	if !r.serving.streamed || !r.cfg.Gateway.ServesAll() {
 		r.stopServing("this replica is no longer the leader")
@@ -108,20 +121,24 @@ func (r *Replica) startServing() {
 	r.log.Info().Uint64("commands", r.market.Index()).Msg(message)
 }
 
-// stopServing closes the connections and drops what waits: clients send it again elsewhere.
+// stopServing closes the clients' connections, and drops the commands that wait for a lookup of
+// ids. The clients send their unanswered commands again at another replica.
 func (r *Replica) stopServing(reason string) {
-	r.outbox.Deliver, r.serving.awaited = nil, r.serving.awaited[:0]
+	r.outbox.Deliver = nil
+	r.serving.awaited = r.serving.awaited[:0]
 	r.ids.queue.Drop()
 	r.entry.Refuse(reason)
 	r.web.Refuse()
 }
 
-// awaitRelease notes something that is due when the last applied entry has been released.
+// awaitRelease schedules an action for the moment when the last applied entry is released. The type
+// awaited explains barrier.
 func (r *Replica) awaitRelease(barrier int64) {
 	r.serving.awaited = append(r.serving.awaited, awaited{r.loop.Progress().Applied.Index, barrier})
 }
 
-// followReleases does what has waited for entries that are released now.
+// followReleases runs the actions whose entries have been released. It also checks the conditions
+// of awaitOnLoop.
 func (r *Replica) followReleases() {
 	s := &r.serving
 	if len(s.conditions) > 0 {
@@ -139,8 +156,9 @@ func (r *Replica) followReleases() {
 	}
 }
 
-// tendGateway does for a replica with a stream what Leader.Tend does for a leader without one.
-// Every gateway times the graces, so a change of leader does not restart them.
+// tendGateway does the periodic work of a gateway that has a stream: it queues the commands for
+// disconnected sessions. For a leader without a stream, Leader.Tend does that. Every gateway
+// measures the sessions' grace periods itself, so a change of leader does not restart them.
 func (r *Replica) tendGateway(now int64) {
 	if s := &r.serving; s.streamed && r.entry.Serving() {
 		r.leader.FollowSchedule()
@@ -151,7 +169,7 @@ func (r *Replica) tendGateway(now int64) {
 	}
 }
 
-// followGateways takes the applied commands that concern this replica's gateway.
+// followGateways passes an applied command to this replica's gateway, if the command concerns it.
 func (r *Replica) followGateways(c *book.Command, events []book.Event) {
 	if c.Kind != book.Logon && c.Kind != book.Gateway && c.Kind != book.Tick {
 		return
@@ -166,8 +184,8 @@ func (r *Replica) followGateways(c *book.Command, events []book.Event) {
 	}
 }
 
-// whyNotServing says why a replica with gateway.serve = 'all' takes no connections, or only as the
-// leader. It is empty otherwise.
+// whyNotServing explains why a replica with gateway.serve = 'all' accepts no connections, or
+// accepts them only as the leader. In all other cases it returns "".
 func (r *Replica) whyNotServing() string {
 	switch {
 	case !r.cfg.Gateway.ServesAll() || r.serving.streamed && r.entry.Serving():

@@ -11,7 +11,8 @@ import (
 	"exchange/internal/admin"
 )
 
-// ouchSession is the number of the account O1, behind the four FIX sessions.
+// ouchSession is the session number of the OUCH account O1, which comes after the four FIX
+// sessions.
 const ouchSession = 5
 
 var allServe = [3]string{"all", "all", "all"}
@@ -37,7 +38,8 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 		}
 		trade(func() bool { return c.leader() != 0 && c.leader() != leader })
 	}
-	// The leader stalls with orders in its inbox, and learns of its successor when it goes on.
+	// The leader stalls with orders in its inbox. It learns of the new leader only when it
+	// continues.
 	if c.leader() != 1 {
 		c.handOver(1)
 	}
@@ -53,8 +55,9 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 	o.undisturbed(orders)
 }
 
-// A leader moves its inbox into its stream before it looks at anything else. Only what the stream
-// has no room for is still in the inbox when the leader learns of its successor.
+// A leader begins each turn by moving commands from its inbox into its stream. So when it learns of
+// a new leader, its inbox has only the commands that did not fit into the stream. It must keep
+// those commands.
 func TestADeposedLeaderKeepsWhatItsStreamHadNoRoomFor(t *testing.T) {
 	const orders = 2000
 	c := newVirtualCluster(t, allServe, func(c *VirtualConfig) {
@@ -175,7 +178,7 @@ func TestTheLaterOUCHLoginWins(t *testing.T) {
 	old.undisturbed(1)
 	c.stopped[2] = true
 	fresh := c.logIn(3, 1)
-	for n := 2; n < 400; n++ { // more than a connection may be notified of
+	for n := 2; n < 400; n++ { // more reports than a connection's queue of notifications can hold
 		old.order(n)
 	}
 	c.stopped[2] = false
@@ -266,7 +269,7 @@ func TestALogonThatIsCheckedAtAFollowerIsNoAbsence(t *testing.T) {
 	if c.market().Resting() != 1 {
 		t.Fatal("the order was cancelled during the check")
 	}
-	// A check that fails puts the end off for as long as it takes.
+	// A logon with a wrong password delays the cancel only for as long as its check takes.
 	a.venue.Hangup()
 	c.run(virtualGrace - 200*time.Millisecond)
 	wrong := c.dialFIX(2, "A", a.next, "553=other")
@@ -316,7 +319,7 @@ func TestAReplicaThatNeedsAStateClosesItsConnections(t *testing.T) {
 	a, b := c.logOn(3, "A", 1), c.logOn(1, "B", 1)
 	c.stopped[3] = true
 	c.propose(book.Command{Kind: book.Disconnect, Session: 1, Epoch: 1})
-	for range 12_000 { // three times what the log holds
+	for range 12_000 { // three times the capacity of the log
 		b.send("0", "112=x")
 	}
 	c.await("the Heartbeats are decided", func() bool { return c.market().Session(2).NextIn == uint64(b.next) })
@@ -387,8 +390,9 @@ func TestReplicasWhoseFilesDiffer(t *testing.T) {
 	atFollower.undisturbed(1)
 }
 
-// withOldIDs makes a cluster in which the id "used" of session A, at replica 3, has left the
-// memory. before is called when that id has been used.
+// withOldIDs returns a cluster in which the client order id "used" has moved from memory to disk.
+// The id belongs to session A, which is connected to replica 3. before is called after the id was
+// used, and before it moves.
 func withOldIDs(t *testing.T, before func(*virtualCluster)) (*virtualCluster, *fixPeer) {
 	c := newVirtualCluster(t, allServe, func(v *VirtualConfig) { v.Config.Journal.IDsInMemory = 16 })
 	a, b := c.logOn(3, "A", 1), c.logOn(1, "B", 1)
@@ -520,7 +524,8 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 	}
 }
 
-// The client gives up while its password is checked, and logs on at another replica.
+// The client disconnects while its password is being checked, and logs on at another replica. The
+// abandoned Logon must not disturb the new connection.
 func TestALogonThatWasGivenUpDoesNotDisturbTheNextOne(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	var second *fixPeer
@@ -540,8 +545,9 @@ func TestALogonThatWasGivenUpDoesNotDisturbTheNextOne(t *testing.T) {
 	}
 }
 
-// The living connection has its whole second to answer, however long the second Logon's password
-// was checked.
+// A second Logon for a connected session makes the exchange send a TestRequest to the first
+// connection. That connection has a full second to answer, however long the check of the second
+// Logon's password took.
 func TestASlowSecondLogonDoesNotEndALivingSession(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	a := c.logOn(2, "A", 1)
@@ -556,8 +562,9 @@ func TestASlowSecondLogonDoesNotEndALivingSession(t *testing.T) {
 	}
 }
 
-// The link breaks while the password is checked, so the replica does not know that the client has
-// given up. The client resets its numbers elsewhere, and comes to the number of its older Logon.
+// The network fails while a Logon's password is being checked, so the replica does not notice that
+// the client has given up. The client resets its sequence numbers at another replica, and reaches
+// the sequence number of the old Logon again. The old Logon must not use up that number.
 func TestALogonFromBeforeAResetTakesNoNewNumber(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	logOut := func(p *fixPeer) {
@@ -582,7 +589,8 @@ func TestALogonFromBeforeAResetTakesNoNewNumber(t *testing.T) {
 	next.await("150=0", 1)
 }
 
-// The older of two Logons that reset the numbers is decided first, though its client has given up.
+// Two Logons both reset the sequence numbers. The older one is committed first, although its client
+// has given up. The newer Logon must still succeed.
 func TestAResetThatWasGivenUpDoesNotEndTheNextLogon(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	older := c.dialFIX(2, "A", 1, "553=user", "141=Y")
@@ -601,8 +609,9 @@ func TestAResetThatWasGivenUpDoesNotEndTheNextLogon(t *testing.T) {
 	newer.await("150=0", 1)
 }
 
-// A Logon is repeated while the session has another connection. Its link breaks unnoticed, and the
-// client resets its numbers.
+// A gateway retries a Logon while the session still has another connection. Here the Logon's own
+// connection fails unnoticed, and the client resets its sequence numbers. The gateway must not
+// retry the Logon after that.
 func TestALogonIsNotRepeatedAfterAReset(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	first := c.logOn(3, "A", 1)

@@ -58,7 +58,8 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 	r.archive.Close()
 
-	// The second replica has the feed's first messages, and lacks those before the snapshot's.
+	// The second replica has the feed's first messages, but there is a gap between them and the
+	// messages in the snapshot.
 	for _, into := range []*Replica{bareReplica(r.cfg), all[1].r} {
 		back := restored(t, into, snapshotOf(t, r)).Outbox.Feed
 		if back.First() != older {
@@ -74,13 +75,14 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 }
 
-// A replay that knows how much follows releases and holds the same as one that does not.
+// A replay can be told how many bytes of entries follow. It must then release and hold the same
+// entries as a replay that is not told.
 func TestAReplayHoldsTheLastEntries(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]
 	at := holding(s)
 	at.applied = uint64(len(s.entries)) + 1
-	decide(1) // its output is held in the snapshot
+	decide(1) // the snapshot includes this entry's unreleased output
 	knows, plain := restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r)), restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r))
 	s.entries = nil
 	decide(300)

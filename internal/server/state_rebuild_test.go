@@ -12,8 +12,9 @@ import (
 	"exchange/internal/state"
 )
 
-// A state that is rebuilt from an earlier one is the state of its moment, byte for byte, although
-// the market has gone on. A journal that leads elsewhere is found.
+// A state can be rebuilt from an earlier snapshot and the journal. It must equal the snapshot of
+// its moment byte for byte, although the market has continued since. A journal that leads to
+// another state must be detected.
 func TestARebuiltStateIsTheSame(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]
@@ -48,8 +49,9 @@ func TestARebuiltStateIsTheSame(t *testing.T) {
 	}
 }
 
-// BenchmarkCopyOfALargeBook shows for how long the loop applies nothing: for a copy of its own
-// market, and for a copy from a snapshot and 100,000 later orders.
+// BenchmarkCopyOfALargeBook measures how long a copy of the state keeps the loop from applying
+// entries. It compares a direct copy of the market with a state that is rebuilt from a snapshot and
+// 100,000 later orders.
 func BenchmarkCopyOfALargeBook(b *testing.B) {
 	const orders, later = 1_000_000, 100_000
 	cfg := transferConfig()

@@ -9,10 +9,13 @@ import (
 	"exchange/internal/state"
 )
 
-// The exchange's part in snapshots and state transfers. Package consensus/replica carries a state,
-// and package state writes and loads it. This file connects it with the rest of the replica.
+// This file connects snapshots and state transfers with the rest of the replica. Package
+// consensus/replica moves a state to disk or to another replica, and package state encodes and
+// loads it. The sender calls Piece and State. The receiver loads the state into a staged copy
+// (Stage), and then replaces its own state with that copy (Install).
 
-// State refers to the state as it is now, without the messages that the asking replica has.
+// State returns the current state, for a snapshot or for another replica. It leaves out the reports
+// and feed messages that the receiver already has, which has describes.
 func (r *Replica) State(has string) (replica.State, error) {
 	source := r.source()
 	if r.cfg.JournalDir() != "" {
@@ -25,7 +28,8 @@ func (r *Replica) State(has string) (replica.State, error) {
 	return copied, nil
 }
 
-// Piece refers to a piece of the stores, after the messages that the asking replica has.
+// Piece returns the next part of the report store and the feed store. The part begins after the
+// messages that the receiver already has, which has describes.
 func (r *Replica) Piece(has string) (io.WriterTo, error) { return r.source().Piece(has) }
 
 func (r *Replica) source() state.Source {
@@ -39,22 +43,26 @@ func (r *Replica) HasClients() bool {
 	return fix+ouch > 0
 }
 
-// staged is a state that is being loaded for a replica.
+// staged is a state that is being loaded, and is not the replica's own state yet.
 type staged struct {
 	*state.Staged
 	r *Replica
 }
 
-// Stage begins a state with the messages that the replica has. The first one is loaded into the
-// memory of the replica's empty market.
+// Stage creates a staged state, which begins with the reports and feed messages that the replica
+// already has. To save memory, the first state is loaded into the tables of the replica's empty
+// market.
 func (r *Replica) Stage() replica.Staged {
 	o := state.StageOptions{Limits: r.host.limits, Memory: &r.memory, IDs: r.ids.store,
 		Gateways: outboxGateways{r: r, history: new(r.history), staged: true},
-		// A replica may wait long with its journal's state, for an operator too.
+		// The replica may wait for a long time before it installs the state from its journal,
+		// possibly for an operator's action. So operators must be able to log in with the passwords
+		// of the staged state.
 		Restored: r.operators.follow, Applied: r.followStaged}
 	if r.placeholder == nil && r.market.Index() == 0 {
 		r.placeholder = book.NewMarket(book.Limits{})
-		o.Spare, r.market = r.market, r.placeholder
+		o.Spare = r.market
+		r.market = r.placeholder
 		r.entry.Directory().DescribedBy(r.market)
 	} else {
 		o.Spare = r.memory.TakeSpare()
@@ -62,7 +70,8 @@ func (r *Replica) Stage() replica.Staged {
 	return &staged{r.outbox.Stage(o), r}
 }
 
-// followStaged takes the events of a command that a staged state has applied.
+// followStaged is called after a staged state has applied a command. It keeps the operators' logins
+// up to date.
 func (r *Replica) followStaged(m *book.Market, c *book.Command, events []book.Event) {
 	if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
 		r.operators.follow(m)
@@ -72,7 +81,7 @@ func (r *Replica) followStaged(m *book.Market, c *book.Command, events []book.Ev
 	}
 }
 
-// Install makes the state the replica's own. The loop calls it.
+// Install replaces the replica's state with the staged state. Only the loop calls it.
 func (s *staged) Install() error {
 	r := s.r
 	if err := s.MoveTo(&r.outbox); err != nil {

@@ -19,14 +19,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// source is an exchange that others take the state of: no consensus, no clients; it applies the
-// entries that it is given, and remembers them.
+// source is a replica from which other replicas copy the state. It has no consensus and no clients.
+// It applies the entries that the test gives it, and keeps them.
 type source struct {
 	r       *Replica
 	entries [][]byte
 }
 
-// sources apply the same entries, one after the other.
+// openSources returns n sources, and a function that applies the same new entries to all of them.
 func openSources(t *testing.T, n int) (all []*source, decide func(entries int)) {
 	cfg := transferConfig()
 	for range n {
@@ -69,16 +69,17 @@ func openSources(t *testing.T, n int) (all []*source, decide func(entries int)) 
 
 func transferConfig() *config.Config {
 	cfg := config.Default()
-	cfg.Durability = replica.DurabilityNone // there is no loop that writes
+	cfg.Durability = replica.DurabilityNone // there is no loop to write a journal
 	cfg.Limits.Orders, cfg.Limits.ClientIDs, cfg.Limits.ReportsPerSession, cfg.Limits.LogBytes = 1<<16, 1<<17, 1<<14, 1<<16
 	return &cfg
 }
 
-// bareReplica is an exchange without ports, consensus and loop: its methods are called.
+// bareReplica returns a replica without ports, consensus or a loop. The test calls its methods
+// directly.
 func bareReplica(cfg *config.Config, changes ...func(*host)) *Replica {
 	r := &Replica{cfg: cfg, log: zerolog.Nop(), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
-	r.clock = nil // it has no other replicas' clocks to wait for
+	r.clock = nil // there are no other replicas' clocks to wait for
 	for _, change := range changes {
 		change(&r.host)
 	}
@@ -86,7 +87,7 @@ func bareReplica(cfg *config.Config, changes ...func(*host)) *Replica {
 	return r
 }
 
-// carry gives what is written.
+// carry returns a reader of the bytes that w writes.
 func carry(t *testing.T, w io.WriterTo) io.Reader {
 	t.Helper()
 	var b bytes.Buffer
@@ -96,8 +97,9 @@ func carry(t *testing.T, w io.WriterTo) io.Reader {
 	return &b
 }
 
-// take takes over the state as consensus/replica does: pieces of the stores, the state, the entries
-// since. meanwhile is called between the steps; carried is how many bytes came.
+// take copies the source's state into in, in the same steps as consensus/replica: the pieces of the
+// stores, the state, and the entries since then. It calls meanwhile between the steps. It returns
+// the number of pieces and the number of bytes copied.
 func (s *source) take(t *testing.T, in *staged, meanwhile func()) (pieces, carried int) {
 	t.Helper()
 	for more := true; more; pieces++ {
@@ -134,7 +136,7 @@ func (s *source) take(t *testing.T, in *staged, meanwhile func()) (pieces, carri
 	return pieces, carried
 }
 
-// check compares what was taken with the source.
+// check compares a copied state with the source's state.
 func (s *source) check(t *testing.T, took *staged) {
 	t.Helper()
 	if took.Market == nil {
@@ -178,7 +180,8 @@ func (s *source) check(t *testing.T, took *staged) {
 	}
 }
 
-// A state is taken over whole while the source goes on: what is decided in between comes behind it.
+// A state is copied completely while the source keeps applying entries. The entries that are
+// committed meanwhile are sent after the state.
 func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 	all, decide := openSources(t, 1)
 	decide(1500)
@@ -190,8 +193,8 @@ func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 	if took.Market.Index() != all[0].r.market.Index() {
 		t.Fatalf("the state is at command %d, the source at %d", took.Market.Index(), all[0].r.market.Index())
 	}
-	// So it serves what the source serves, from any sequence: the market over WebSocket and REST is
-	// made from the feed.
+	// The market data of WebSocket and REST is built from the feed. So the copy must build the same
+	// books from its feed as the source.
 	web := func(o *state.Outbox) (books []byte) {
 		m := ws.NewMarket(ws.Config{Session: "DAY", Tick: func(string) int64 { return 100 }})
 		for m.Next() < o.Feed.Next() {
@@ -227,7 +230,8 @@ func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 	}
 }
 
-// A source that dies costs what it had not given: the next one gives the rest.
+// If a source dies during a transfer, the receiver keeps the pieces that it has, and the next
+// source sends only the rest.
 func TestStateGoesOnAtAnotherSource(t *testing.T) {
 	all, decide := openSources(t, 2)
 	decide(2500)
@@ -248,7 +252,8 @@ func TestStateGoesOnAtAnotherSource(t *testing.T) {
 	}
 }
 
-// A source that is behind what is staged says so, and what does not continue it is refused.
+// A source that is behind the staged state must return an error. The staged state must refuse data
+// that does not continue it.
 func TestSourceThatIsBehind(t *testing.T) {
 	all, decide := openSources(t, 1)
 	decide(100)

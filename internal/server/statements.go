@@ -12,18 +12,22 @@ import (
 	"exchange/internal/records"
 )
 
+// Statements are the participants' changes of balances, fills and ended orders. Package ledger
+// derives files for them from the daily records. This file connects that package with the replica.
+
 const (
-	// needEvery is how often a market without funds and web sessions is asked whether it has any.
+	// needEvery is how often the replica checks whether statements have become necessary, as long
+	// as the market has neither funds nor web sessions.
 	needEvery = 5 * time.Second
-	// The rows that are not written yet may take this part of what the market's tables may, so a
-	// replica with low limits stays small.
+	// The rows that are not on disk yet may use 1/draftShare of the memory of the market's tables,
+	// but at least leastDraft bytes. So a replica with low limits stays small.
 	draftShare, leastDraft = 8, 8 << 20
 )
 
-// Ledger returns the reader that the operators share with REST.
+// Ledger returns the reader of statements, which operators' requests and REST requests share.
 func (o operated) Ledger() *ledger.Reader { return o.r.ledger }
 
-// newLedgerReader returns a reader of the statements in this replica's own records.
+// newLedgerReader returns a reader that gets statements from this replica's own daily records.
 func (r *Replica) newLedgerReader() *ledger.Reader {
 	dir := r.cfg.JournalDir()
 	if dir == "" {
@@ -51,7 +55,8 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 	})
 }
 
-// hasStatements reports whether a market has had funds, or has a web session.
+// hasStatements reports whether a market needs statements, because it has had funds or has a web
+// session.
 func hasStatements(m *book.Market) bool {
 	for number := 1; number <= m.NumSessions(); number++ {
 		if m.Session(uint16(number)).Protocol == book.Web {
@@ -61,7 +66,8 @@ func hasStatements(m *book.Market) bool {
 	return book.AccountsOf(m).InUse()
 }
 
-// makeStatements keeps the files for statements up to date, until the returned function is called.
+// makeStatements starts a goroutine that keeps the files for statements up to date. The returned
+// function stops it.
 func (r *Replica) makeStatements() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var maker sync.WaitGroup
@@ -72,7 +78,7 @@ func (r *Replica) makeStatements() (stop func()) {
 	}
 }
 
-// ledgerJumps lists where the ids of ledger rows jump.
+// ledgerJumps lists the commands at which ids skip ahead, because a new history began there.
 func (k *keptRecords) ledgerJumps() []ledger.Jump {
 	if jumps := k.jumps.Load(); jumps != nil {
 		return *jumps

@@ -13,11 +13,12 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// statusTimeout bounds the wait for a fresh status: a loop that stands still has one too.
+// statusTimeout is how long freshStatus waits for the loop. After that it returns the previous
+// status, so that a stalled replica still answers.
 const statusTimeout = 50 * time.Millisecond
 
-// freshStatus has the loop publish its status now, so that it counts every order that was
-// acknowledged before the question.
+// freshStatus asks the loop to publish its status now, and returns that status. So the status
+// counts every order that this replica acknowledged before the call.
 func (r *Replica) freshStatus() *replicaapi.Status {
 	old := r.status.Load()
 	r.statusWanted.Store(true)
@@ -28,7 +29,8 @@ func (r *Replica) freshStatus() *replicaapi.Status {
 	return r.status.Load()
 }
 
-// publishStatus makes what the HTTP side reads. Only the loop calls it.
+// publishStatus builds the replica's status, and publishes it for other goroutines. Only the loop
+// calls it.
 func (r *Replica) publishStatus(now int64) {
 	r.phases.update(r.market, now, r.statusWanted.Swap(false))
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
@@ -98,20 +100,24 @@ func (r *Replica) publishStatus(now int64) {
 	r.turned.Store(now)
 }
 
-// completeStatus adds to a copy of the status what the loop does not publish.
+// completeStatus fills in the fields that the loop does not publish. s must be a copy of the
+// published status.
 func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.Feed = r.feed.Status()
 	s.StateEqualAt, s.StateDiffer, _ = r.peers.States()
 	s.SettingsDiffer = r.peers.SettingsDiffer()
 	s.Members = r.members.status.Load()
-	s.ClusterID, s.Foreign = r.loop.ClusterID(), r.loop.Status().Foreign
+	s.ClusterID = r.loop.ClusterID()
+	s.Foreign = r.loop.Status().Foreign
 	if r.records.keeper != nil {
 		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
 	}
 	s.Records = r.records.status()
 	if r.cfg.Durability != "none" {
-		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // 0: not known
+		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // both are 0 after an error
 	}
 	s.Clock = r.peers.ClockStatus(s.Time)
-	s.MonoNow, s.Wall, s.Build = monotonic(), peers.HostTime(r.cfg).UnixNano(), replicaapi.ThisBuild()
+	s.MonoNow = monotonic()
+	s.Wall = peers.HostTime(r.cfg).UnixNano()
+	s.Build = replicaapi.ThisBuild()
 }

@@ -8,11 +8,12 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// countedPhases takes a pass over all instruments. It is counted when somebody asks, and otherwise
-// the less often the more instruments there are.
+// countedPhases has the number of instruments in each phase. Counting visits all instruments. So it
+// is done when a fresh status is requested, and otherwise at an interval that grows with the number
+// of instruments.
 type countedPhases struct {
 	replicaapi.PhasesStatus
-	at int64 // monotonic ns
+	at int64 // time of the last count, in monotonic ns
 }
 
 func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
@@ -45,7 +46,8 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 	}
 }
 
-// busyStatus names the busy instruments with the longest queues.
+// busyStatus counts the instruments in which a large order is being matched, and lists those with
+// the longest queues.
 func busyStatus(m *book.Market) replicaapi.BusyStatus {
 	all := m.Backlogs(nil)
 	status := replicaapi.BusyStatus{Instruments: len(all)}

@@ -12,54 +12,63 @@ import (
 	"exchange/rdmaio"
 )
 
-// How a client's command gets from its gateway into the log (consensus/replica carries the stream):
+// A command stream carries the commands of one replica's clients to the leader. Package
+// consensus/replica transports it. A command gets from the gateway into the log in three steps:
 //
-//  1. sendRequests: the gateway looks for the command's old client ids on its own disk, so that
-//     only that session waits. It sends the command and its Recalls as one record.
-//  2. takeRecord: the leader takes the records of all gateways in turn. If the tables of old ids
-//     have changed since step 1, it looks again, and that stream waits meanwhile. An order of its
-//     own gateway is not decoded: it goes into the entry as step 1 has encoded it.
-//  3. appendOffsets: the entry ends with how far it takes each stream.
+//  1. sendRequests: the gateway looks up the command's client order ids on its own disk
+//     (old_ids.go), so that only that session waits for the disk. Each id that it finds becomes a
+//     Recall command. It sends the Recalls and the command as one stream record.
+//  2. takeRecord: the leader takes records from all gateways in turn. If its tables of ids on disk
+//     differ from those of step 1, it repeats the lookup, and that stream waits meanwhile. An order
+//     from the leader's own gateway is not decoded, but copied into the entry as step 1 encoded it.
+//  3. appendOffsets: the entry ends with one command for each stream from which it has records.
+//     That command says how far the stream has been read.
 //
-// A record is its version, the oldids.Queue.Mark of step 1 (little endian), and the commands.
+// A record has one byte with its version, 8 bytes with the hash of the id tables of step 1
+// (oldids.Queue.Mark, little endian), and the encoded commands.
 const (
 	recordVersion = 1
 	recordHead    = 1 + 8
-	// advanceLen bounds an encoded command of step 3.
+	// advanceLen is the largest encoded size of a command that appendOffsets adds.
 	advanceLen = book.MaxCommandLen - 2*book.ClientIDLen
 )
 
-// takenRecords is what a leader knows of the records that it takes.
+// takenRecords is the leader's state while it takes records from the streams.
 type takenRecords struct {
-	commands []book.Command // of the last one
-	// advanced has a bit for each gateway with a record in the present entry. after is its stream
-	// behind that record.
+	commands []book.Command // the commands of the last record that was decoded
+	// advanced has one bit for each gateway that has a record in the current entry. after has the
+	// position of that gateway's stream after its last such record.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
-	// gateway is that of the record whose ids are being looked for again; 0: none.
+	// gateway is the sender of the record whose ids are being looked up again, or 0 if there is no
+	// such record.
 	gateway int
-	// amongGateways: a stream is or was open during this leadership (serving.go).
+	// amongGateways is true if any stream has been open during this leadership. The leader's own
+	// clients must then use a stream too (serving.go).
 	amongGateways bool
 }
 
-// reserved is the room that the entry needs for step 3.
+// reserved returns the bytes that must stay free in the entry for appendOffsets.
 func (t *takenRecords) reserved() int { return advanceLen * bits.OnesCount32(t.advanced) }
 
-// longestRequest is the room that a command needs together with its Recalls.
+// longestRequest returns the largest encoded size of a command together with its Recalls.
 func longestRequest() int { return book.MaxRecalledLen + 2*book.MaxAddedLen() }
 
-// A stream is first in, first out. So commands stay in the inbox, where firms take turns, until the
-// leader is about to need them.
+// A stream is first in, first out, whereas firms take turns in the inbox. So that one firm cannot
+// delay the others, only a limited window of bytes may be in the stream. Further commands stay in
+// the inbox until the leader is about to need them.
 const (
-	// usualRecordLen is above the length of an ordinary order's record, bytes.
+	// usualRecordLen is an upper estimate of the record size of an ordinary order, in bytes.
 	usualRecordLen = 128
-	// followerWindow is how many bytes a follower has on their way, to cover the round trip.
+	// followerWindow is the smallest window of a follower, in bytes. It is large enough to cover
+	// the round trip to the leader.
 	followerWindow = 64 << 10
-	// longAtOnce is how many long commands may be on their way, since each is an entry of its own.
+	// longAtOnce is how many long commands (see isLong) may be in the stream. Each of them needs a
+	// log entry of its own.
 	longAtOnce = 4
 )
 
-// streamWindow returns how many more bytes may go into the stream.
+// streamWindow returns how many more bytes this replica may send into its stream now.
 func (r *Replica) streamWindow() int {
 	untaken, window := r.streams.Untaken(), r.cfg.Limits.BatchCommands*usualRecordLen
 	if untaken == 0 {
@@ -76,7 +85,7 @@ func (r *Replica) streamWindow() int {
 	return window - untaken
 }
 
-// sendRequests moves commands from the inbox into the stream, as far as its window allows.
+// sendRequests moves commands from the inbox into the stream, as far as streamWindow allows.
 func (r *Replica) sendRequests() {
 	s := &r.serving
 	if !s.streamed || !r.entry.Serving() {
@@ -114,23 +123,23 @@ func (r *Replica) sendRequests() {
 	r.ids.queue.Look()
 }
 
-// requestsWait tells whether sendRequests may find a command.
+// requestsWait reports whether any command may be waiting for sendRequests.
 func (r *Replica) requestsWait() bool {
 	return r.entry.Waiting() > 0 || len(r.serving.queue) > 0 || r.ids.queue.Holds()
 }
 
-// request is what a client has sent, for an entry: commands that have to be proposed together, or
-// one command that needs only its time.
+// request is one client request on its way into an entry. It is either a list of commands that must
+// be proposed together, or one encoded command that lacks only its timestamp.
 type request struct {
 	commands []book.Command
 	encoded  []byte
 }
 
-// takeClients puts a client's next request into q, which is empty; false: none waits, or the entry
-// has no room for it.
+// takeClients puts the next client request into q, which must be empty. It returns false if no
+// request is ready, or if the request might not fit into room bytes.
 func (r *Replica) takeClients(room int, q *request) bool {
-	inForce, own := r.Streaming()
-	if inForce && r.leader.Ready() && r.streams != nil && r.takeRecord(room, q) {
+	inEffect, own := r.Streaming()
+	if inEffect && r.leader.Ready() && r.streams != nil && r.takeRecord(room, q) {
 		return true
 	}
 	if !own {
@@ -139,7 +148,8 @@ func (r *Replica) takeClients(room int, q *request) bool {
 	return len(q.commands) > 0
 }
 
-// takeRecord is takeClients for the streams.
+// takeRecord puts the next record from any stream into q. It returns false if no record is ready,
+// or if the record might not fit into room bytes.
 func (r *Replica) takeRecord(room int, q *request) bool {
 	for room >= longestRequest()+advanceLen {
 		record, ok := r.streams.Peek()
@@ -167,8 +177,10 @@ func (r *Replica) takeRecord(room int, q *request) bool {
 	return false
 }
 
-// isOwnOrder tells whether a record of this replica has one command, to which a leader adds nothing
-// but the time. A record with Recalls begins with those.
+// isOwnOrder reports whether a record can be copied into the entry without decoding. That is so if
+// it comes from this replica, needs no new lookup of ids, and has one command to which the leader
+// adds only the timestamp. Checking the first command is enough, because Recalls always come first
+// in a record.
 func (r *Replica) isOwnOrder(record *replica.Record) bool {
 	if record.Member != r.cfg.ID || r.intake.gateway == record.Member ||
 		binary.LittleEndian.Uint64(record.Data[1:]) != r.ids.queue.Mark() {
@@ -181,13 +193,14 @@ func (r *Replica) isOwnOrder(record *replica.Record) bool {
 	return false
 }
 
-// advance notes that the present entry has a record.
+// advance notes that the current entry includes the record, so that appendOffsets adds the stream's
+// new position.
 func (t *takenRecords) advance(record *replica.Record) {
 	t.advanced |= 1 << record.Member
 	t.after[record.Member] = record.After
 }
 
-// boundaryOf makes the command for the beginning or the end of a stream.
+// boundaryOf returns the command for a record that opens or closes a stream.
 func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 	t, code := &r.intake, byte(book.GatewayOpens)
 	switch {
@@ -208,7 +221,8 @@ func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 	return t.commands
 }
 
-// requestOf gives the commands of a record; nothing: it waits for old ids.
+// requestOf returns the commands of a record. It returns nil if the record has to wait for a lookup
+// of ids on disk.
 func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	t := &r.intake
 	mark := t.decode(record)
@@ -226,7 +240,8 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	return commands
 }
 
-// decode reads a record's commands into t.commands, and returns its mark.
+// decode decodes the commands of a record into t.commands. It returns the hash of the id tables
+// that the sender used.
 func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	if len(record.Data) <= recordHead || record.Data[0] != recordVersion {
 		panic(fmt.Sprintf("a record of replica %d has an unknown format: % x", record.Member, record.Data))
@@ -243,8 +258,9 @@ func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	return binary.LittleEndian.Uint64(record.Data[1:])
 }
 
-// lookAgain gives a request behind the Recalls that it needs now; nil: it has to wait. Tables
-// change seldom, so one record at a time is enough.
+// lookAgain looks up the ids of a request in the leader's current tables on disk. It returns the
+// request preceded by the Recalls that it needs, or nil if the request has to wait. The tables
+// seldom change, so it is enough to look up one record at a time.
 func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []book.Command {
 	t, q := &r.intake, r.ids.again
 	switch {
@@ -263,7 +279,8 @@ func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []bo
 	return commands
 }
 
-// silentEpoch is the epoch of a session's connection if its gateway does not respond, else 0.
+// silentEpoch returns the epoch of a session's connection if that connection is at another replica
+// that does not respond. Otherwise it returns 0.
 func (r *Replica) silentEpoch(session uint16) uint32 {
 	if int(session) > r.market.NumSessions() {
 		return 0
@@ -275,7 +292,8 @@ func (r *Replica) silentEpoch(session uint16) uint32 {
 	return r.market.Session(session).Epoch
 }
 
-// appendOffsets ends an entry that has records.
+// appendOffsets ends an entry. For each stream that has records in the entry, it appends a command
+// with the stream's new position.
 func (r *Replica) appendOffsets(dst []byte) []byte {
 	t := &r.intake
 	for ; t.advanced != 0; t.advanced &= t.advanced - 1 {

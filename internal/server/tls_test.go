@@ -32,8 +32,8 @@ import (
 	"github.com/fasthttp/websocket"
 )
 
-// selfSigned writes a certificate for 127.0.0.1 that is its own authority, and gives the
-// configuration of a client that trusts it.
+// selfSigned writes a self-signed certificate for 127.0.0.1 and its key into dir. It returns their
+// paths, and the configuration of a client that trusts the certificate.
 func selfSigned(t *testing.T, dir string) (certificate, key string, trusting *tls.Config) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -65,15 +65,15 @@ func selfSigned(t *testing.T, dir string) (certificate, key string, trusting *tl
 	return certificate, key, &tls.Config{RootCAs: trusted}
 }
 
-// The feed, snapshots, WebSocket and REST over TLS give what they give without, and nobody needs a
-// certificate for them.
+// The feed, snapshots, WebSocket and REST work over TLS as they do without it. They need no client
+// certificate.
 func TestMarketDataOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	certificate, key, trusting := selfSigned(t, dir)
 	d := openDay(t)
 	cfg := d.r.cfg
 	cfg.Gateway.TLSCertificate, cfg.Gateway.TLSKey = certificate, key
-	cfg.Gateway.TLSClientAuthority = certificate // for orders
+	cfg.Gateway.TLSClientAuthority = certificate // only order entry needs client certificates
 	m := &cfg.Members[0]
 	free := func() string { return testnet.Address(t, "127.0.0.1") }
 	*m = config.Member{ID: 1, FIX: m.FIX, ITCH: free(), ITCHTLS: free(), Glimpse: free(), GlimpseTLS: free(), HTTP: free(), HTTPTLS: free()}
@@ -96,7 +96,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
 	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.Feed.Next() - 1, Time: time.Now().UnixNano()})
-	d.give(admin.EndOfDay(d.r.market, nil)[0]) // M: the day's orders end
+	d.give(admin.EndOfDay(d.r.market, nil)[0]) // system event M, at which the day's orders end
 	d.r.feed.EndSession(d.r.feed.Store())
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -127,7 +127,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 	if status, body := get("/products/ABC-USD/trades"); status != 200 || !strings.Contains(body, `"size":"30"`) {
 		t.Errorf("trades over TLS: %d %s", status, body)
 	}
-	// What is for replicas and operators is not on the public port.
+	// The routes for replicas and operators are not served on the port http_tls.
 	for _, path := range []string{"/v1/status", "/v1/state", "/v1/state/stores?feed=1", "/metrics"} {
 		if status, body := get(path); status != 404 {
 			t.Errorf("%s over TLS: %d %.80s", path, status, body)
@@ -160,7 +160,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 	}
 }
 
-// waitingLoop is part of no cluster yet.
+// waitingLoop is the loop of a replica that has not joined a cluster yet.
 type waitingLoop struct{ loop }
 
 func (waitingLoop) Waits() string                    { return "it waits for other replicas" }

@@ -31,60 +31,67 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Virtual is a replica whose loop is called, for simulations: the same state machine, consensus,
-// stores and gateways as a served one, without a goroutine, socket, file or clock of its own.
-// Everything that it does is done within a call. What lies between processes is the caller's:
-// memory by the provider, client connections by Connect, states by State, Entries and TakeState.
+// Virtual is a replica for simulations. It has the same state machine, consensus, stores and
+// gateways as a real replica, but no goroutine, socket, file or clock of its own. It does all its
+// work inside the caller's calls.
+//
+// The caller also does all communication. It supplies the transport between the replicas, opens
+// client connections with Connect, and copies states with State, Entries and TakeState.
 type Virtual struct {
-	r     *Replica
-	loop  *replica.Replica
-	wants bool // the state of another replica
-	// clocks is VirtualConfig.Clocks.
+	r      *Replica
+	loop   *replica.Replica
+	wants  bool // the replica needs the state of another replica
 	clocks func() peers.Readings
 }
 
-// VirtualConfig is what a Virtual is told.
+// VirtualConfig is the configuration of a Virtual.
 type VirtualConfig struct {
 	Config   *config.Config
 	Provider rdmaio.Provider
-	// Incarnation counts the starts of this replica from 1; Learner: an earlier one had a memory,
-	// which is lost.
+	// Incarnation counts the starts of this replica, beginning with 1. Learner is true if an
+	// earlier incarnation has lost its memory, so that this one has to catch up.
 	Incarnation uint64
 	Learner     bool
-	// Stored is the list of members that the replica has stored; nil: none.
+	// Stored is the list of members that the replica has stored. It may be nil.
 	Stored *replica.Membership
-	// Limits of the state machine; the same on all replicas.
+	// Limits are the limits of the state machine, such as the sizes of its tables.
 	Limits book.Limits
-	// Newest has a leader bring the newest rules into force at once; otherwise the first ones stay.
+	// Newest makes a leader raise the cluster version to the newest one at once. Otherwise the
+	// first version stays in effect.
 	Newest bool
-	// EntriesPerTurn bounds how many entries the state machine takes in one turn: so slow is it.
-	// Zero: as a served replica.
+	// EntriesPerTurn limits how many entries are applied in one turn, to simulate a slow state
+	// machine. With 0, the limit is that of a real replica.
 	EntriesPerTurn int
-	// Monotonic never falls, Wall is the time of day in ns and may jump.
+	// Monotonic returns a time that never decreases, in ns. Wall returns the time of day in ns
+	// since the Unix epoch, and may jump.
 	Monotonic, Wall func() int64
-	// Clocks, if not nil, returns how far the hosts' clocks are ahead of Wall, which must not jump
-	// back then. The replica keeps its time from them as a served one does (ReadClocks).
+	// Clocks, if not nil, returns how far each host's clock is ahead of Wall. Wall must then never
+	// jump back. The replica derives its time from these readings as a real replica does (see
+	// ReadClocks).
 	Clocks func() peers.Readings
-	// Check, if not nil, is called before a client's credentials are checked, within
-	// VirtualConnection.Receive. It may let virtual time pass before it returns; nothing else is to
-	// be called on that connection meanwhile. false: the replica has ended.
+	// Check, if not nil, is called inside VirtualConnection.Receive before a client's credentials
+	// are checked. It may let virtual time pass, but no method of that connection may be called
+	// meanwhile. It returns false if the replica has ended.
 	Check func() bool
 	Log   zerolog.Logger
-	// IDFile asks another replica for its Virtual.IDFile, within TakeState.
+	// IDFile fetches a file of older client order ids from another replica's Virtual.IDFile. It is
+	// called inside TakeState.
 	IDFile oldids.Peer
-	// Applied is told of each command after it was applied, with its events; neither is to be kept.
+	// Applied is called after each applied command, with the command's events. It must not keep its
+	// arguments.
 	Applied func(c *book.Command, events []book.Event)
-	// Executes, if not nil, is told of each entry's payload before it is applied.
+	// Executes, if not nil, is called with each entry's payload before the entry is applied.
 	Executes func(index uint64, payload []byte)
 }
 
-// virtualHashes is how many state hashes a Virtual remembers: nobody asks for them from outside.
+// virtualHashes is how many state hashes a Virtual keeps. Few are enough, because no other replica
+// asks for them.
 const virtualHashes = 64
 
-// OpenVirtual makes a replica. Turn runs it.
+// OpenVirtual creates a simulated replica. Call Turn to run it.
 func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	cfg := *c.Config
-	cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress = 0, 0 // its clients have no addresses
+	cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress = 0, 0 // simulated clients have no addresses
 	r := &Replica{cfg: &cfg, log: logOf(&cfg, c.Log), hashes: peers.NewHashes(virtualHashes)}
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
@@ -97,7 +104,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 		r.host.steady, r.host.ahead = c.Wall, r.clock.Ahead
 		r.host.wall = func() int64 { return c.Wall() + r.clock.Ahead() }
 	}
-	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
+	r.chores.status = math.MaxInt64 / 2 // no status is needed, so never publish one
 	r.assemble()
 	r.ids.free.Store(math.MaxInt64)
 	r.outbox.AwaitReleases()
@@ -105,7 +112,9 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	if err != nil {
 		return nil, err
 	}
-	on.Notice, on.EntriesPerTurn, on.Stored = r.notice, c.EntriesPerTurn, c.Stored
+	on.Notice = r.notice
+	on.EntriesPerTurn = c.EntriesPerTurn
+	on.Stored = c.Stored
 	v := &Virtual{r: r, wants: c.Learner, clocks: c.Clocks}
 	var app replica.Application = r
 	if c.Executes != nil {
@@ -120,8 +129,8 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	return v, nil
 }
 
-// Turn is one turn of the loop. A state that cannot be is an error, as is the end of the replica:
-// there is nothing more to be called then.
+// Turn runs one turn of the loop. It returns an error if an invariant is violated or the replica
+// has stopped. No method may be called after an error.
 func (v *Virtual) Turn(now int64) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -132,7 +141,7 @@ func (v *Virtual) Turn(now int64) (err error) {
 	return v.loop.Err()
 }
 
-// ReadClocks has the replica read the hosts' clocks.
+// ReadClocks passes the current readings of VirtualConfig.Clocks to the replica's clock.
 func (v *Virtual) ReadClocks() {
 	var market peers.MarketTime
 	if v.HaveState() {
@@ -141,84 +150,89 @@ func (v *Virtual) ReadClocks() {
 	v.r.clock.Follow(v.clocks(), market)
 }
 
-// Clock returns the time that the replica keeps.
+// Clock returns the clock from which the replica takes the time of day.
 func (v *Virtual) Clock() *peers.Clock { return v.r.clock }
 
-// Node is the replica's consensus.
+// Node returns the replica's consensus node.
 func (v *Virtual) Node() *consensus.Node { return v.loop.Node() }
 
-// Members is the newest list that the replica knows.
+// Members returns the newest list of members that the replica knows.
 func (v *Virtual) Members() replica.Membership { return v.loop.Members() }
 
-// Hear gives the replica the list of another one.
+// Hear gives the replica another replica's list of members. The replica adopts the list if it is
+// newer.
 func (v *Virtual) Hear(list replica.Membership) { v.loop.Hear(list) }
 
-// StepChange has a leader propose the next step of a change of members.
+// StepChange makes a leader propose the next step of a change of members.
 func (v *Virtual) StepChange(c replica.Change) error { return v.loop.StepChange(c) }
 
-// Market is the replica's state machine; not to be changed.
+// Market returns the replica's state machine. The caller must not change it.
 func (v *Virtual) Market() *book.Market { return v.r.market }
 
-// Feed is the replica's feed store.
+// Feed returns the replica's feed store.
 func (v *Virtual) Feed() *feed.Store { return v.r.outbox.Feed }
 
-// FeedSession is the id of the session that Feed has.
+// FeedSession returns the id of the feed session in the store that Feed returns.
 func (v *Virtual) FeedSession() string { return v.r.outbox.FeedSession() }
 
-// Applied is the log position of the state.
+// Applied returns the log position of the last applied entry.
 func (v *Virtual) Applied() consensus.Position { return v.loop.Progress().Applied }
 
-// HaveState tells whether the replica has one: a learner has none until it was given one.
+// HaveState reports whether the replica has a state. A replica that is catching up has none until
+// TakeState succeeds.
 func (v *Virtual) HaveState() bool { return v.loop.Progress().HaveState }
 
-// Serving tells whether the replica takes connections and orders.
+// Serving reports whether the replica accepts connections and orders.
 func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 
-// Leads tells whether the replica is the leader, and has brought the market to its start.
+// Leads reports whether the replica is the leader and has completed the market's start.
 func (v *Virtual) Leads() bool { return v.r.leader.Ready() }
 
-// Holds tells whether reports of applied entries wait for their release.
+// Holds reports whether the output of applied entries still waits for the durability policy.
 func (v *Virtual) Holds() bool { return v.r.outbox.HeldEntries() > 0 }
 
-// Waiting is how many commands wait in the inbox.
+// Waiting returns the number of commands in the inbox.
 func (v *Virtual) Waiting() int { return v.r.entry.Waiting() }
 
-// LastReport is the number of the last message kept for the session.
+// LastReport returns the sequence number of the session's last message in the report store.
 func (v *Virtual) LastReport(session uint16) uint64 {
 	last, _ := v.r.outbox.Reports.Last(session)
 	return last
 }
 
-// Report reads the session's message with the number, if it is kept.
+// Report returns the session's message with the given sequence number. It returns false if the
+// report store does not have that message.
 func (v *Virtual) Report(session uint16, number uint64) (book.Event, bool) {
 	var e [1]book.Event
 	n, first := v.r.outbox.Reports.Read(session, number, e[:])
 	return e[0], n == 1 && first == number
 }
 
-// Hold lets the state machine take no decided entries, as one that is slow does, until it is called
-// with false. Consensus goes on.
+// Hold simulates a slow state machine. After Hold(true), the replica applies no committed entries
+// until Hold(false) is called. Consensus continues meanwhile.
 func (v *Virtual) Hold(held bool) { v.loop.Hold(held) }
 
-// WantsState tells whether the replica waits for the state of another.
+// WantsState reports whether the replica waits for the state of another replica.
 func (v *Virtual) WantsState() bool { return v.wants }
 
-// Has says what of the state the replica has already, for State of another one.
+// Has describes the reports and feed messages that the replica already has. Pass the result to
+// State of the replica that sends the state.
 func (v *Virtual) Has() string { return v.r.Stage().Has() }
 
-// State writes the replica's state as it is carried to another, which has that already, and keeps
-// the entries that follow it for Entries.
+// State writes the replica's state to w, in the format of a state transfer. It leaves out what the
+// receiver already has, which has describes. The replica keeps the entries after this state for
+// Entries.
 func (v *Virtual) State(has string, w io.Writer) error { return v.answer(stateRequest+"?has="+has, w) }
 
-// Entries gives what was decided behind the entry with the index since State was called, as it is
-// carried.
+// Entries returns the committed entries after the given index, in the format of a state transfer.
+// State must have been called before.
 func (v *Virtual) Entries(index uint64) ([]byte, error) {
 	var b bytes.Buffer
 	err := v.answer(fmt.Sprintf("%s%d", entriesRequest, index), &b)
 	return b.Bytes(), err
 }
 
-// IDFile gives a file of older client ids.
+// IDFile opens the replica's file of older client order ids that has the given mark.
 func (v *Virtual) IDFile(mark uint64) (io.ReadCloser, error) { return v.r.ids.store.Open(mark) }
 
 func (v *Virtual) answer(request string, w io.Writer) error {
@@ -234,8 +248,9 @@ const (
 	entriesRequest = replicaapi.EntriesPath + "?after="
 )
 
-// TakeState installs the state of another replica, which then gives the entries behind it. An error
-// says that it does not help, and the replica goes on waiting for one.
+// TakeState installs a state that another replica's State has written. It calls entries to get the
+// entries after that state. If it returns an error, the state was not usable, and the replica still
+// waits for one.
 func (v *Virtual) TakeState(state []byte, entries func(index uint64) ([]byte, error)) error {
 	if !v.wants {
 		return errors.New("this replica does not need a state")
@@ -251,7 +266,7 @@ func (v *Virtual) TakeState(state []byte, entries func(index uint64) ([]byte, er
 				return nil, err
 			}
 		} else if !strings.HasPrefix(request, stateRequest+"?") {
-			return nil, errors.ErrUnsupported // the stores come with the state
+			return nil, errors.ErrUnsupported // no separate pieces: the state includes the stores
 		}
 		return io.NopCloser(bytes.NewReader(answer)), nil
 	})
@@ -259,26 +274,29 @@ func (v *Virtual) TakeState(state []byte, entries func(index uint64) ([]byte, er
 	return err
 }
 
-// VirtualConnection is the venue's end of a FIX or OUCH connection.
+// VirtualConnection is the exchange's end of a simulated FIX or OUCH connection.
 type VirtualConnection = eventloop.Virtual
 
-// Connect opens a connection; nil: it was closed at once. What the venue writes goes to the socket
-// given, whose Read is not called.
+// Connect opens a client connection. It returns nil if the replica closes the connection at once.
+// The replica writes its messages to socket, and never calls socket.Read.
 func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConnection {
 	return v.r.entry.Connect(protocol, socket)
 }
 
-// Handle answers a private request over REST; false: its path is another one. Unlike the other
-// methods it needs a goroutine of its own, since it waits for Turn.
+// Handle answers a signed REST request. It returns false if the path is not one of the private
+// routes. Unlike the other methods, Handle must run on a goroutine of its own, because it waits for
+// calls of Turn.
 func (v *Virtual) Handle(c *fasthttp.RequestCtx) bool { return v.r.web.Handle(c) }
 
-// Submit puts a command into the inbox, as a gateway does; false: it is full.
+// Submit puts a command into the inbox, as a gateway does. It returns false if the inbox is full.
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }
 
-// SetSchedule takes the schedule of another configuration, as a restart with that file would.
+// SetSchedule replaces the replica's schedule with the one in c, as a restart with that
+// configuration would.
 func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = peers.PlanOf(c) }
 
-// Operate has a leader propose what an operator asks for. It does not wait for the decision.
+// Operate makes a leader propose the commands for an operator's request. It does not wait until
+// they are committed.
 func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
 	if _, err := o.Serve(calledReplica{operated{v.r}}, request); !errors.Is(err, errNotAwaited) {
 		return err
@@ -286,7 +304,8 @@ func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
 	return nil
 }
 
-// calledReplica is an admin.Replica whose loop stands still during the operation.
+// calledReplica is the admin.Replica of a simulation. The loop does not run during an operation, so
+// the methods never wait for it.
 type calledReplica struct{ operated }
 
 var errNotAwaited = fmt.Errorf("the commit is not awaited: %w", admin.ErrUndecided)
@@ -297,7 +316,8 @@ func (o calledReplica) Propose(f func(*book.Market) ([]book.Command, error)) err
 	return o.r.leader.Propose(f)
 }
 
-// NewRequest takes no random number: a simulation repeats.
+// NewRequest returns a request id that follows from the state. It uses no random number, so that a
+// simulation is repeatable.
 func (o calledReplica) NewRequest() uint64 {
 	return o.r.market.Index()<<32 | uint64(o.r.leader.Queued()+1)<<16
 }
@@ -310,7 +330,8 @@ func (o calledReplica) Edit() (admin.Editor, error) {
 	return calledEditor{e}, err
 }
 
-// calledEditor proposes the first batch of a change.
+// calledEditor is the admin.Editor of a simulation. It proposes only the first batch of a change's
+// records, because it cannot wait for their results.
 type calledEditor struct{ *leader.Editor }
 
 func (e calledEditor) Decide(records []book.Record) ([]book.Event, error) {
@@ -320,8 +341,12 @@ func (e calledEditor) Decide(records []book.Record) ([]book.Event, error) {
 	return nil, errNotAwaited
 }
 
-// ProposeRecord queues the parts of a record, as an operator's change does; false: not now.
+// ProposeRecord queues the commands that carry a change record, as an operator's change does. It
+// returns false if this replica is not a ready leader, or if the day is changing.
 func (v *Virtual) ProposeRecord(parts []book.Command) bool {
 	l := v.r.leader
-	return l.Ready() && !l.DayIsChanging() && l.Propose(func(*book.Market) ([]book.Command, error) { return parts, nil }) == nil
+	if !l.Ready() || l.DayIsChanging() {
+		return false
+	}
+	return l.Propose(func(*book.Market) ([]book.Command, error) { return parts, nil }) == nil
 }

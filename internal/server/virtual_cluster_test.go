@@ -21,11 +21,11 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// virtualCluster is three replicas and their clients in virtual time.
+// virtualCluster has three replicas and their clients, which run in virtual time.
 type virtualCluster struct {
 	t       *testing.T
 	net     *sim.Network
-	all     [4]*Virtual // nil: it has crashed
+	all     [4]*Virtual // indexed by replica id; nil if the replica has crashed
 	stopped [4]bool
 	peers   []*connection
 	// check is called when a FIX client's credentials are checked.
@@ -34,7 +34,7 @@ type virtualCluster struct {
 
 const (
 	virtualStep  = 250 * time.Microsecond
-	virtualGrace = 2 * time.Second // both graces
+	virtualGrace = 2 * time.Second // the grace period for reconnecting, and for cancel on disconnect
 )
 
 var virtualStart = time.Date(2026, 3, 2, 10, 0, 0, 0, time.UTC)
@@ -109,7 +109,7 @@ func (c *virtualCluster) run(d time.Duration) {
 	}
 }
 
-// await runs until something holds, and returns how long that took.
+// await runs the cluster until holds returns true, and returns how much virtual time that took.
 func (c *virtualCluster) await(what string, holds func() bool) time.Duration {
 	c.t.Helper()
 	began := c.net.Now()
@@ -121,7 +121,7 @@ func (c *virtualCluster) await(what string, holds func() bool) time.Duration {
 	return time.Duration(c.net.Now() - began)
 }
 
-// leader is the running replica that leads and is ready; 0: none.
+// leader returns the id of the running replica that is a ready leader, or 0 if there is none.
 func (c *virtualCluster) leader() int {
 	for id, v := range c.all {
 		if v != nil && !c.stopped[id] && v.r.leader.Ready() {
@@ -157,19 +157,20 @@ func (c *virtualCluster) cutOff(id int) {
 	}
 }
 
-// propose has the leader propose a command of its own.
+// propose makes the leader queue a command as its own.
 func (c *virtualCluster) propose(command book.Command) {
 	queue(c.t, c.all[c.leader()].r, command)
 }
 
-// connection is a client's socket. Its other methods are not called.
+// connection is a simulated client's socket. The replica calls only the methods that connection
+// defines, so the embedded net.Conn is nil.
 type connection struct {
 	net.Conn
 	at         int
 	venue      *VirtualConnection
 	sent, got  []byte
 	closed     bool
-	hungUp     bool // by the client
+	hungUp     bool // the client has closed the connection
 	busy, over bool
 }
 
@@ -201,7 +202,7 @@ func (p *connection) serve() {
 	if p.busy || p.over {
 		return
 	}
-	p.busy = true // a check of credentials lets time pass
+	p.busy = true // prevent a nested call while a check of credentials lets time pass
 	if n := min(len(p.sent), p.venue.Room()); n > 0 && !p.closed {
 		p.venue.Receive(p.sent[:n])
 		p.sent = p.sent[n:]
@@ -209,7 +210,7 @@ func (p *connection) serve() {
 	p.over, p.busy = p.venue.Look(), false
 }
 
-// fixPeer is a FIX client that sends what a test says.
+// fixPeer is a FIX client that sends the messages that the test gives it.
 type fixPeer struct {
 	*connection
 	c    *virtualCluster
@@ -217,7 +218,7 @@ type fixPeer struct {
 	next int
 }
 
-// dialFIX sends a Logon under a sequence number.
+// dialFIX connects to the replica at, and sends a Logon with the given sequence number.
 func (c *virtualCluster) dialFIX(at int, name string, number int, fields ...string) *fixPeer {
 	c.t.Helper()
 	p := &fixPeer{connection: c.connect(at, book.FIX), c: c, name: name, next: number}
@@ -250,7 +251,7 @@ func (p *fixPeer) order(id string) {
 	p.send("D", "11="+id+"|55=ABC|54=1|38=100|40=2|44=10|60="+p.now())
 }
 
-// values lists what the messages received have in a field.
+// values returns the values of a tag in all messages that the client has received.
 func (p *fixPeer) values(tag string) (all []string) {
 	for field := range bytes.SplitSeq(p.got, []byte{1}) {
 		if value, is := bytes.CutPrefix(field, []byte(tag+"=")); is {
@@ -277,8 +278,8 @@ func (p *fixPeer) String() string {
 	return strings.ReplaceAll(string(p.got[max(len(p.got)-1500, 0):]), "\x01", "|")
 }
 
-// undisturbed checks that the client has seen one Logon and then an acknowledgement for each of its
-// orders, which are numbered from 1.
+// undisturbed checks that the connection is open, and that the client has received one Logon and
+// then one acknowledgement for each order. The ClOrdIDs of the orders must count up from 1.
 func (p *fixPeer) undisturbed(orders int) {
 	p.c.t.Helper()
 	p.await("150=0", orders)
@@ -302,7 +303,7 @@ type ouchPeer struct {
 	c *virtualCluster
 }
 
-// dialOUCH sends a login for a sequence number.
+// dialOUCH connects to the replica at, and sends a login that requests the given sequence number.
 func (c *virtualCluster) dialOUCH(at int, number uint64) *ouchPeer {
 	c.t.Helper()
 	p, soup := &ouchPeer{c.connect(at, book.OUCH), c}, soupbin.MakeClient(soupbin.Session{}, number)
@@ -333,7 +334,7 @@ func (p *ouchPeer) order(number int) {
 	p.sent = soupbin.AppendPacket(p.sent, soupbin.Unsequenced, q.AppendTo(nil))
 }
 
-// orders lists the UserRefNums that were accepted.
+// orders returns the UserRefNums of the accepted orders.
 func (p *ouchPeer) orders() (all []string) {
 	for rest := p.got; len(rest) > 0; {
 		packet, n, _ := soupbin.Next(rest, math.MaxUint16)

@@ -5,10 +5,10 @@ import (
 	"exchange/internal/state"
 )
 
-// A Virtual has no disk. A simulation that ends all replicas keeps the journal itself, and begins a
-// new log on the state that the journal leads to.
+// A Virtual has no disk. A simulation that stops all replicas therefore keeps the journal itself.
+// It later replays that journal, and begins a new log from the resulting state.
 
-// journaled is a replica that shows each payload before it executes it.
+// journaled is a Replica that passes each payload to executes before it applies the payload.
 type journaled struct {
 	*Replica
 	executes func(index uint64, payload []byte)
@@ -19,8 +19,9 @@ func (j journaled) Apply(payload []byte) {
 	j.Replica.Apply(payload)
 }
 
-// SetAside loads a journal whose last entry is poisoned, as a start does, and executes that entry
-// with the command set aside. It is called before the first Turn, and returns the amended entry.
+// SetAside loads a journal whose last entry has a poisoned command, as a starting replica does. It
+// then executes that entry with the command set aside, and returns the amended entry. It must be
+// called before the first Turn.
 func (v *Virtual) SetAside(journal [][]byte, p replica.Poison) (amended []byte, err error) {
 	defer state.PanicAsError(&err)
 	s, last := v.r.Stage().(*staged), journal[len(journal)-1]
@@ -37,6 +38,6 @@ func (v *Virtual) SetAside(journal [][]byte, p replica.Poison) (amended []byte, 
 	if err := s.Install(); err != nil {
 		return nil, err
 	}
-	v.r.Apply(amended) // not by the staged state, so that VirtualConfig.Applied is told
+	v.r.Apply(amended) // apply it after Install, so that VirtualConfig.Applied is called
 	return amended, nil
 }

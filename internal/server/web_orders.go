@@ -8,7 +8,8 @@ import (
 	"exchange/internal/store/reports"
 )
 
-// forWebOrders is what the routes for orders over REST have of this replica.
+// forWebOrders returns the parts and functions of this replica that order entry over REST needs. It
+// also creates r.ledger.
 func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
 	r.ledger = r.newLedgerReader()
 	r.ledger.Jumps = r.records.ledgerJumps
@@ -23,7 +24,8 @@ func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
 	}
 }
 
-// whyNoWebOrders tells a client why this replica does not serve, and where to go.
+// whyNoWebOrders returns the text that tells a REST client why this replica takes no orders, and
+// which other addresses it can try.
 func (r *Replica) whyNoWebOrders() string {
 	why := "only the leader does (gateway.serve = 'leader')"
 	if s := r.status.Load(); s != nil && s.ServeWhy != "" {
@@ -39,8 +41,8 @@ func (r *Replica) whyNoWebOrders() string {
 	})
 }
 
-// answer has the new reports of sessions sent, and the web requests answered whose entries are
-// released.
+// answer sends the new reports of the given sessions. It also wakes the REST requests whose entries
+// are released.
 func (r *Replica) answer(sessions []uint16, now int64) {
 	r.entry.Answer(sessions)
 	r.entry.Send(now)

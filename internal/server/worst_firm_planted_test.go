@@ -8,7 +8,7 @@ import (
 	"exchange/internal/planted"
 )
 
-// The search must find each fault by itself, without the plans that are known.
+// The search must find each planted bug by itself, without starting from knownWorstFirms.
 func TestPlantedFaultsOfTheWorstFirmAreFound(t *testing.T) {
 	plant := func(bug string) {
 		planted.Plant(bug)

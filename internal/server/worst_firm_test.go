@@ -12,17 +12,19 @@ import (
 	"exchange/testnet"
 )
 
-// The search for the worst firm, through FIX, the inbox, the stream and the book. A plan is a few
-// bursts of the firm WORST in ABC. Meanwhile the firm OTHER sends one order after the other, in ABC
-// and in DEF. The search counts what is applied between each of those orders and its answer, and
-// compares that with the bounds of docs/limits.md. book/worst_case_test.go searches within one
-// entry.
+// This file searches for the requests with which one firm can delay another firm the most, on the
+// whole path through FIX, the inbox, the stream and the book. A plan is a few bursts of requests
+// from the firm WORST in the instrument ABC. Meanwhile the firm OTHER sends one order at a time, in
+// ABC and in DEF. The search counts the work that is applied between each of those orders and its
+// answer, and compares that with the bounds in docs/limits.md. book/worst_case_test.go does a
+// similar search within one entry.
 
-// burst is so many requests of one of burstKinds.
+// burst is a series of requests. kind is an index into burstKinds, and times is the number of
+// requests.
 type burst struct{ kind, times int }
 
-// burstKinds make the request i of a burst. Those of the firm LARGE stand for an honest large
-// order.
+// burstKinds lists the kinds of request. The function fields returns the FIX fields of request i of
+// a burst. The requests of the firm LARGE stand for a legitimate large order.
 var burstKinds = []struct {
 	name, sender, msgType string
 	most                  int
@@ -57,26 +59,30 @@ func (p firmsPlan) String() string {
 	return text
 }
 
-// delay is what is applied before an answer. A piece has at most 32,768 steps, and a command earns
-// 1,024.
+// delay is the work that is applied before an order's answer, in pieces of large work and in
+// commands. A piece has at most 32,768 steps of matching, and each command adds 1,024 steps to the
+// budget.
 type delay struct{ pieces, commands int }
 
-// delayBounds are by the instrument of OTHER's order, and by whether its replica leads.
+// delayBounds has the longest allowed delay, by the instrument of OTHER's order. The first value
+// applies at a follower, and the second at the leader.
 var delayBounds = map[string][2]delay{
 	"DEF": {{24, 1400}, {6, 4 * 64}},
 	"ABC": {{256, 256 * 64}, {256, 256 * 64}},
 }
 
-// contest plays one plan.
+// contest runs one plan in a virtual cluster.
 type contest struct {
 	*virtualCluster
 	plan    firmsPlan
 	clients map[string]*fixPeer
 	sent    int
-	// applied counts since the start, and asked is its value when OTHER's present order left.
+	// applied counts the work since the start. asked is the value of applied when OTHER sent its
+	// current order.
 	applied, asked delay
 	symbol         string
-	// most is the longest delay by instrument. fault says which bound was passed; empty: none was.
+	// most has the longest delay by instrument. fault describes the bound that was exceeded, or is
+	// empty.
 	most  map[string]delay
 	fault string
 }
@@ -116,7 +122,8 @@ func (s *contest) count(c *book.Command, _ []book.Event) {
 	}
 }
 
-// turn lets the cluster take a step, and OTHER send its next order if the last one is answered.
+// turn runs one step of the cluster. OTHER then sends its next order if its last order has been
+// answered.
 func (s *contest) turn() {
 	s.step()
 	other := s.clients["X"]
@@ -133,8 +140,9 @@ func (s *contest) turn() {
 	}
 }
 
-// ask sends an order that ends as cancelled. The one in DEF needs a place and a price node. The one
-// in ABC ends by itself, since a cancel would take it out of the line.
+// ask sends an order that will end as cancelled. The order in DEF rests until its cancel, so it
+// needs an order slot and a price node. The order in ABC is IOC, because a separate cancel would
+// take it out of the instrument's queue.
 func (s *contest) ask(other *fixPeer) {
 	if s.symbol == "ABC" {
 		other.send("D", fmt.Sprintf("11=x%d|55=ABC|54=1|38=1|40=2|44=1|59=3|60=%s", s.sent, other.now()))
@@ -144,7 +152,7 @@ func (s *contest) ask(other *fixPeer) {
 	other.send("F", fmt.Sprintf("11=y%d|41=x%[1]d|55=DEF|54=1|60=%s", s.sent, other.now()))
 }
 
-// judge compares what OTHER's present order has waited for with its bound.
+// judge compares the delay of OTHER's current order with its bound.
 func (s *contest) judge(answers []byte) {
 	if _, text, refused := bytes.Cut(answers, []byte("\x01150=8\x01")); refused || bytes.Contains(answers, []byte("share")) {
 		s.fault = fmt.Sprintf("an order in %s is refused: %q", s.symbol, text)
@@ -162,7 +170,8 @@ func (s *contest) judge(answers []byte) {
 	}
 }
 
-// play sends each burst when the one before is sequenced. The stops are triggered at the end.
+// play sends each burst when the previous burst has been applied. At the end, it makes a trade that
+// triggers the stop orders.
 func (s *contest) play() {
 	trigger := burst{kind: -1}
 	for _, b := range append(slices.Clone(s.plan.bursts), trigger) {
@@ -193,15 +202,17 @@ func (s *contest) play() {
 	}
 }
 
-// searchWorstFirm mutates the plans that have delayed OTHER most. It begins with the plans first,
-// and returns an error for a plan that passes a bound.
+// searchWorstFirm tries the given number of plans. It begins with the plans in first, and then
+// mutates the plans that have delayed OTHER the most. It returns an error if a plan exceeds a
+// bound.
 func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	r := rand.New(rand.NewPCG(1, 78))
 	randomBurst := func() burst {
 		kind := r.IntN(len(burstKinds))
 		return burst{kind, max(burstKinds[kind].most>>(3*(r.IntN(4)/3)), 1)}
 	}
-	// The champions have caused the longest delay in ABC, in pieces; and in DEF, in commands.
+	// champions[0] has caused the longest delay in ABC, counted in pieces. champions[1] has caused
+	// the longest delay in DEF, counted in commands.
 	var champions [2]firmsPlan
 	var records [2]int
 	for n := range plans {
@@ -229,12 +240,12 @@ func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	return nil
 }
 
-// knownWorstFirms have been faults.
+// knownWorstFirms lists plans that have found bugs.
 var knownWorstFirms = []firmsPlan{
-	{1, []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels beside a large order
+	{1, []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels while a large order is matched
 	{2, []burst{{0, 100}, {2, 1}, {9, 1500}}},
-	{1, []burst{{5, 8000}}},           // stops that fill the price nodes
-	{1, []burst{{0, 200}, {10, 1}}},   // icebergs in the way of an honest order
+	{1, []burst{{5, 8000}}},           // stops that use up the price nodes
+	{1, []burst{{0, 200}, {10, 1}}},   // icebergs that slow down a legitimate large order
 	{1, []burst{{0, 5}, {4, 40_000}}}, // stops that can never fill
 	{2, []burst{{0, 200}, {3, 4000}}},
 }

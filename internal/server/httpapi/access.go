@@ -25,32 +25,33 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Who may use the replica's own routes, below /v1/ and /metrics. They give the whole state and all
-// participants' reports, and change the market:
+// The replica's own routes are /metrics and those below /v1/. They reveal the whole state and all
+// participants' reports, and they can change the market. So only these clients may use them:
 //
-//  1. on the port admin: operators with name and password, and the other replicas;
-//  2. on the port http: clients on this host, and on the other members' hosts, unless
-//     access.http_administration is none;
-//  3. on both, /metrics alone: clients in access.metrics_networks;
-//  4. on http_public and http_tls: nobody.
+//  1. On the port admin: operators with a name and a password, and the other replicas.
+//  2. On the port http: clients on this host or on another member's host, unless
+//     access.http_administration is 'none'.
+//  3. On both ports, for /metrics only: clients in access.metrics_networks.
+//  4. On the ports http_public and http_tls: nobody.
 //
-// A request that a proxy has passed on has the proxy's address and certificate, so only a password
-// counts for it. Without a password, the name in Host has to be one of this host, or a web page
-// could have a browser ask in its name, by a DNS entry that leads here. roles.go says what an
-// operator may do.
+// A request that comes through a proxy has the proxy's address and certificate, so only a password
+// can authorize it. A request without a password must have a known name in its Host header.
+// Otherwise a web page could point its own DNS name at this host, and make a browser send requests
+// here (DNS rebinding). roles.go says what each operator may do.
 
-// access decides it.
+// access checks the address and the Host header of requests for the replica's own routes.
 type access struct {
 	cfg    *config.Config
 	lookup names.LookupFunc
-	names  *sync.Map // of *names.Host, by the hosts of the members
+	names  *sync.Map // maps the host name of each member to its *names.Host
 }
 
 func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
 	return access{cfg: cfg, lookup: lookup, names: new(sync.Map)}
 }
 
-// hosts returns the hosts of the members in effect.
+// hosts returns the hosts of the members in effect. It drops the cached addresses of all other
+// hosts.
 func (a *access) hosts() (all []*names.Host) {
 	var addresses []string
 	for _, m := range a.cfg.Current() {
@@ -70,12 +71,15 @@ func (a *access) hosts() (all []*names.Host) {
 }
 
 var (
-	errHTTPClosed = errors.New("this port serves public data only (access.http_administration = 'none'); use the port admin of [[members]]: with -c and a replica's configuration that has replication.tls_*, or with --http https://HOST:PORT --operator NAME")
-	errNoMember   = errors.New("this port has the market only for other hosts; use the port admin of [[members]], or ask on the replica's host")
-	errNoScraper  = errors.New("this host may not read /metrics; add its address to access.metrics_networks")
+	errHTTPClosed = errors.New("this port serves public data only (access.http_administration = 'none'); " +
+		"use the port admin of [[members]]: with -c and a replica's configuration that has replication.tls_*, " +
+		"or with --http https://HOST:PORT --operator NAME")
+	errNoMember = errors.New("this port has the market only for other hosts; " +
+		"use the port admin of [[members]], or ask on the replica's host")
+	errNoScraper = errors.New("this host may not read /metrics; add its address to access.metrics_networks")
 )
 
-// atPlainPort tells why a client may not use a route of the port http; nil: it may.
+// atPlainPort returns an error if the client may not use the replica's own routes on the port http.
 func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 	if err := replicaapi.CheckDirect(c); err != nil {
 		return err
@@ -95,14 +99,16 @@ func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 	return refusal
 }
 
-// scrapes reports whether a request is one for /metrics from access.metrics_networks. Its Host does
-// not matter: Prometheus may know this host by any name.
+// scrapes reports whether a request is for /metrics and comes directly from
+// access.metrics_networks. The Host header is not checked, because Prometheus may know this host by
+// any name.
 func (a *access) scrapes(c *fasthttp.RequestCtx) bool {
 	return string(c.Path()) == web.MetricsPath && a.cfg.Access.MayScrape(admission.AddressOf(c.RemoteAddr())) &&
 		replicaapi.CheckDirect(c) == nil
 }
 
-// host refuses names that are not of this host.
+// host checks the request's Host header, to prevent DNS rebinding. It accepts an IP address,
+// localhost, this machine's host name, and the host names of the members.
 func (a *access) host(c *fasthttp.RequestCtx) error {
 	name := string(c.Host())
 	if host, _, err := net.SplitHostPort(name); err == nil {
@@ -124,11 +130,12 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 	return fmt.Errorf("%q is not a name of this host in [[members]]; use its address", name)
 }
 
-// member reports whether an address is one that a member's host has now.
+// member reports whether the host name of any member currently resolves to the address from.
 func (a *access) member(from netip.Addr) bool {
 	members := a.hosts()
 	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
-	// A known member waits only for its own name: that of a member which is away may take long.
+	// If the address belonged to a member before, first resolve only that member's name. Resolving
+	// the name of another member that is down may take a long time.
 	if i := slices.IndexFunc(members, has); i >= 0 {
 		names.Refresh(members[i : i+1])
 		if has(members[i]) {
@@ -151,7 +158,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		return
 	}
 	who, err := h.operator(c)
-	if err == nil && c.UserValue(loginKey) == nil { // no browser has a password for another site's name
+	if err == nil && c.UserValue(loginKey) == nil { // a browser sends no password to a rebound name
 		err = h.access.host(c)
 	}
 	if err == nil {
@@ -176,7 +183,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 	}
 	if c.IsPost() {
 		if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
-			c.QueryArgs().Set("operator", who) // nobody acts in another's name
+			c.QueryArgs().Set("operator", who) // an operator cannot act under another name
 		}
 		h.r.Log.Info().Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
 		if fromOperatorPage(c) {
@@ -192,7 +199,7 @@ func refuseLogin(c *fasthttp.RequestCtx, why error) {
 	c.Response.Header.Set(fasthttp.HeaderWWWAuthenticate, `Basic realm="exchange"`)
 }
 
-// basicLogin returns the name and the password in a request's header Authorization.
+// basicLogin returns the name and the password from a request's Authorization header.
 func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
 	scheme, text, _ := bytes.Cut(c.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte(" "))
 	pair, err := base64.StdEncoding.DecodeString(string(text))
@@ -200,8 +207,9 @@ func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
 	return name, password, strings.EqualFold(string(scheme), "Basic") && err == nil && whole
 }
 
-// operator returns the name of who asks on the port admin: an operator's, or a replica's by its
-// certificate. It keeps an operator's login with the request.
+// operator authenticates a request on the port admin, and returns the caller's name. The caller is
+// either a replica with its certificate, or an operator with a password. An operator's login is
+// stored in the request under loginKey.
 func (h *Server) operator(c *fasthttp.RequestCtx) (string, error) {
 	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && replicaapi.CheckDirect(c) == nil {
 		for _, m := range h.r.Config.Current() {
@@ -219,7 +227,7 @@ func (h *Server) operator(c *fasthttp.RequestCtx) (string, error) {
 	credentials, err := h.r.Operators.Login(name, password, from)
 	if err != nil {
 		if h.r.Operators.Credentials(name) == 0 {
-			name = gateway.UnknownName // it may be a password
+			name = gateway.UnknownName // do not log the name: it may be a password in the wrong field
 		}
 		h.r.Log.Warn().Str("operator", name).Stringer("address", from).Err(err).Msg("login at the port admin refused")
 		return "", err

@@ -21,7 +21,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// asked makes a request that has come from an address, for a handler.
+// asked builds a request from the IP address from, which a test can pass to a handler. login has
+// the form "name:password".
 func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx {
 	var q fasthttp.Request
 	q.Header.SetMethod(method)
@@ -35,8 +36,8 @@ func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx
 	return c
 }
 
-// accessTable reads the table of ports in docs/security.md: the names in the first column of each
-// row.
+// accessTable reads the table of ports in docs/security.md. It returns the names in the first
+// column of each row.
 func accessTable(t *testing.T) (rows [][]string) {
 	text, err := os.ReadFile("../../../docs/security.md")
 	if err != nil {
@@ -59,8 +60,8 @@ func accessTable(t *testing.T) (rows [][]string) {
 	return rows
 }
 
-// Every address of a member stands in the table of docs/security.md, and what the table says of
-// each port holds.
+// The table in docs/security.md must list every port of a member, and what it says about each port
+// must be true.
 func TestAccessTable(t *testing.T) {
 	h := startingServer()
 	cfg := h.r.Config
@@ -78,7 +79,7 @@ func TestAccessTable(t *testing.T) {
 			t.Errorf("%s: %d, want %d", what, got, want)
 		}
 	}
-	plain := func(change func(*config.Config)) bool { // may it be on the network as it is?
+	plain := func(change func(*config.Config)) bool { // reports whether the changed configuration is valid
 		c := config.Default()
 		change(&c)
 		return c.Check() == nil
@@ -91,7 +92,8 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"gateway.rings": func(t *testing.T) {
-			// a client's memory: the tests of internal/ringlink, and TestSessionsOverRings
+			// The tests of internal/ringlink and TestSessionsOverRings check the access to a
+			// client's memory.
 			if !plain(func(c *config.Config) { c.Gateway.Rings = "/run/exchange" }) {
 				t.Error("rings are refused")
 			}
@@ -126,7 +128,7 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"http_public": func(t *testing.T) {
-			// its routes: TestAdministrationClosedOnHTTP of cmd/exchange
+			// TestAdministrationClosedOnHTTP in cmd/exchange checks the routes of this port.
 			c := asked("GET", "/page/replica", "127.0.0.1", "127.0.0.1")
 			h.public(ports.PublicPage)(c)
 			if strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
@@ -137,7 +139,7 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"/orders": func(t *testing.T) {
-			// keys and their rights: TestRefusedRequests of internal/gateway/web
+			// TestRefusedRequests in internal/gateway/web checks API keys and their rights.
 			c := asked("GET", "/orders", "192.0.2.1", "198.51.100.7")
 			h.handle(c)
 			if !strings.Contains(string(c.Response.Body()), "TLS is required") {
@@ -173,11 +175,13 @@ func TestAccessTable(t *testing.T) {
 				}
 			}
 		},
-		// shm and the cluster's own tests look at these two: SO_PEERCRED, and files of others.
+		// The tests of shm and of the cluster check these two rows: SO_PEERCRED, and files of other
+		// users.
 		"@exchange-shm-*": func(*testing.T) {}, "replica-*": func(*testing.T) {},
-		// the demo's page: TestPage of cmd/exchange
+		// TestPage in cmd/exchange checks the demo's page.
 		"exchange demo": func(*testing.T) {},
-		// its other routes and its public page: TestResetGivesTheSameMarket and TestClass
+		// TestResetGivesTheSameMarket and TestClass check the demo's other routes and its public
+		// page.
 		"/demo/ready": func(*testing.T) {}, "demo --listen": func(*testing.T) {},
 	}
 	var named []string
@@ -189,14 +193,15 @@ func TestAccessTable(t *testing.T) {
 			t.Run(row[0], try)
 		}
 	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Member]()) { // all but Site are addresses
+	// Every string field except Site is an address.
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Member]()) {
 		if key := f.Tag.Get("toml"); f.Type.Kind() == reflect.String && f.Name != "Site" && !slices.Contains(named, key) {
 			t.Errorf("the table does not say who reaches %s", key)
 		}
 	}
 }
 
-// innerPaths are routes that are not public, also in spellings that lead to the same.
+// innerPaths lists routes that are not public. It includes unusual spellings of such routes.
 var innerPaths = strings.Fields(`/v1/status /v1/hash?index=1 /v1/books /v1/actions /v1/state /v1/state/members?standing
 	/v1/state/archive /v1/state/ids /v1/feed/hash /metrics /products/../v1/state /%76%31/state`)
 
@@ -272,7 +277,8 @@ func TestProfilerRefusesAProxy(t *testing.T) {
 	}
 }
 
-// The right to administer goes with a member's name to its next address.
+// When a member's host name resolves to a new address, the right to administer moves to that
+// address.
 func TestMembersHostsFollowTheirNames(t *testing.T) { synctest.Test(t, membersHostsFollowTheirNames) }
 
 func membersHostsFollowTheirNames(t *testing.T) {
@@ -294,7 +300,7 @@ func membersHostsFollowTheirNames(t *testing.T) {
 		{"away again", nil, ""},
 	} {
 		names.set("r2.example", step.answer)
-		time.Sleep(2 * time.Second) // the last answer expires
+		time.Sleep(2 * time.Second) // let the cached lookup expire
 		for _, from := range []string{"192.0.2.2", "192.0.2.3"} {
 			if is := a.member(netip.MustParseAddr(from)); is != (from == step.member) {
 				t.Errorf("%s: %s is a member: %v", step.what, from, is)

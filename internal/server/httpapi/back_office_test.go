@@ -20,7 +20,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// backOffice returns a server with an operator of each role, and the last request that got through.
+// backOffice returns a server that has an operator of each role. The second result points to the
+// parameters of the last operation that the server has executed.
 func backOffice() (*Server, *url.Values) {
 	h, served, hash := startingServer(), new(url.Values), logon.HashPassword("right", logon.PassingHashCost)
 	all := []config.Operator{{Name: "old", PasswordHash: hash}}
@@ -43,7 +44,8 @@ func postJSON(h *Server, path, body, operator string) *fasthttp.Response {
 	return &c.Response
 }
 
-// Each described change is served with the described parameters, for the described role alone.
+// The server must accept each change in its OpenAPI description with the described parameters, and
+// only from the described role.
 func TestTheServerKeepsToItsDescription(t *testing.T) {
 	h, _ := backOffice()
 	c := asked("GET", admin.OpenAPIPath, "localhost", "127.0.0.1")
@@ -98,7 +100,7 @@ func TestJSONRequests(t *testing.T) {
 		`new-day {"reset":"keep"}`:          "operator=admin&reset=false",
 		`halt {}`:                           "operator=admin",
 		`halt symbol=ABC`:                   "operator=admin&symbol=ABC",
-		// refused
+		// The following requests are refused.
 		`deposit {"participant":"A","currency":"USD","amount":"1"}`: "", `halt {"symbl":"ABC"}`: "", `halt ["ABC"]`: "",
 		`halt {"symbol":"ABC"`: "", `halt {"symbol":{}}`: "", `halt {"symbol":"ABC","symbol":null}`: "",
 		`cancel-orders {"participant":"","symbol":"ABC"}`: "", `cancel-orders {"session":[],"symbol":"ABC"}`: "",
@@ -144,7 +146,7 @@ func TestThePageBehindAProxyLearnsNoAddress(t *testing.T) {
 	}
 }
 
-// inMajority is the loop of a replica that expects a leader.
+// inMajority is the loop of a replica that is in contact with a majority, and so expects a leader.
 type inMajority struct{ Loop }
 
 func (inMajority) Waits() string          { return "" }

@@ -13,19 +13,20 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// What load balancers and service managers ask, on the ports http and admin, without a login: the
-// answers say nothing that the feed does not show.
+// Load balancers and service managers use these routes. They need no login, because the answers
+// reveal no orders and no addresses.
 const (
 	healthPath = web.HealthPath
 	readyPath  = web.ReadyPath
 )
 
-// stuckAfter is how long the loop may stand still before the process counts as broken. On a busy
-// host it may wait long for a processor.
+// stuckAfter is how long the loop may be stalled before /healthz fails. It is long, because on a
+// busy host the loop may have to wait for a processor.
 const stuckAfter = 10 * time.Second
 
-// answerHealth answers questions about the process itself; false: it is none of them. Without
-// roles, the text does not say who leads.
+// answerHealth answers /healthz and /readyz. It returns false if the request is for another route.
+// If roles is false, the answer's text reveals neither the replica's role nor the reason for a
+// failure.
 func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 	var problem, fine string
 	role, byRole := string(c.QueryArgs().Peek("role")), c.QueryArgs().Has("role")
@@ -65,7 +66,8 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 	return true
 }
 
-// stuck says that the loop stands still; empty: it turns, or the replica waits for others.
+// stuck returns a message if the loop has been stalled for longer than stuckAfter. It returns "" if
+// the loop is running normally, or if the replica is waiting to join its cluster.
 func (r *Replica) stuck(now int64) string {
 	if last := r.Published(); last != 0 && now-last > int64(stuckAfter) && r.loop.Running() {
 		return fmt.Sprintf("the replica's loop has been stalled for %v", time.Duration(now-last).Round(time.Second))
@@ -73,8 +75,9 @@ func (r *Replica) stuck(now int64) string {
 	return ""
 }
 
-// takesConnections says why the order ports refuse connections; empty: they do not, also while the
-// leader changes. unready is what ready has said.
+// takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.
+// A replica that serves in every role can do so even during a change of leader. unready is the
+// problem that ready has returned.
 func (r *Replica) takesConnections(unready string) (problem string) {
 	if r.Entry.Serving() {
 		return r.stuck(replica.Now())
@@ -82,8 +85,9 @@ func (r *Replica) takesConnections(unready string) (problem string) {
 	return cmp.Or(unready, "follower: only the leader takes FIX and OUCH connections")
 }
 
-// ready says why this replica cannot serve, or with asLeader lead; otherwise its role, and
-// the last entry applied. The reasons name no other replica's address: everybody may ask.
+// ready returns a problem if this replica cannot serve, or if asLeader is set and it is not the
+// leader. Otherwise fine has the replica's role and its last applied entry. The texts contain no
+// addresses of other replicas, because anybody may ask.
 func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	s, on := r.Status(), r.loop.Status()
 	switch {
@@ -108,7 +112,7 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	case on.Role != "leader" && on.Role != "follower":
 		return "joins the cluster as a " + on.Role, ""
 	case s.Serve == logon.ServeAll && s.Behaviour >= book.GatewayBehaviour && (!s.Serving || !r.Entry.Serving()):
-		// The status is a moment older than the ports.
+		// The status may be slightly out of date, so the condition also asks the gateway itself.
 		return "takes no FIX and OUCH connections: " + cmp.Or(s.ServeWhy, "its stream has ended"), ""
 	case asLeader && on.Role != "leader":
 		return fmt.Sprintf("follower: replica %d leads", on.Leader), ""
@@ -116,7 +120,7 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	return "", fmt.Sprintf("%s, applied index %d", on.Role, on.Applied)
 }
 
-// Ready reports what /readyz says.
+// Ready reports whether the replica can serve, by the checks of /readyz.
 func (h *Server) Ready() bool {
 	problem, _ := h.r.ready(false)
 	return problem == ""

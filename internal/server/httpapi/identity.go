@@ -9,11 +9,16 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Requests of replicas and commands name the cluster that they are meant for, and another cluster
-// refuses them. A host that is in no list of this replica may still be a member: it was added while
-// this replica was away, or removed without being told. It may compare lists if it proves that.
+// Two rules concern the identity of the cluster:
+//
+//  1. Replicas and the command line name in each request the cluster that it is meant for. A
+//     replica of another cluster refuses the request.
+//  2. A host that is not in this replica's list of members may still be a member. It may have been
+//     added while this replica was down, or it may not know that it was removed. Such a host may
+//     read the list of members if its request proves that it belongs to the cluster.
 
-// forCluster puts both rules before the handler of the port http or admin.
+// forCluster wraps the handler of the port http or admin, and applies both rules to the replica's
+// own routes.
 func (h *Server) forCluster(port string, next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
 		if !web.IsInner(c.Path()) {
@@ -25,7 +30,8 @@ func (h *Server) forCluster(port string, next fasthttp.RequestHandler) fasthttp.
 		}
 		next(c)
 		status := c.Response.StatusCode()
-		if string(c.Path()) != replicaapi.MembersPath || status != fasthttp.StatusForbidden && status != fasthttp.StatusUnauthorized {
+		refused := status == fasthttp.StatusForbidden || status == fasthttp.StatusUnauthorized
+		if string(c.Path()) != replicaapi.MembersPath || !refused {
 			return
 		}
 		if c.IsGet() && h.mayProve(port, c) && h.r.loop.Admits(string(c.RequestURI())) {
@@ -33,11 +39,12 @@ func (h *Server) forCluster(port string, next fasthttp.RequestHandler) fasthttp.
 			h.state(c)
 			return
 		}
-		h.refuseOther(c, c.QueryArgs().Peek("cluster_id")) // so that the caller can name this cluster
+		h.refuseOther(c, c.QueryArgs().Peek("cluster_id")) // the refusal tells the caller which cluster this is
 	}
 }
 
-// refuseOther answers a request that is meant for another cluster.
+// refuseOther refuses the request with status 409 if meant is the id of another cluster. It reports
+// whether it has refused the request.
 func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool) {
 	if len(meant) == 0 {
 		return false
@@ -50,8 +57,9 @@ func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool
 	return true
 }
 
-// mayProve reports whether a request has come as those of members do: with the certificate of a
-// replica of this cluster if members have one, and otherwise to the port http.
+// mayProve reports whether a request has arrived in the way that members' requests do. If the
+// members use certificates, the request must have the certificate of a replica of this cluster.
+// Otherwise it must arrive at the port http.
 func (h *Server) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.Config
 	if replicaapi.CheckDirect(c) != nil {

@@ -12,7 +12,8 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// knownCluster is a loop of the cluster with the id "own", whose proof is "right".
+// knownCluster is the loop of a cluster with the id "own". It accepts the value "right" as proof of
+// membership.
 type knownCluster struct{ Loop }
 
 func (knownCluster) Admits(request string) bool { return strings.HasSuffix(request, "proof=right") }
@@ -26,7 +27,8 @@ func (knownCluster) CheckCluster(meant string) error {
 	return nil
 }
 
-// checkRequestsOfHosts sends requests from a member's host, 192.0.2.2, and from a host in no list.
+// checkRequestsOfHosts sends requests from a member's host, 192.0.2.2, and from a host that is not
+// a member. It returns an error for each unexpected status.
 func checkRequestsOfHosts(t *testing.T) (wrong error) {
 	h := startingServer()
 	r := h.r
@@ -58,7 +60,7 @@ func checkRequestsOfHosts(t *testing.T) (wrong error) {
 		if q.Response.StatusCode() != c.status {
 			wrong = errors.Join(wrong, fmt.Errorf("%+v: status %d", c, q.Response.StatusCode()))
 		}
-		q.Response.Body() // the answer's writer ends
+		q.Response.Body() // read the body, so that the goroutine that writes it ends
 	}
 	return wrong
 }

@@ -14,9 +14,11 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// logsAtOnce is how many readers of the log a replica serves at a time.
+// logsAtOnce is how many clients may read the log of committed entries at the same time.
 const logsAtOnce = 16
 
+// log streams committed entries to a reader such as the bridge, from the daily records and the
+// journal.
 func (h *Server) log(c *fasthttp.RequestCtx) {
 	r := h.r
 	query, err := url.ParseQuery(c.QueryArgs().String())
@@ -37,25 +39,29 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 		c.Error("this replica has not caught up yet", fasthttp.StatusServiceUnavailable)
 		return
 	case !take(h.queries.logs):
-		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the maximum", logsAtOnce), fasthttp.StatusServiceUnavailable)
+		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the maximum", logsAtOnce),
+			fasthttp.StatusServiceUnavailable)
 		return
 	}
 	version := r.MembersVersion()
 	members, login := h.logMembers(c), loginOf(c)
 	sender := records.Sender{
-		Head: records.Head{Cluster: r.Config.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.Config.ID, Members: members, Limits: r.Config.BookLimits(),
-			Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
+		Head: records.Head{Cluster: r.Config.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.Config.ID, Members: members,
+			Limits: r.Config.BookLimits(), Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
 		JournalDir: r.Config.JournalDir(), Journal: r.loop.ReadJournal,
-		// A leader is spared only while another member follows it, and so can be read instead.
+		// The sender spares the leader this work only if a follower exists that the reader can use
+		// instead.
 		Leads: func() bool {
 			return len(members) > 1 && r.loop.Status().Role == "leader" && len(r.Status().Confirmed) > 0
 		},
 		Lasting: func() uint64 {
-			// A reader learns the members from the head, so it has to ask again after each change.
+			// Returning 0 ends the answer. A reader learns the members only from the head of an
+			// answer, so it must send a new request after each change of members.
 			if r.loop.Stopping() || r.MembersVersion() != version {
 				return 0
 			}
-			// The index comes first: the login is then checked against a state that is not older.
+			// Read the index before the credentials. The login is then checked against a state that
+			// is at least as new as the entries to be sent.
 			if lasting := r.loop.Lasting(); login.Name == "" || r.Operators.Credentials(login.Name) == login.Credentials {
 				return lasting
 			}
@@ -67,7 +73,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 	}
 	sender.Histories = r.Histories()
 	c.SetContentType("application/octet-stream")
-	c.Response.ImmediateHeaderFlush = true // opening the records may take seconds
+	c.Response.ImmediateHeaderFlush = true // send the headers now: opening the records may take seconds
 	c.SetBodyStreamWriter(func(w *bufio.Writer) {
 		defer leave(h.queries.logs)
 		if err := sender.Send(request, w); err != nil {
@@ -76,7 +82,8 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 	})
 }
 
-// logMembers lists the members' addresses of the kind at which a request came in.
+// logMembers returns the address of each member, for the same kind of port at which the request
+// arrived.
 func (h *Server) logMembers(c *fasthttp.RequestCtx) (addresses []string) {
 	of := h.addressOf(c)
 	for _, m := range h.r.Config.Current() {
@@ -85,7 +92,8 @@ func (h *Server) logMembers(c *fasthttp.RequestCtx) (addresses []string) {
 	return addresses
 }
 
-// addressOf returns the function that gives a member's address of that kind.
+// addressOf returns a function that gives a member's address for the same kind of port at which the
+// request arrived.
 func (h *Server) addressOf(c *fasthttp.RequestCtx) func(config.Member) string {
 	if web.TLSState(c) != nil {
 		return h.r.Config.Inner

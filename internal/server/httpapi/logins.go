@@ -14,21 +14,22 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A replica checks an operator's password against the state that it has applied, which may be old.
-// So the leader checks the login again:
+// A replica checks an operator's password against the state that it has applied, which may be out
+// of date. So the leader checks the login again:
 //
-//  1. Before any answer, the replica asks the leader whether the login still holds.
-//  2. The leader checks it once more at the moment when it queues the request's first command,
-//     against its state and against the changes of operators that it has queued before. That is the
+//  1. Before the replica answers a request, it asks the leader whether the login is still valid.
+//  2. The leader checks the login once more when it queues the request's first command. It uses its
+//     state, and also the changes of operators that it has already queued. So the check follows the
 //     order of the log.
 
 const (
-	// loginKey names the leader.Login among a request's values.
+	// loginKey is the key of the leader.Login among a request's user values.
 	loginKey = "login"
-	// credentialsHeader carries a login's credentials when a replica passes an operator's request
-	// to the leader. It gives no right: the leader can only refuse the request because of it.
+	// credentialsHeader carries Login.Credentials when a replica passes an operator's request to
+	// the leader. The header grants no rights. It can only make the leader refuse the request.
 	credentialsHeader = "Exchange-Operator-Credentials"
-	// loginTimeout bounds step 1, and urgentTimeout does for a request that must get through.
+	// loginTimeout is how long a request waits for the leader to confirm its login. urgentTimeout
+	// is the shorter wait of a request that continues without a confirmation (mustGetThrough).
 	loginTimeout  = 3 * time.Second
 	urgentTimeout = 300 * time.Millisecond
 	loginRetry    = 10 * time.Millisecond
@@ -36,10 +37,12 @@ const (
 
 var (
 	errUnconfirmed = errors.New("the leader has not confirmed the login; try again, or ask another replica")
-	errStarting    = errors.New("this replica is starting, and cannot check the login yet; try again, or ask another replica")
+	errStarting    = errors.New("this replica is starting, and cannot check the login yet; " +
+		"try again, or ask another replica")
 )
 
-// loginOf returns the login on whose behalf a request is made.
+// loginOf returns the login of the operator who made the request, either at this replica or at the
+// replica that passed the request on. It returns the zero Login if there is none.
 func loginOf(c *fasthttp.RequestCtx) leader.Login {
 	if login, _ := c.UserValue(loginKey).(leader.Login); login.Name != "" {
 		return login
@@ -51,29 +54,31 @@ func loginOf(c *fasthttp.RequestCtx) leader.Login {
 	return leader.Login{Name: string(c.QueryArgs().Peek("operator")), Credentials: credentials}
 }
 
-// inOwnName returns a request's path and query. An operator's order to set a command aside goes on
-// record, so it gets the name of the login.
+// inOwnName returns the request's path and query, with the parameter operator set to the name of
+// the login. A request to set a poisoned command aside goes into the audit log, so it must have the
+// operator's true name.
 func inOwnName(c *fasthttp.RequestCtx) string {
 	login := loginOf(c)
 	if login.Name == "" {
 		return string(c.RequestURI())
 	}
 	path, text, _ := strings.Cut(string(c.RequestURI()), "?")
-	query, _ := url.ParseQuery(text) // as the replica reads it
+	query, _ := url.ParseQuery(text) // skip malformed parameters, as consensus/replica does
 	query.Set("operator", login.Name)
 	return path + "?" + query.Encode()
 }
 
-// mustGetThrough reports whether a request goes on if the leader does not answer in step 1.
-// Operators need the status and their page just then, and a change still has to pass step 2.
+// mustGetThrough reports whether a request continues even if the leader does not confirm its login
+// in time. Operators need the status, the metrics and their page most when the leader fails. A
+// change may continue too, because the leader checks the login again when it queues the change.
 func mustGetThrough(c *fasthttp.RequestCtx) bool {
 	path := string(c.Path())
 	return c.IsPost() || path == replicaapi.StatusPath || path == web.MetricsPath || !web.IsInner(c.Path())
 }
 
 // admitLogin returns an error unless an operator's request may be answered now. While a replica
-// loads its journal, it has the operators of an early state, and on disk all that came later. So it
-// shows no orders until it runs.
+// replays its journal, it knows only the operators of an early state, but its disk already has all
+// later orders. So it refuses to show any orders until it is running.
 func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 	login, _ := c.UserValue(loginKey).(leader.Login)
 	if login.Name != "" && h.r.Status() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
@@ -82,8 +87,9 @@ func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 	return h.confirmLogin(login, mustGetThrough(c))
 }
 
-// confirmLogin takes step 1. A replica without a leader goes by the last state that it has, which
-// the operator was allowed to read.
+// confirmLogin asks the leader whether the login is still valid. If urgent is set, a missing answer
+// is not an error. A replica without a majority does not ask. It has only its last state, and the
+// operator was allowed to read that state.
 func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 	until := time.Now().Add(loginTimeout)
 	if urgent {
@@ -104,8 +110,8 @@ func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 	return nil
 }
 
-// expectsLeader reports whether this replica is part of a cluster with a majority, which has a
-// leader or is about to elect one.
+// expectsLeader reports whether this replica is in contact with a majority, so that a leader exists
+// or is about to be elected.
 func (r *Replica) expectsLeader() bool {
 	return r.Status() != nil && r.loop.Waits() == "" && r.loop.Status().Majority
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// A replica that loads its journal has the operators of its snapshot, and later orders on disk.
+// While a replica replays its journal, it knows only the operators of its snapshot. They may have
+// been removed since, so they must not see the later orders on its disk.
 func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 	h := startingServer()
 	r := h.r

@@ -11,8 +11,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// whyNoAnswer turns the error of a request to another member into words for an operator: what has
-// failed, and what to do. Go's own text names system calls and packages, and gives no advice.
+// whyNoAnswer turns the error of a request to another member into a message for an operator, which
+// says what has failed and what to do. Go's own error text names system calls and packages, and
+// gives no advice.
 func whyNoAnswer(err error, address string) string {
 	var (
 		name    *net.DNSError
@@ -31,7 +32,7 @@ func whyNoAnswer(err error, address string) string {
 		errors.Is(err, fasthttp.ErrNoFreeConns):
 		return "nothing came from " + address + " in time. Check the host's load, the network and the firewall"
 	case errors.As(err, new(*tls.CertificateVerificationError)), errors.As(err, new(tls.RecordHeaderError)),
-		errors.As(err, &call) && call.Op == "remote error": // the other side's TLS alert
+		errors.As(err, &call) && call.Op == "remote error": // the other side sent a TLS alert
 		return "TLS with " + address + " has failed. Check the certificates of both replicas with exchange doctor"
 	case errors.Is(err, fasthttp.ErrConnectionClosed), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
@@ -40,7 +41,7 @@ func whyNoAnswer(err error, address string) string {
 	return noReplicaAt(address)
 }
 
-// noReplicaAt describes an answer that cannot be a replica's.
+// noReplicaAt returns the message for an answer that cannot have come from a replica.
 func noReplicaAt(address string) string {
 	return "no valid answer came from " + address + ". Check with exchange doctor that a replica has this address"
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// openingTimeout bounds a request's wait for a demo's market. It is far below the age at which a
-// signed request expires, so that a request that has waited is not refused for its timestamp.
+// openingTimeout is how long a request waits for a demo to build its market. It is far shorter than
+// the lifetime of a request's signature, so the wait cannot make the signature expire.
 const openingTimeout = 5 * time.Second
 
 const notOpenYet = "the demo is still opening its market"
 
-// awaitOpening holds a client's request until a demo's market is whole. If that takes too long, it
-// answers the request with status 503 and returns false.
+// awaitOpening delays a client's request until a demo has built its market. If that takes too long,
+// it answers the request with status 503 and returns false.
 func (h *Server) awaitOpening(c *fasthttp.RequestCtx) bool {
 	if h.r.Opening.IsOpen() {
 		return true

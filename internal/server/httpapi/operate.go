@@ -17,7 +17,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// operate serves an operation of package admin.
+// operate answers a request for an operation of package admin. A follower passes changes from JSON
+// clients and from the operator's page on to the leader (to_leader.go).
 func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	var result any
 	request, isJSON, err := requestOf(c, o)
@@ -32,7 +33,8 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 		h.passOn(c, to, o, request)
 		return
 	} else if err == nil && other && o.ReadOnly && h.r.expectsLeader() && h.lagsBehindLeader() {
-		c.Error("this replica is behind the leader, so its answer would be out of date; try again", fasthttp.StatusServiceUnavailable)
+		c.Error("this replica is behind the leader, so its answer would be out of date; try again",
+			fasthttp.StatusServiceUnavailable)
 		h.nameLeader(c)
 		return
 	}
@@ -57,27 +59,30 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	}
 }
 
-// bodyTimeout bounds the reading of a request's body.
+// bodyTimeout is how long a client may take to send a request's body.
 const bodyTimeout = time.Minute
 
-// bodyOf reads a request's body, or one byte more than admin.MaxBody of it.
+// bodyOf reads a request's body. It stops after admin.MaxBody+1 bytes, so that the caller can
+// detect a body that is too large.
 func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
 	stream := c.RequestBodyStream()
 	if stream == nil {
 		return c.PostBody(), nil
 	}
-	_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if that fails, so does the read
+	_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if this fails, the read fails too
 	return io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
 }
 
-// requestOf reads an operation's parameters. The body is a JSON object, a file if the operation
-// takes one, or a form. It cannot name the operator if the query does: the port admin sets that
-// name.
+// requestOf reads an operation's parameters from the query and the body. The body is a JSON object,
+// a form, or a file if the operation takes one. If the query names the operator, a name in the body
+// is ignored, because the port admin puts the authenticated name into the query.
 func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, isJSON bool, err error) {
 	body, err := bodyOf(c)
 	text, typed := bytes.TrimSpace(body), hasJSONType(c.Request.Header.ContentType())
-	// curl calls any body a form, and some clients call a form JSON.
-	isJSON = !o.ReadOnly && (typed && len(text) == 0 || bytes.HasPrefix(text, []byte("{")) && (typed || !o.Takes(admin.FileKey)))
+	// The content type alone is not reliable: curl labels every body as a form, and some clients
+	// label a form as JSON.
+	looksLikeJSON := bytes.HasPrefix(text, []byte("{"))
+	isJSON = !o.ReadOnly && (typed && len(text) == 0 || looksLikeJSON && (typed || !o.Takes(admin.FileKey)))
 	switch {
 	case err != nil:
 	case len(body) > admin.MaxBody:
@@ -108,8 +113,9 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	return request, isJSON, err
 }
 
-// forLog returns a request's route and the names of its parameters. It has no text that the client
-// has chosen, since that may be a secret in the wrong place.
+// forLog returns a request's route and the names of its known parameters, for the server log. It
+// includes no text that the client has chosen, because a client may put a secret in the wrong
+// place.
 func forLog(c *fasthttp.RequestCtx) string {
 	o := admin.At(string(c.Path()))
 	if o == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A request that names something that there is not changes nothing.
+// A request with an invalid parameter is refused, and changes nothing.
 func TestWhatOperatorsMistype(t *testing.T) {
 	h := startingServer()
 	for _, path := range []string{"/v1/switchover?to=two", "/v1/switchover?to=-1", "/v1/switchover?to=9", "/v1/switchover?to=257", "/v1/new-day?reset=perhaps", "/v1/new-day?reset"} {
@@ -29,8 +29,8 @@ func TestWhatOperatorsMistype(t *testing.T) {
 	}
 }
 
-// What changes something is for programs: a page that somebody looks at in a browser cannot have it
-// done, and neither can a question.
+// A change needs a POST request from a program. A request from a web page, or a GET request, must
+// not change anything.
 func TestPagesChangeNothing(t *testing.T) {
 	h := startingServer()
 	ask := func(method, path, origin string) int {

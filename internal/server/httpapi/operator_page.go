@@ -16,47 +16,51 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// The operator's page is on the port admin, behind its login. A browser has logged in at one
-// replica only, so that replica asks the others for it, and passes its actions to the leader.
+// The operator's page is served on the port admin, and needs a login. A browser logs in at only one
+// replica. So that replica fetches the other replicas' data for the page, and passes the page's
+// actions to the leader.
 
 const (
-	// pageHeader marks a request of the operator's page. A page of another origin cannot send it:
-	// the browser would first ask for permission, which no route gives.
+	// pageHeader marks a request from the operator's page. A page from another origin cannot send
+	// this header, because the browser would first send a CORS preflight request, and no route
+	// allows that.
 	pageHeader = "Exchange-Page"
-	// pageKey marks such a request among a request's values.
+	// pageKey is the key of the user value that marks a request from the operator's page.
 	pageKey = "page"
-	// pageAskTimeout bounds the wait for another replica's figures.
+	// pageAskTimeout is how long a request of the page waits for another replica's answer.
 	pageAskTimeout = time.Second
 )
 
-// pageOverview is what the page shows of the replicas.
+// pageOverview is the list of replicas that the operator's page shows.
 type pageOverview struct {
 	Cluster  string       `json:"cluster"`
 	Operator string       `json:"operator"`
-	Replica  int          `json:"replica"` // the one that serves the page
+	Replica  int          `json:"replica"` // the replica that serves the page
 	Members  []pageMember `json:"members"`
 }
 
-// pageMember has a member's status, or why there is none.
+// pageMember has a member's status, or the reason why the status is not available.
 type pageMember struct {
 	membership.Member
-	// Address is where this replica asks the member.
+	// Address is the address at which this replica asks the member for its status.
 	Address string             `json:"address"`
 	Status  *replicaapi.Status `json:"status,omitempty"`
 	Error   string             `json:"error,omitempty"`
-	// Refuses: the member has answered, and Error has its own words. It may be starting.
+	// Refuses is true if the member has answered with an error, for example because it is starting.
+	// Error then has the member's own message.
 	Refuses bool `json:"refuses,omitempty"`
 }
 
-// pageOperation is a row of admin.Operations, from which the page makes a form.
+// pageOperation describes one of admin.Operations. The page builds a form from it.
 type pageOperation struct {
 	Short, Long string
 	Parameters  []admin.Parameter
-	// Forbidden: the role of the operator who asks does not allow the operation.
+	// Forbidden is true if the role of the logged-in operator does not allow the operation.
 	Forbidden bool
 }
 
-// answerOperatorPage answers an operator who has logged in; false: the request is not the page's.
+// answerOperatorPage serves the operator's page and its data to the logged-in operator who. It
+// returns false if the request is for another route.
 func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 	if page.AnswerOperator(c) {
 		return true
@@ -69,7 +73,7 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 		answer(c, h.overview(who))
 	case page.OperatorPath + "last-hour":
 		answer(c, metrics.JoinSamples(time.Now(), askAll(h, func(m config.Member) (samples []metrics.Sample) {
-			// The overview says who does not answer.
+			// Ignore errors: the overview already shows which members do not answer.
 			_, _ = h.members.Get(h.r.Config.Inner(m), replicaapi.LastHourPath, pageAskTimeout, &samples)
 			return samples
 		})...))
@@ -92,7 +96,7 @@ func (h *Server) overview(who string) pageOverview {
 	})}
 }
 
-// describe asks a member for its status.
+// describe asks a member for its status, and turns a failure into a message for the operator.
 func (h *Server) describe(m config.Member, timeout time.Duration) pageMember {
 	p, s := pageMember{Member: m.Listed(), Address: h.r.Config.Inner(m)}, new(replicaapi.Status)
 	switch code, err := h.members.Get(p.Address, replicaapi.StatusPath, timeout, s); {
@@ -100,7 +104,7 @@ func (h *Server) describe(m config.Member, timeout time.Duration) pageMember {
 		p.Status = s
 	case code == 0:
 		p.Error = whyNoAnswer(err, p.Address)
-	case code == fasthttp.StatusOK, strings.HasPrefix(err.Error(), "<"): // no JSON, or another server's page
+	case code == fasthttp.StatusOK, strings.HasPrefix(err.Error(), "<"): // not JSON, or another server's HTML page
 		p.Error = noReplicaAt(p.Address)
 	default:
 		p.Error, p.Refuses = err.Error(), true
@@ -108,7 +112,7 @@ func (h *Server) describe(m config.Member, timeout time.Duration) pageMember {
 	return p
 }
 
-// askAll calls ask for all members at once, and returns the results in the members' order.
+// askAll calls ask for all members concurrently, and returns the results in the members' order.
 func askAll[T any](h *Server, ask func(config.Member) T) []T {
 	members := h.r.Config.Current()
 	results := make([]T, len(members))
@@ -120,7 +124,8 @@ func askAll[T any](h *Server, ask func(config.Member) T) []T {
 	return results
 }
 
-// fromOperatorPage reports whether the operator's page of this port has sent a request.
+// fromOperatorPage reports whether a request comes from the operator's page that this port has
+// served.
 func fromOperatorPage(c *fasthttp.RequestCtx) bool {
 	origin, err := url.Parse(string(c.Request.Header.Peek(fasthttp.HeaderOrigin)))
 	return err == nil && origin.Host == string(c.Host()) && len(c.Request.Header.Peek(pageHeader)) > 0

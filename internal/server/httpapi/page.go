@@ -15,26 +15,28 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// PageReplica is what a replica's page shows of a replica, at /page/replica. Other hosts than the
-// members' get the id alone.
+// PageReplica is the answer of /page/replica, which the public page shows about a replica. A client
+// that is not on a member's host gets only the ID.
 type PageReplica struct {
 	ID           int    `json:"id"`
-	Role         string `json:"role,omitempty"` // as in /v1/status, or waiting: it is part of no cluster yet
+	Role         string `json:"role,omitempty"` // as in /v1/status, or "waiting" before it joins
 	Serving      bool   `json:"serving,omitempty"`
 	AppliedIndex uint64 `json:"applied_index,omitempty"`
 	LagEntries   uint64 `json:"lag_entries,omitempty"`
-	// EqualAt is the last command at which this replica had the same state as all that answered;
-	// Differ lists those that had another state, or another feed, at the last comparison: an alarm.
+	// EqualAt is the index of the last command at which all replicas that answered had the same
+	// state. Differ lists the replicas whose state or feed differs from this replica's, which is an
+	// alarm.
 	EqualAt uint64 `json:"equal_at,omitempty"`
 	Differ  []int  `json:"differ,omitempty"`
 }
 
-// public is the handler of a port that has none of the replica's own routes.
+// public returns the handler for a port that does not serve the replica's own routes.
 func (h *Server) public(port ports.Page) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) { h.answerPublic(c, port) }
 }
 
-// answerPublic answers everybody's questions: for the page, and about the market.
+// answerPublic answers the requests that anybody may send: those for the public page, and those for
+// the market.
 func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
 	switch reads := (c.IsGet() || c.IsHead()) && !websocket.FastHTTPIsWebSocketUpgrade(c); {
 	case reads && string(c.Path()) == page.Path+"replica":
@@ -46,8 +48,9 @@ func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
 	}
 }
 
-// allowPages lets the pages of this cluster's replicas read an answer, and those in web.origins.
-// It reports whether the request is from one of them, or from a program.
+// allowPages sets the CORS headers that let a web page read the answer, if the page comes from a
+// member or from web.origins. It reports whether the request comes from such a page or has no
+// Origin header.
 func (h *Server) allowPages(c *fasthttp.RequestCtx) bool {
 	origin := string(c.Request.Header.Peek("Origin"))
 	known := origin == "" || slices.Contains(ports.PageOrigins(h.r.Config), origin)
@@ -73,9 +76,10 @@ func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 	answer(c, p)
 }
 
-// pageCluster returns what a page of this replica has to know. A visitor who has come by the
-// replica's own address learns where the others are, and goes on there when this one dies. Any
-// other visitor has come through a proxy, and stays with it: the proxy chooses the replica.
+// pageCluster returns the replicas that the public page may connect to. A visitor who used the
+// replica's own address gets the addresses of all members, so that the page can fail over when this
+// replica dies. Any other visitor came through a proxy, and keeps using the proxy, which chooses
+// the replica.
 func pageCluster(cfg *config.Config, port ports.Page, c *fasthttp.RequestCtx) page.Cluster {
 	p := page.Cluster{Name: cfg.Cluster, Replica: cfg.ID, Replicas: []page.Replica{}}
 	if own, _ := cfg.Member(cfg.ID); !isOrigin(string(c.Host()), port.Origin(own)) || replicaapi.CheckDirect(c) != nil {
@@ -90,7 +94,8 @@ func pageCluster(cfg *config.Config, port ports.Page, c *fasthttp.RequestCtx) pa
 	return p
 }
 
-// isOrigin reports whether the header Host names the host and the port of an origin.
+// isOrigin reports whether host, the value of a Host header, has the host and the port of origin.
+// The name localhost matches a loopback address.
 func isOrigin(host, origin string) bool {
 	_, address, _ := strings.Cut(origin, "://")
 	if own, err := netip.ParseAddrPort(address); err == nil && own.Addr().IsLoopback() &&

@@ -11,23 +11,26 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// The feed does not say when a call phase ends, so the page asks for that at /page/call. It names
-// the instrument by symbol, or by product if the product has no key symbol.
+// The feed does not say when a call phase ends, so the public page requests that from /page/call.
+// The request names the instrument by its symbol, or by its product id if the page does not know
+// the symbol.
 
-// callPause lies between two such questions to the loop. Anybody may ask, and orders come first.
+// callPause is the shortest time between two /page/call requests on the loop. Anybody may send
+// these requests, so they must not take much time from orders.
 const callPause = 2 * time.Millisecond
 
-// pageCall says between which times a call phase is due to end. They are left out if there is no
-// call phase, or if only an operator ends it. Times are ms since the Unix epoch.
+// pageCall is the answer of /page/call. It has the earliest and the latest end of the call phase,
+// in ms since the Unix epoch. Both are left out if there is no call phase, or if only an operator
+// can end it.
 type pageCall struct {
 	InCall   bool  `json:"in_call"`
 	Earliest int64 `json:"earliest_end_ms,omitempty"`
 	Latest   int64 `json:"latest_end_ms,omitempty"`
-	// Now lets a browser with a wrong clock count down.
+	// Now is the replica's time, so that a browser with a wrong clock can show a correct countdown.
 	Now int64 `json:"now_ms"`
 }
 
-// pacer lets callers through one at a time, with callPause between them.
+// pacer lets callers pass one at a time, at least callPause apart.
 type pacer struct {
 	mu   sync.Mutex
 	next time.Time
@@ -43,7 +46,8 @@ func (p *pacer) wait() {
 func (h *Server) pageCall(c *fasthttp.RequestCtx) {
 	h.allowPages(c)
 	product := string(c.QueryArgs().Peek("product"))
-	symbols := []string{string(c.QueryArgs().Peek("symbol")), strings.TrimSuffix(product, "-"+h.r.Config.Web.Quote), product}
+	symbols := []string{string(c.QueryArgs().Peek("symbol")),
+		strings.TrimSuffix(product, "-"+h.r.Config.Web.Quote), product}
 	var call pageCall
 	listed := false
 	h.calls.wait()
@@ -59,7 +63,8 @@ func (h *Server) pageCall(c *fasthttp.RequestCtx) {
 	}
 }
 
-// callOf describes the call phase of the first of the symbols that is listed.
+// callOf describes the call phase of the first listed instrument among symbols. It returns false if
+// none of them is listed.
 func callOf(m *book.Market, symbols []string) (call pageCall, listed bool) {
 	for _, symbol := range symbols {
 		if number, listed := m.InstrumentBySymbol(symbol); listed {

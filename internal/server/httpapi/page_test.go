@@ -30,7 +30,7 @@ func (atOnce) Do(f func()) bool {
 	return true
 }
 
-// calendarMarket is a market with the instrument ABC, which is led through its calendar.
+// calendarMarket is a market with the instrument ABC, whose phases follow a calendar.
 type calendarMarket struct {
 	*book.Market
 	t *testing.T
@@ -62,15 +62,16 @@ func (m calendarMarket) apply(commands ...book.Command) {
 	}
 }
 
-// tick moves the market's time, and with lead also does what a leader would propose then.
+// tick sets the market's time. If lead is true, it also applies the changes of phase that a leader
+// would propose at that time.
 func (m calendarMarket) tick(now time.Time, lead bool) {
 	m.apply(book.Command{Kind: book.Tick, Time: now.UnixNano()})
-	for i := 0; lead && i < 3; i++ { // a missed close comes first
+	for i := 0; lead && i < 3; i++ { // repeat, because a missed close must be applied before the next phase
 		m.apply(m.AppendPhaseCommands(nil, now.UnixNano(), time.UTC, 0)...)
 	}
 }
 
-// The page is told the time at which the leader then ends the call phase.
+// /page/call must give the time at which the leader really ends the call phase.
 func TestTheEndOfACallPhase(t *testing.T) {
 	const hour = 3600
 	week := book.Calendar{Name: "MAIN", OpeningCall: 8 * hour, Continuous: 9 * hour, ClosingCall: 17 * hour, Close: 18 * hour,
@@ -94,7 +95,7 @@ func TestTheEndOfACallPhase(t *testing.T) {
 		calendar book.Calendar
 		now      string
 		then     []book.Command
-		asked    string // later than now, while the leader waits for the random end
+		asked    string // if not empty, the page asks at this later time, during the random end
 		want     string
 	}{
 		{"opening", week, "08 08:10:00", nil, "", "08 09:00:00"},
@@ -146,7 +147,7 @@ func askCall(t *testing.T, h *Server, query string) (call pageCall) {
 	return call
 }
 
-// goWords are parts of the errors of Go and of its libraries.
+// goWords matches typical parts of the error messages of Go and its libraries.
 var goWords = regexp.MustCompile(`dial |tcp|connection refused|deadline|timeout|EOF|x509|tls:|invalid character|<html>`)
 
 func TestOperatorsReadNoGoErrors(t *testing.T) {

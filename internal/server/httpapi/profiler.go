@@ -12,9 +12,10 @@ import (
 	"exchange/internal/proxied"
 )
 
-// ServeProfiler serves Go's profiler at the address, if there is one, until the listener
-// is closed. It is for users of this host: a name in Host, which a web page could have
-// led here, is refused, and so is a request through a proxy.
+// ServeProfiler serves Go's profiler at the address until the returned listener is closed. It does
+// nothing if the address is empty. The profiler is for users on this host. So it refuses requests
+// that come through a proxy. To prevent DNS rebinding, it also refuses any name but localhost in
+// the Host header.
 func ServeProfiler(address string) (net.Listener, error) {
 	if address == "" {
 		return nil, nil

@@ -15,44 +15,54 @@ import (
 	"exchange/marketdata/web"
 )
 
-// queries answers what needs the whole state: its hash, the books, copies for other replicas. One
-// is made at a time, for all who ask meanwhile, and clients come first: a replica goes on with
-// their orders as soon as there are any, and begins again when it is quiet.
+// Some requests need the whole state: its full hash, the text of all books, or a copy. They must
+// not delay orders, so the hash and the books are read like this:
+//
+//  1. The loop freezes the market, which means that it applies no entries (tryRead).
+//  2. The request's goroutine reads the market, and often checks whether the loop needs it back.
+//  3. If the loop does, the reader gives up and thaws the market. It tries again after a pause,
+//     until queryTimeout has passed (read).
+
+// queries answers the requests that need the whole state. It reads the state for one query at a
+// time. Concurrent requests for the hash, or for the books, share one result.
 type queries struct {
 	r     *Replica
 	one   sync.Mutex // held while the market is read
 	full  web.Shared[*replicaapi.Status]
 	books web.Shared[*booksText]
-	// states and pieces bound what is on its way to other replicas.
+	// states and pieces are semaphores that limit the transfers to other replicas.
 	states, pieces chan struct{}
-	stateAgain     time.Time // under one
-	// logs bounds the readers of the log.
+	stateAgain     time.Time // earliest time for the next call of state; guarded by one
+	// logs is a semaphore that limits the readers of the log.
 	logs chan struct{}
 }
 
 const (
-	// queryRest leaves nine tenths of the time to others.
+	// queryRest is the pause after a query, as a multiple of the query's duration. So a kind of
+	// query uses at most a tenth of the time.
 	queryRest = 9
-	// stateRest is the same for a copy of the state, which cannot pause; shortCopy needs no rest.
+	// stateRest is the pause after a copy of the state, as a multiple of the copy's duration. It is
+	// large because a copy cannot be interrupted. A copy that takes at most shortCopy needs no
+	// pause.
 	stateRest = 200
 	shortCopy = 10 * time.Millisecond
-	// queryTimeout is how long a quiet moment is looked for, queryPause the first pause between
-	// two tries.
+	// queryTimeout is how long a query keeps trying while orders interrupt it. queryPause is the
+	// first pause between two attempts, and each further pause is twice as long.
 	queryTimeout = 500 * time.Millisecond
 	queryPause   = 2 * time.Millisecond
-	// statesAtOnce and piecesAtOnce are how many states, and pieces of a few megabytes, are sent at
-	// a time.
+	// statesAtOnce is how many whole states are sent at the same time. piecesAtOnce is the same
+	// limit for smaller transfers, such as a few megabytes of the report store.
 	statesAtOnce = 2
 	piecesAtOnce = 8
-	// textOfOrder is about how long an order is in the text of the books.
+	// textOfOrder is the approximate length of one order in the text of the books, in bytes.
 	textOfOrder = 48
-	// sendTimeout and slowestReplica are how long a state may take at most: so many bytes a second
-	// have to be read.
+	// A transfer may take sendTimeout, plus one second for every slowestReplica bytes that it has
+	// sent.
 	sendTimeout    = 10 * time.Second
 	slowestReplica = 64 << 10
 )
 
-// errBusy: orders came all the time.
+// errBusy means that incoming orders interrupted a query.
 var errBusy = errors.New("this replica is busy with orders")
 
 func newQueries(r *Replica) *queries {
@@ -63,9 +73,9 @@ func newQueries(r *Replica) *queries {
 	return q
 }
 
-// read lets a function read the market while no entry is applied. first runs on the loop, at the
-// moment to which the market belongs. The function returns false if it gave up because stop said
-// so, and is called again later.
+// read calls f to read the market while the loop applies no entries. Just before that, first runs
+// on the loop, and so sees the same state as f. f must call stop often, and return false if it
+// gives up because stop returned true. read then tries again after a pause.
 func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bool) (err error) {
 	q.one.Lock()
 	defer q.one.Unlock()
@@ -83,7 +93,8 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 	}
 }
 
-// tryRead reports whether the function came to its end; lasting: it is of no use to try again.
+// tryRead makes one attempt for read. whole is true if f has finished. lasting is true if another
+// attempt would fail too.
 func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool) bool) (whole, lasting bool,
 	err error) {
 	var market *book.Market
@@ -108,8 +119,9 @@ func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool)
 	return true, false, nil
 }
 
-// stop tells a reader when to give up. A follower's reader has time, and leaves the processor to
-// others now and then: the leader may be on the same host.
+// stop returns a function that tells a reader of the market when to give up. On a follower, that
+// function also yields the processor from time to time, because the leader may run on the same
+// host.
 func (q *queries) stop() func() bool {
 	leads, work := q.r.loop.Status().Current, new(bulk.Work)
 	return func() bool {
@@ -120,7 +132,8 @@ func (q *queries) stop() func() bool {
 	}
 }
 
-// makeFull returns the status with the hashes of the whole state, or says in it why there are none.
+// makeFull returns the status with the hashes of the whole state. If it cannot compute the hashes,
+// Status.FullHashMissing says why.
 func (q *queries) makeFull() (*replicaapi.Status, error) {
 	var s replicaapi.Status
 	var whole, books uint64
@@ -143,14 +156,14 @@ func (q *queries) makeFull() (*replicaapi.Status, error) {
 	return &s, nil
 }
 
-// booksText is the books as text, and the number of the feed's last message before them.
+// booksText has all books as text, and the feed number of the last message that they include.
 type booksText struct {
 	text []byte
 	feed uint64
 }
 
 func (q *queries) makeBooks() (*booksText, error) {
-	// the market is not held for that
+	// Allocate the buffer first, so that the market is not frozen meanwhile.
 	b := booksText{text: make([]byte, 0, textOfOrder*q.r.Status().Resting)}
 	err := q.read(func() {
 		q.r.PublishFeed()
@@ -162,7 +175,8 @@ func (q *queries) makeBooks() (*booksText, error) {
 	return &b, err
 }
 
-// state copies the state for somebody who is no replica.
+// state copies the state for a client that is not a replica. It refuses the request if the previous
+// copy was too recent (stateRest).
 func (q *queries) state() (io.WriterTo, error) {
 	q.one.Lock()
 	defer q.one.Unlock()
@@ -177,18 +191,20 @@ func (q *queries) state() (io.WriterTo, error) {
 	return state, err
 }
 
-// places returns those that a request for a part of the state needs; nil: it needs none.
+// places returns the semaphore that limits the transfers of a route, or nil if the route has no
+// limit.
 func (q *queries) places(path string) chan struct{} {
 	switch path {
 	case replicaapi.StatePath:
 		return q.states
-	case replicaapi.MembersPath: // short, and needed to begin
+	case replicaapi.MembersPath: // the answer is short, and a replica needs it to start
 		return nil
 	}
 	return q.pieces
 }
 
-// take reserves a place; false: there is none.
+// take acquires the semaphore places without waiting. It returns false if all places are in use. A
+// nil semaphore has no limit.
 func take(places chan struct{}) bool {
 	if places == nil {
 		return true
@@ -207,7 +223,8 @@ func leave(places chan struct{}) {
 	}
 }
 
-// pacedWriter ends what is read too slowly.
+// pacedWriter is a writer that fails if the receiver reads too slowly. If bulk is set, it also
+// limits the rate of sending.
 type pacedWriter struct {
 	w     io.Writer
 	began time.Time

@@ -13,23 +13,27 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A read has to see every write that any replica has answered, and must leave nothing in the log:
+// Some reads must see every write that any replica has acknowledged, without adding an entry to the
+// log. They take three steps:
 //
-//  1. The leader has a majority confirm that it still leads (consensus.Node.Reconfirm). The index
-//     of its last decided entry is then the read index.
-//  2. Another replica asks the leader for the read index over HTTP.
-//  3. The replica waits until it has applied that entry.
+//  1. The leader asks a majority to confirm that it is still the leader (consensus.Node.Reconfirm).
+//     The index of its last committed entry is then the read index.
+//  2. A follower gets the read index from the leader over HTTP.
+//  3. The replica waits until it has applied the entry with that index.
 
-// readIndexTimeout bounds each of the three steps.
+// readIndexTimeout is the timeout for getting the read index, and also for applying the entries up
+// to it.
 const readIndexTimeout = time.Second
 
 var (
 	errNoReadIndex = errors.New("no leader has confirmed its majority")
-	// errOldLeader says that the leader's program has no route for read indexes.
+	// errOldLeader means that the leader runs an older program, which has no route for the read
+	// index.
 	errOldLeader = errors.New("the leader runs an older program")
 )
 
-// readIndex takes step 1 or step 2, with the leader that this replica knows.
+// readIndex gets the read index from the leader, which may be this replica. The answer also says
+// whether the login of is revoked.
 func (h *Server) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	id := h.r.leaderID()
 	member, known := h.r.Config.Member(id)
@@ -52,7 +56,8 @@ func (h *Server) readIndex(of leader.Login, timeout time.Duration) (a replicaapi
 	return a, nil
 }
 
-// leaderID is the replica that leads as far as this one knows; 0: none.
+// leaderID returns the id of the leader according to this replica's last status, or 0 if no leader
+// is known.
 func (r *Replica) leaderID() int {
 	if s := r.Status(); s != nil {
 		return s.Leader
@@ -60,10 +65,11 @@ func (r *Replica) leaderID() int {
 	return 0
 }
 
-// answerReadIndex is the leader's side of step 2.
+// answerReadIndex answers a follower's request for the read index.
 func (h *Server) answerReadIndex(c *fasthttp.RequestCtx) {
 	of := leader.Login{Name: string(c.QueryArgs().Peek("operator"))}
-	of.Credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64) // 0 matches none
+	// An invalid value becomes 0, which matches no operator's credentials.
+	of.Credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64)
 	a, err := h.r.ownReadIndex(of, readIndexTimeout)
 	if err != nil {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
@@ -72,7 +78,8 @@ func (h *Server) answerReadIndex(c *fasthttp.RequestCtx) {
 	answer(c, a)
 }
 
-// ownReadIndex takes step 1.
+// ownReadIndex returns the read index after a majority has confirmed that this replica is the
+// leader.
 func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaapi.ReadIndex, error) {
 	if confirmed := r.ReadIndex(of, timeout); confirmed != nil {
 		return *confirmed, nil
@@ -80,14 +87,16 @@ func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaa
 	return replicaapi.ReadIndex{}, errNoReadIndex
 }
 
-// CatchUp takes all three steps, and reports whether it could.
+// CatchUp waits until this replica has applied every entry that was committed before the call. It
+// returns false if the leader does not answer, or if the replica does not catch up in time.
 func (h *Server) CatchUp() bool {
 	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
 	return err == nil && h.r.AwaitApplied(a.Index, readIndexTimeout)
 }
 
-// lagsBehindLeader takes all three steps too, and reports whether the last one has failed. Without
-// an answer of the leader, the replica's own state is the newest that it knows of.
+// lagsBehindLeader waits like CatchUp, and reports whether this replica has failed to reach the
+// leader's read index in time. It returns false if the leader does not answer, because the
+// replica's own state is then the newest one that it knows of.
 func (h *Server) lagsBehindLeader() bool {
 	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
 	return err == nil && !h.r.AwaitApplied(a.Index, readIndexTimeout)

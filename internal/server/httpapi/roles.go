@@ -13,8 +13,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// viewed are the replica's own routes that every role may read. The others give the whole state,
-// with the hashes of passwords, or steer a recovery.
+// viewed lists the replica's own routes that every role may read. Each operation of package admin
+// names its own role. All other routes need the role admin, because they reveal the whole state
+// with its password hashes, or control a recovery.
 var viewed = []string{replicaapi.StatusPath, replicaapi.HashPath, replicaapi.FeedHashPath, replicaapi.BooksPath,
 	replicaapi.LastHourPath, web.MetricsPath, admin.OpenAPIPath}
 
@@ -28,11 +29,12 @@ func roleFor(path []byte) logon.Role {
 	return logon.Admin
 }
 
-// admitRole refuses an operator's request that the role does not allow, and reports whether it may
-// go on. A login's credentials cover the role, so the leader's check of them holds for it too.
+// admitRole reports whether the operator's role allows the request. If not, it writes the refusal.
+// Login.Credentials changes when the role changes, so the leader's check of the credentials also
+// confirms the role.
 func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	login, _ := c.UserValue(loginKey).(leader.Login)
-	if login.Name == "" { // a replica
+	if login.Name == "" { // the caller is a replica, which needs no role
 		return true
 	}
 	role, holds := h.r.Operators.Role(login.Name, login.Credentials)
@@ -42,11 +44,13 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	case !holds:
 		refuseLogin(c, leader.ErrRevoked)
 	case readsState && !h.r.loop.Status().State:
-		// Its file may still have operators that were removed. The leader checks those of an
-		// operation.
+		// Without a state, the replica knows only the operators in its configuration file, and they
+		// may have been removed since. Operations are still allowed, because the leader checks
+		// their logins.
 		c.Error("this replica has no state yet, so it cannot check an operator's rights", fasthttp.StatusServiceUnavailable)
 	case !role.Includes(needed):
-		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).Msg("an operator's role does not allow a request")
+		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).
+			Msg("an operator's role does not allow a request")
 		c.Error(fmt.Sprintf("this needs the role %s, and %s has the role %s; an admin can change that with "+
 			"exchange admin operator change", needed, login.Name, role), fasthttp.StatusForbidden)
 	default:
@@ -55,7 +59,8 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	return false
 }
 
-// allows reports whether the login of an admitted request has a role.
+// allows reports whether the caller of an admitted request has the rights of the role needed. A
+// replica has all rights.
 func (h *Server) allows(c *fasthttp.RequestCtx, needed logon.Role) bool {
 	login, _ := c.UserValue(loginKey).(leader.Login)
 	if login.Name == "" {

@@ -13,16 +13,16 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// market answers questions about the market, from the feed's present session, and takes orders.
-// With roles, a health check may name the replica's role.
+// market answers health checks, orders over REST, and requests for market data. If roles is true,
+// the answer to a health check may name the replica's role.
 func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
 	if !h.answerHealth(c, roles) && h.awaitOpening(c) && !h.r.Orders.Handle(c) {
 		h.r.Feed.Handle(c)
 	}
 }
 
-// handle is the handler of the port http: the market for everybody, and the replica's own routes
-// for those near it.
+// handle is the handler of the port http. It serves the market to everybody, and the replica's own
+// routes to the clients that access.atPlainPort admits.
 func (h *Server) handle(c *fasthttp.RequestCtx) {
 	if !web.IsInner(c.Path()) {
 		h.answerPublic(c, ports.PlainPage)
@@ -37,7 +37,8 @@ func (h *Server) handle(c *fasthttp.RequestCtx) {
 	h.own(c, string(c.Path()))
 }
 
-// own answers on the replica's own routes.
+// own answers a request for one of the replica's own routes. The caller must have checked the
+// client's access.
 func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 	operation := admin.At(path)
 	changes := operation != nil && !operation.ReadOnly

@@ -28,7 +28,7 @@ import (
 )
 
 // Replica is what a Server needs from its replica. Any goroutine may call the functions, unless
-// they say otherwise.
+// their comments say otherwise.
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
@@ -40,41 +40,49 @@ type Replica struct {
 	// Metrics answers /metrics.
 	Metrics  fasthttp.RequestHandler
 	LastHour *metrics.LastHour
-	// Opening holds clients back while a demo builds its market.
+	// Opening makes clients wait while a demo builds its market.
 	Opening *admission.Opening
 
-	// Status returns the last status that the loop has published; nil: none yet. FreshStatus has
-	// the loop publish one first. Complete adds to a copy what the loop does not publish.
+	// Status returns the last status that the loop has published, or nil if there is none yet.
+	// FreshStatus first asks the loop to publish a new status. Complete fills in, on a copy of the
+	// status, the fields that the loop does not publish.
 	Status, FreshStatus func() *replicaapi.Status
 	Complete            func(*replicaapi.Status)
-	// Published returns when the last status was published, monotonic ns; 0: never.
+	// Published returns when the last status was published, in monotonic ns, or 0 if none was.
 	Published func() int64
-	// Only the loop may call these three. The last two bring up to date what others read.
+	// Only the loop may call these three functions. PublishStatus and PublishFeed make the current
+	// status and the newest feed messages visible to other goroutines.
 	Market                     func() *book.Market
 	PublishStatus, PublishFeed func()
 
 	Operators *gateway.Operators
-	// Operate carries an operator's request out, if the login holds in the order of the log.
+	// Operate executes an operator's request. It fails if the login is no longer valid when the
+	// request's first command is queued.
 	Operate func(o *admin.Operation, request url.Values, login leader.Login) (any, error)
-	// FileFollowed reports whether the reference data in the replica's own file has been followed.
+	// FileFollowed reports whether the changes of reference data from the replica's own
+	// configuration file have been made.
 	FileFollowed func() bool
-	// ReadIndex and AwaitApplied are steps 1 and 3 of read_index.go.
+	// ReadIndex returns the index of the last committed entry, or nil unless a majority confirms in
+	// time that this replica leads. AwaitApplied waits until an entry is applied. read_index.go
+	// uses both.
 	ReadIndex    func(of leader.Login, timeout time.Duration) *replicaapi.ReadIndex
 	AwaitApplied func(index uint64, timeout time.Duration) bool
 
-	// StoredParts answers other replicas about what lies beside the journal, by route.
+	// StoredParts has the handler of each route from which other replicas download the archive, the
+	// daily records and the files of client order ids.
 	StoredParts map[string]func(*fasthttp.Args) (io.WriterTo, error)
-	// Settings returns the cluster's settings for a host that joins, as TOML.
+	// Settings returns the cluster's settings as TOML, for a host that joins the cluster.
 	Settings func() ([]byte, error)
 	// MembersVersion returns the version of the list of members in effect.
 	MembersVersion func() uint64
-	// Histories lists the restores and recoveries that the cluster has continued from.
+	// Histories lists the histories that a restore, a forced recovery or a takeover has begun.
 	Histories func() []records.History
 
 	loop Loop // set by Server.Serve
 }
 
-// Loop is what a Server needs from the loop of package consensus/replica, which has the comments.
+// Loop has the methods of replica.Replica that a Server needs. They are documented in package
+// consensus/replica.
 type Loop interface {
 	Do(func()) bool
 	Running() bool
@@ -93,15 +101,15 @@ type Loop interface {
 	ReadJournal(after uint64) (*journal.Reader, error)
 }
 
-// Server answers on the ports http, http_tls, http_public and admin.
+// Server serves the ports http, http_tls, http_public and admin.
 type Server struct {
 	r       *Replica
 	queries *queries
 	ports   []*web.Port
 	access  access
-	// members asks the other replicas.
+	// members is the client for requests to the other replicas.
 	members *replicaapi.Client
-	// calls paces the questions about call phases.
+	// calls limits the rate of requests to /page/call.
 	calls pacer
 }
 
@@ -110,7 +118,7 @@ func newServer(r *Replica, lookup names.LookupFunc) *Server {
 		members: replicaapi.NewClient(replicaapi.MemberOptions(r.Config))}
 }
 
-// Listen opens the ports. Nothing is answered before Serve.
+// Listen opens the ports. No request is answered until Serve is called.
 func Listen(r Replica) (*Server, error) {
 	h, cfg := newServer(&r, names.Confirmed), r.Config
 	marketTLS, err := cfg.MarketTLS()
@@ -148,8 +156,9 @@ func Listen(r Replica) (*Server, error) {
 	return h, nil
 }
 
-// Serve begins to answer. The ports are opened before the replica has a loop, so that a port in use
-// is reported before any memory is joined to the cluster.
+// Serve starts to answer requests. It is separate from Listen because the ports are opened before
+// the replica has a loop. In that way, a port in use is reported before the other replicas see this
+// replica.
 func (h *Server) Serve(loop Loop) {
 	h.r.loop = loop
 	for _, p := range h.ports {

@@ -21,8 +21,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// startingServer returns the Server of a replica that has no status yet. It has no ports: tests
-// call its handlers.
+// startingServer returns the Server of a replica that has no status yet. It opens no ports, because
+// the tests call its handlers directly.
 func startingServer() *Server {
 	cfg := config.Default()
 	status := func() *replicaapi.Status { return nil }
@@ -49,10 +49,11 @@ type untouched struct {
 
 func (u untouched) Config() *config.Config { return u.cfg }
 
-// nameServer is a name service that a test fills.
+// nameServer is a fake name service whose answers the test sets.
 type nameServer struct{ answers sync.Map }
 
-// set gives a name an address, an error, or a channel that its lookup waits for.
+// set chooses the result of a lookup of name: an address, an error, or a channel for which the
+// lookup waits.
 func (n *nameServer) set(name string, answer any) { n.answers.Store(name, answer) }
 
 func (n *nameServer) lookup(_ context.Context, name string) ([]netip.Addr, error) {

@@ -13,12 +13,14 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// personPause slows down those who repeat a request for the state whenever it is refused.
+// personPause delays each request for the state from a client that is not a replica. It slows down
+// a client that repeats a refused request immediately.
 const personPause = 100 * time.Millisecond
 
-// state sends another replica what it asks for to come back.
+// state sends what another replica needs to catch up: the state, a part of the stores, entries or
+// the list of members. It also sends the state to other clients, at a limited rate.
 func (h *Server) state(c *fasthttp.RequestCtx) {
-	person := string(c.RequestURI()) == replicaapi.StatePath // a replica says what it has
+	person := string(c.RequestURI()) == replicaapi.StatePath // a replica's request always has a query
 	if person {
 		time.Sleep(personPause)
 	}
@@ -60,7 +62,7 @@ func (h *Server) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.WriterTo, 
 	return h.r.loop.Answer(inOwnName(c))
 }
 
-// settings answers a host that joins.
+// settings sends the cluster's settings to a host that joins the cluster.
 func (h *Server) settings(c *fasthttp.RequestCtx) {
 	text, err := h.r.Settings()
 	if err != nil {

@@ -47,8 +47,8 @@ func (h *Server) hash(c *fasthttp.RequestCtx) {
 	answer(c, hash)
 }
 
-// feedHash answers with this replica's hash after the number asked for, or after its last one if
-// that is lower.
+// feedHash answers with the feed's hash after the requested feed number. If this replica has not
+// reached that number, it uses its last feed number.
 func (h *Server) feedHash(c *fasthttp.RequestCtx) {
 	number, err := c.QueryArgs().GetUint("number")
 	if err != nil || number < 1 {
@@ -66,7 +66,7 @@ func (h *Server) feedHash(c *fasthttp.RequestCtx) {
 	}
 }
 
-// books answers with the text of replicaapi.AppendBooks.
+// books answers with all order books, in the text format of replicaapi.AppendBooks.
 func (h *Server) books(c *fasthttp.RequestCtx) {
 	b, err := h.queries.books.Ask()
 	if err != nil {

@@ -17,31 +17,35 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// A back office and the operator's page may ask any replica. That replica passes their changes to
-// the leader, as a form, which is not passed on again. The command line finds the leader itself, so
-// its forms are refused with the leader's address.
+// JSON clients and the operator's page may send changes to any replica. A follower passes such a
+// change on to the leader, encoded as a form. A form is never passed on, so a request cannot travel
+// in a circle. The command line also sends forms, and finds the leader itself. A follower refuses
+// those forms, and names the leader's address.
 
 const (
 	jsonType = "application/json"
-	// leaderHeader has the leader's address in a refusal of another replica.
+	// leaderHeader carries the leader's address when a follower refuses a request.
 	leaderHeader = "Exchange-Leader"
-	// actionTimeout bounds the wait for the leader's answer to an action.
+	// actionTimeout is how long a follower waits for the leader's answer to an action that it has
+	// passed on.
 	actionTimeout = 5 * time.Minute
 )
 
-// otherLeader returns the leader, if that is known and is another replica.
+// otherLeader returns the leader. It returns false if no leader is known, or if this replica is the
+// leader.
 func (h *Server) otherLeader() (config.Member, bool) {
 	id := h.r.leaderID()
 	member, known := h.r.Config.Member(id)
 	return member, known && id != h.r.Config.ID
 }
 
-// passOn has the leader carry out a request, and gives its answer.
+// passOn sends an operator's request to the leader, and copies the leader's answer to the client.
 func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Operation, request url.Values) {
 	q := fasthttp.AcquireRequest()
 	defer fasthttp.ReleaseRequest(q)
 	q.Header.SetMethod(fasthttp.MethodPost)
-	query, body := url.Values{"operator": request["operator"]}, request.Encode() // no log may get a password
+	// The parameters go into the body, because they may include a password and URLs may be logged.
+	query, body := url.Values{"operator": request["operator"]}, request.Encode()
 	if o.Takes(admin.FileKey) {
 		query, body = maps.Clone(request), request.Get(admin.FileKey)
 		query.Del(admin.FileKey)
@@ -51,7 +55,7 @@ func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Opera
 		q.Header.Set(credentialsHeader, strconv.FormatUint(login.Credentials, 10))
 	}
 	q.SetBodyString(body)
-	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
+	q.SetConnectionClose() // a reused connection would be broken if the leader had restarted
 	a, err := h.members.Send(q, actionTimeout)
 	if err != nil {
 		h.r.Log.Warn().Err(err).Int("leader", to.ID).Msg("the leader did not answer an operator's action")
@@ -65,7 +69,8 @@ func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Opera
 	c.SetBody(a.Body())
 }
 
-// nameLeader adds the leader to the refusal of a change, at the kind of port that was asked.
+// nameLeader adds the leader's id and address to a refusal, if another replica is the leader. The
+// address is for the same kind of port at which the request arrived.
 func (h *Server) nameLeader(c *fasthttp.RequestCtx) {
 	member, other := h.otherLeader()
 	if !other {
@@ -78,14 +83,15 @@ func (h *Server) nameLeader(c *fasthttp.RequestCtx) {
 
 func hasJSONType(header []byte) bool { return bytes.Contains(bytes.ToLower(header), []byte(jsonType)) }
 
-// errorAsJSON turns the text of a refusal into an object, for a client that sends or accepts JSON.
+// errorAsJSON turns a plain-text error into a JSON object, if the client has sent JSON or accepts
+// JSON.
 func errorAsJSON(c *fasthttp.RequestCtx) {
 	asked, answer := &c.Request.Header, &c.Response
 	if answer.StatusCode() < fasthttp.StatusBadRequest || hasJSONType(answer.Header.ContentType()) ||
 		!hasJSONType(asked.ContentType()) && !hasJSONType(asked.Peek(fasthttp.HeaderAccept)) {
 		return
 	}
-	text, _ := json.Marshal(struct { // it never fails
+	text, _ := json.Marshal(struct { // encoding two strings cannot fail
 		Message string `json:"message"`
 		Leader  string `json:"leader,omitempty"`
 	}{strings.TrimSpace(string(answer.Body())), string(answer.Header.Peek(leaderHeader))})

@@ -2,22 +2,25 @@ package leader
 
 import "exchange/book"
 
-// limits.orders and limits.client_ids say how large a replica's tables are. What they allow is
-// decided through the log: the lowest settings among the voters. So replicas with different files
-// reject the same orders, and a journal is replayed as it was executed after they were changed.
+// The settings limits.orders and limits.client_ids give the sizes of a replica's tables. The limits
+// at which orders are rejected, called the bounds, are separate from these sizes and are stored in
+// the log. The leader proposes the lowest settings among the voters as the bounds. So replicas with
+// different files reject the same orders, and a journal replays with the same results after the
+// settings have changed.
 
-// watchBounds proposes the bounds that all voters have room for. It raises none before each has
-// answered. version is the one in effect after what is queued.
+// watchBounds proposes new bounds if the tables of all voters allow other bounds than those in
+// effect. It raises a bound only after every voter has reported its table sizes. version is the
+// cluster version that will be in effect after the queued commands.
 func (l *Leader) watchBounds(version int) {
-	inForce, decided := l.r.Market().Bounds()
-	if !decided {
-		inForce = book.Bounds{}
+	inEffect, committed := l.r.Market().Bounds()
+	if !committed {
+		inEffect = book.Bounds{}
 	}
-	b, all := l.r.Peers().RoomOfAll(inForce)
-	if decided && !all {
-		b = b.Min(inForce)
+	b, all := l.r.Peers().RoomOfAll(inEffect)
+	if committed && !all {
+		b = b.Min(inEffect)
 	}
-	if version < book.BoundsBehaviour || decided && b == inForce {
+	if version < book.BoundsBehaviour || committed && b == inEffect {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
@@ -25,13 +28,15 @@ func (l *Leader) watchBounds(version int) {
 	l.queue = append(l.queue, b.Command())
 }
 
-// foundingRules is the version of the rules that every supported release knows.
+// foundingRules is the cluster version with which a new cluster begins. Every supported release
+// knows it.
 const foundingRules = 9
 
-// foundingBounds lists what a new market needs before its first order. The leader cannot wait for
-// the other replicas' limits, since one of them may be away. watchBounds lowers its own later.
+// foundingBounds returns the commands that set the first cluster version and the first bounds of a
+// new market. The leader cannot wait for all replicas to report their table sizes, because a
+// replica may be down. If the first bounds are too high, watchBounds lowers them later.
 func (l *Leader) foundingBounds() []book.Command {
-	if _, decided := l.r.Market().Bounds(); decided || l.r.Market().Phase() != 0 || l.r.Peers() == nil {
+	if _, committed := l.r.Market().Bounds(); committed || l.r.Market().Phase() != 0 || l.r.Peers() == nil {
 		return nil
 	}
 	raise := l.raiseRules(foundingRules)

@@ -1,19 +1,23 @@
-// Package leader has what the leading replica does besides passing clients' commands on. The book
-// has no clock and reads no file, so all that time or settings decide becomes a command here. The
-// loop takes these commands (Leader.Take) before those of clients.
+// Package leader creates the commands that the leading replica proposes by itself. The book has no
+// clock and reads no file. So everything that depends on the time or on settings has to become a
+// command, and this package does that. The loop takes these commands (Leader.Take) before the
+// commands of clients.
 //
-//	leader.go    the queue, and what the loop calls
-//	start.go     bringing the market to its configured start
-//	founding.go  the first rules of a new cluster
-//	listings.go  instruments of the file, under rules without reference data
-//	rules.go     raising the rules version when all replicas know a newer one
-//	bounds.go    the lowest limits among the replicas
-//	schedule.go  the schedule in the files of a majority
-//	next_day.go  beginning days by that schedule
-//	phases.go    calendars, and the ends of calls
-//	outage.go    what comes first after the whole cluster was away
-//	ticks.go     time without orders
-//	pieces.go    the pieces of large work, and what comes before them
+// In this package, "rules" means the cluster version, and a "plan" is the schedule in a replica's
+// configuration file.
+//
+//	leader.go    the queue, and the methods that the loop calls
+//	start.go     opening the market as it is configured
+//	founding.go  the first cluster version of a new cluster
+//	listings.go  listing the file's instruments under older cluster versions
+//	rules.go     raising the cluster version when all replicas support a newer one
+//	bounds.go    the limits of orders and ids that all replicas have room for
+//	schedule.go  adopting the schedule in the files of a majority
+//	next_day.go  beginning trading days by that schedule
+//	phases.go    following calendars, and ending call phases
+//	outage.go    what comes first after an outage of the whole cluster
+//	ticks.go     advancing the market's time when no orders arrive
+//	pieces.go    pacing large work, which the market does in pieces
 //	editor.go    an operator's changes of reference data
-//	rights.go    whether an operator's login holds in the order of the log
+//	rights.go    checking an operator's login against the queued changes
 package leader

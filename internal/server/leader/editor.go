@@ -10,29 +10,32 @@ import (
 )
 
 const (
-	// decisionLook is how often an editor looks for its records' events, and decisionTimeout how
-	// long.
+	// decisionLook is how often Decide checks whether its records have been applied.
+	// decisionTimeout is how long it waits for that.
 	decisionLook    = 200 * time.Microsecond
 	decisionTimeout = time.Minute
 )
 
-// Editor is an admin.Editor. It is valid while it is the leadership's. Its fields are the loop's.
+// Editor implements admin.Editor, the exclusive right to change the reference data. It is valid
+// until it is closed or the leadership ends. Only the loop uses its fields first, records and
+// events.
 type Editor struct {
 	l *Leader
-	// do runs a function on the loop.
+	// do runs a function on the loop, and returns false if the replica has stopped.
 	do      func(func()) bool
 	request func() uint64
-	// first is the request of the first record that is awaited. The others follow it.
+	// first is the request id of the first proposed record. The other records have the following
+	// ids.
 	first   uint64
 	records []book.Record
 	events  []book.Event
 }
 
-// undecided returns the records that are proposed and not applied.
+// undecided returns the records that have been proposed but not yet applied.
 func (e *Editor) undecided() []book.Record { return e.records[len(e.events):] }
 
-// Edit waits until no other Editor is open. It is not called on the loop: do runs a function there.
-// request returns a new number for a request.
+// Edit waits until no other Editor is open, and returns a new one. It must not be called on the
+// loop. do runs a function on the loop, and request returns a new request id.
 func (l *Leader) Edit(do func(func()) bool, request func() uint64) (*Editor, error) {
 	l.editing.Lock()
 	e, leads := &Editor{l: l, do: do, request: request}, false
@@ -52,7 +55,8 @@ func (l *Leader) Edit(do func(func()) bool, request func() uint64) (*Editor, err
 	return nil, admin.ErrStopping
 }
 
-// ErrNotLeader has the status of admin.ErrUndecided: the client asks the leader next.
+// ErrNotLeader means that this replica is not a ready leader. It matches admin.ErrUndecided in
+// errors.Is, so that the client tries again at the leader.
 var ErrNotLeader = notLeader{}
 
 type notLeader struct{}
@@ -60,10 +64,11 @@ type notLeader struct{}
 func (notLeader) Error() string        { return "this replica is not the leader; ask the leader" }
 func (notLeader) Is(target error) bool { return target == admin.ErrUndecided }
 
-// Close lets the next Editor begin.
+// Close releases the Editor, so that the next call of Edit can return.
 func (e *Editor) Close() { e.l.editing.Unlock() }
 
-// Look runs f on the loop, while the Editor is valid.
+// Look runs f with the market on the loop. It returns admin.ErrUndecided instead if the leadership
+// has ended.
 func (e *Editor) Look(f func(*book.Market)) (err error) {
 	err = admin.ErrStopping
 	e.do(func() {
@@ -76,7 +81,8 @@ func (e *Editor) Look(f func(*book.Market)) (err error) {
 	return err
 }
 
-// Decide proposes records, and waits for the event of each.
+// Decide proposes the records, and waits until they are applied. It returns one event for each
+// record, which says whether the market has accepted that record.
 func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) {
 	proposed := false
 	for until := time.Now().Add(decisionTimeout); len(events) < len(records); time.Sleep(decisionLook) {
@@ -98,30 +104,36 @@ func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) 
 	return events, nil
 }
 
-// Propose queues records, unless the day is changing. Only the loop calls it.
+// Propose queues the commands that carry the records. While the day is changing, it queues nothing
+// and returns false. Only the loop calls it.
 func (e *Editor) Propose(records []book.Record) (proposed bool, err error) {
 	l, m := e.l, e.l.r.Market()
 	if l.DayIsChanging() {
 		return false, nil
 	}
-	e.first, e.records, e.events = e.request(), nil, nil
+	e.first = e.request()
+	e.records = nil
+	e.events = nil
 	var commands []book.Command
 	for i, record := range records {
 		if commands, err = m.AppendRecord(commands, record, e.first+uint64(i)); err != nil {
 			return false, err
 		}
 	}
-	l.queue, e.records = append(l.queue, commands...), records
+	l.queue = append(l.queue, commands...)
+	e.records = records
 	return true, nil
 }
 
-// DayIsChanging reports whether records must wait for the next day.
+// DayIsChanging reports whether a change of day is in progress. Change records must wait until it
+// is complete.
 func (l *Leader) DayIsChanging() bool {
 	m := l.r.Market()
 	return l.changesDay || m.Opening() || m.NextDay() != "" && l.ready
 }
 
-// follow takes the event of the next record that is awaited.
+// follow looks among a command's events for the result of the next proposed record, and stores it
+// for Decide.
 func (e *Editor) follow(events []book.Event) {
 	for i := range events {
 		if event := &events[i]; (event.Kind == book.RecordDone || event.Kind == book.RecordRefused) &&
@@ -131,8 +143,8 @@ func (e *Editor) follow(events []book.Event) {
 	}
 }
 
-// BlockEditors keeps the reference data from being changed until release is called. It is not
-// called on the loop.
+// BlockEditors prevents changes of the reference data until release is called. It waits for an open
+// Editor to be closed, so it must not be called on the loop.
 func (l *Leader) BlockEditors() (release func()) {
 	l.editing.Lock()
 	return l.editing.Unlock

@@ -7,34 +7,41 @@ import (
 	"exchange/book"
 )
 
-// A new cluster begins with older rules (foundingRules), under which a reset loses undelivered
-// reports. So its first leader asks the other replicas which rules they know before it takes an
-// order, and does not leave that to the next comparison of states.
+// A new cluster begins with an older cluster version (foundingRules), in which a reset of sequence
+// numbers loses undelivered reports. So the first leader does not wait for the regular comparison
+// of states to learn which versions the other replicas support. It asks them at once, and raises
+// the version before it takes an order.
 
-// founding is how far the leader of a new cluster has come with that.
+// founding has the state of the first leader's question about cluster versions.
 type founding struct {
 	due      bool
-	answered *atomic.Bool // nil: nobody has been asked yet
-	// askedAt is when they were asked last, monotonic ns. warned: see warnOfCover.
+	answered *atomic.Bool // nil until the question is sent; true when it has ended
+	// askedAt is when the question was last sent, in monotonic ns. warned is true once warnOfCover
+	// has logged its warning.
 	askedAt int64
 	warned  bool
 }
 
-// askEvery is how often a leader asks again while required cover keeps a new market closed.
+// askEvery is how often the leader repeats the question while a new market stays closed because
+// funds.require_cover needs a newer cluster version.
 const askEvery = int64(time.Second)
 
-// awaitsFirstRules reports whether the gateways of a new cluster must stay closed for now.
+// awaitsFirstRules reports whether a new market must stay closed because its first cluster version
+// is not settled yet. It asks the other replicas, and queues the command that raises the version.
 func (l *Leader) awaitsFirstRules(now int64) bool {
 	f, m := &l.founding, l.r.Market()
-	// Older rules would take orders without cover. An earlier leader may have waited for this too.
+	// An older cluster version would accept orders without buying power. Check this even if
+	// founding.due is false, because an earlier leader may have begun the market and then waited
+	// here.
 	lacksCover := l.r.Config.Funds.RequireCover && m.Behaviour() < book.IsolationBehaviour &&
 		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
 	switch {
 	case !f.due && !lacksCover || l.r.Peers() == nil:
 		return false
-	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all have answered
+	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all replicas support the newest version
 	case f.answered == nil:
-		f.answered, f.askedAt = new(atomic.Bool), now
+		f.answered = new(atomic.Bool)
+		f.askedAt = now
 		go l.r.Peers().AskAll(m.Index(), f.answered)
 		return true
 	case !f.answered.Load():
@@ -53,7 +60,8 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	return len(l.queue) > 0 || lacksCover
 }
 
-// warnOfCover says once that the rules in force cannot require cover, and what follows from that.
+// warnOfCover logs, once per leadership, that the cluster version in effect cannot require buying
+// power. until describes the consequence.
 func (l *Leader) warnOfCover(until string) {
 	if l.founding.warned || l.r.Peers() == nil {
 		return

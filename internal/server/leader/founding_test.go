@@ -18,7 +18,7 @@ func TestANewMarketThatRequiresCoverWaitsForItsRules(t *testing.T) {
 	}))
 	defer away.Close()
 	a := newAlone(func(*book.Limits) {})
-	a.now = dayEvery // the first look at the rules is due
+	a.now = dayEvery // so that watchRules runs at once
 	cfg := a.r.Config
 	cfg.ID, cfg.Dir, cfg.Funds.RequireCover = 1, t.TempDir(), true
 	cfg.Members = []config.Member{{ID: 1}, {ID: 2, HTTP: away.Listener.Addr().String()}}

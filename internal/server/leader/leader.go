@@ -16,80 +16,100 @@ import (
 	"github.com/rs/zerolog"
 )
 
+// The loop uses a Leader like this:
+//
+//  1. Begin starts a leadership.
+//  2. Tend is called regularly, and fills the queue. At first it completes the market's start: the
+//     cluster version, the reference data, the system events, and whatever became overdue without a
+//     leader. Then the Leader is ready, and clients' commands are accepted.
+//  3. Take passes the queued commands to the loop, which proposes them before clients' commands.
+//  4. Applied is called for each command that the market has executed.
+//  5. End stops the leadership.
+
 // Replica is what a Leader needs from its replica. The functions are called on the loop.
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
-	// Market returns the present market, and MarketSession the id by which it knows the feed's
-	// session.
+	// Market returns the replica's current market. MarketSession returns the id of the feed session
+	// as the market stores it, which after a restore differs from the id that clients see.
 	Market        func() *book.Market
 	MarketSession func() string
 
-	// Monotonic never falls. Wall is the time of day, ns since the Unix epoch, and may jump.
+	// Monotonic returns a time that never decreases, in ns. Wall returns the time of day in ns
+	// since the Unix epoch, and may jump.
 	Monotonic, Wall func() int64
-	// LastTime returns the time of the last command that was proposed or applied. AppliedAt returns
-	// when the last entry was applied, monotonic ns.
+	// LastTime returns the timestamp of the last command that was proposed or applied. AppliedAt
+	// returns when the last entry was applied, in monotonic ns.
 	LastTime, AppliedAt func() int64
-	// ClocksAgree reports whether a majority of the replicas' clocks agrees with Wall.
+	// ClocksAgree reports whether a majority of the voters' clocks has agreed with Wall since the
+	// replica started.
 	ClocksAgree func() bool
-	// Peers returns nil for a replica in virtual time. Plan returns the schedule in its own file.
+	// Peers returns the monitor of the other replicas, or nil in a simulation. Plan returns the
+	// schedule in this replica's configuration file.
 	Peers func() *peers.Monitor
 	Plan  func() *peers.Plan
 
-	// NewestRules brings the newest rules into effect before the first order, without asking peers.
+	// NewestRules makes the Leader raise the cluster version to the newest one before the first
+	// order, without asking the other replicas.
 	NewestRules bool
-	// Secret decides the random ends of calls. It is not 0.
+	// Secret is the seed for the random end times of call phases. It must not be 0.
 	Secret uint64
-	// FileFollowed is set once the reference data in the replica's own file has been followed.
-	// UnwatchedFile returns that file if no goroutine follows it, so that the Leader has to.
+	// FileFollowed is true once the changes of reference data from the replica's own configuration
+	// file have been made. UnwatchedFile returns that file if no goroutine makes these changes, so
+	// that the Leader has to make them. Otherwise it returns nil.
 	FileFollowed  *atomic.Bool
 	UnwatchedFile func() *reference.File
 
 	// Opened is called when the market's start is complete.
 	Opened func()
-	// AppendChores appends the commands that other parts of the replica have due.
+	// AppendChores appends the commands that other parts of the replica need the leader to propose
+	// now.
 	AppendChores func(now int64, queue []book.Command) []book.Command
-	// CancelOnDisconnect returns the command that ends an absent session's orders, and its grace.
+	// CancelOnDisconnect returns the command that cancels a disconnected session's orders, and the
+	// grace period before that command is due.
 	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
-	// TakeOverCancel reports whether the gateway sees to such a command, which is due since a
-	// monotonic time, because a logon came before that.
+	// TakeOverCancel offers the gateway such a cancel command, which became due at the monotonic
+	// time due. It returns true if the gateway takes the command over, because it is still checking
+	// a logon that arrived before that time.
 	TakeOverCancel func(c *book.Command, due int64) bool
-	// SetTimeZones tells the gateways by which zones they read dates.
+	// SetTimeZones gives the gateways the time zones in which they interpret dates.
 	SetTimeZones func([]*time.Location)
-	// Fail ends the replica.
+	// Fail stops the replica with an error.
 	Fail func(error)
 }
 
-// Leader does what a leader does besides passing clients' commands on. All that it wants done
-// becomes a command in its queue. Every replica has one, which is idle while the replica follows.
-// Only the loop calls the methods, unless they say otherwise.
+// Leader creates the commands that a leader proposes by itself, and keeps them in a queue. Every
+// replica has a Leader, which is idle while the replica is a follower. Only the loop may call the
+// methods, unless their comments say otherwise.
 type Leader struct {
 	r Replica
 	leadership
-	// started is when this process began, monotonic ns.
+	// started is when the replica started, in monotonic ns.
 	started int64
-	// shown is the calendar of ScheduleStatus.
+	// shown is the calendar that ScheduleStatus uses. It is separate from day.calendar, because
+	// followers show the schedule too.
 	shown calendar
-	// editing is held by who changes the reference data.
+	// editing is held by an open Editor, or by BlockEditors.
 	editing sync.Mutex
 }
 
-// leadership is all that counts only from Begin to End.
+// leadership has the state of one leadership. Begin and End reset it.
 type leadership struct {
 	active bool           // this replica leads, and its state is current
-	ready  bool           // the market's start is complete, and clients' commands are taken
-	queue  []book.Command // to be proposed before anything from the inbox
-	// asked is the market's index when all that was queued for its start or the day's end is
-	// applied: until then more seems to be missing than is.
+	ready  bool           // the market's start is complete, and clients' commands are accepted
+	queue  []book.Command // commands to propose before any client's command
+	// asked is the command index that the market will have when the queued steps are applied. Tend
+	// waits for that index, because it would otherwise queue the same steps again.
 	asked uint64
-	// refused are the symbols that the market would not list.
+	// refused has the symbols that the market has refused to list.
 	refused []book.ClientID
-	// editor may change the reference data; nil: nobody has asked.
+	// editor is the newest Editor of this leadership, or nil.
 	editor *Editor
-	// takesFile: the market's start waits for the leader's own file. proposedFile: see awaitsFile.
+	// takesFile is true while the market's start waits for the changes from the leader's own
+	// configuration file. proposedFile is true once awaitsFile has queued those changes itself.
 	takesFile, proposedFile bool
-	// changesDay: a NewDay is proposed and not applied. No client's command may come after it
-	// until the new day has begun (book.Market.Opening).
+	// changesDay is true while a NewDay is proposed but not yet applied. No client's command may
+	// follow a NewDay until the new day has begun (book.Market.Opening).
 	changesDay bool
 
 	clock    clockWatch
@@ -100,10 +120,11 @@ type leadership struct {
 	outage   outageWatch
 }
 
-// New returns a Leader that is idle.
+// New returns an idle Leader.
 func New(r Replica) *Leader { return &Leader{r: r, started: r.Monotonic()} }
 
-// Begin starts a leadership: nothing of an earlier one counts. The commands come before all others.
+// Begin starts a leadership, and drops all state of an earlier one. The commands in first are
+// proposed before all others.
 func (l *Leader) Begin(first ...book.Command) {
 	l.leadership = leadership{active: true, queue: append(l.queue[:0], first...)}
 	l.outage.happened = l.followsOutage()
@@ -115,10 +136,10 @@ func (l *Leader) Begin(first ...book.Command) {
 // End stops the leadership, and drops the queue.
 func (l *Leader) End() { l.leadership = leadership{queue: l.queue[:0]} }
 
-// Active reports whether this replica leads, with a state that is current.
+// Active reports whether this replica is the leader and has a current state.
 func (l *Leader) Active() bool { return l.active }
 
-// Ready reports whether it has also brought the market to its start.
+// Ready reports whether this replica is the leader and has completed the market's start.
 func (l *Leader) Ready() bool { return l.ready }
 
 // Queued returns how many commands wait in the queue.
@@ -127,10 +148,11 @@ func (l *Leader) Queued() int { return len(l.queue) }
 // takesRequests reports whether operators' requests may be queued.
 func (l *Leader) takesRequests() bool { return l.active && (l.ready || l.takesFile) }
 
-// Propose queues the commands that f makes for an operator.
+// Propose calls f to create the commands for an operator's request, and queues them. It returns an
+// error if this replica is not a leader that takes requests, or if f fails.
 func (l *Leader) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	if !l.takesRequests() {
-		return errors.New(ErrNotLeader.Error()) // without admin.ErrUndecided: it is not tried again
+		return errors.New(ErrNotLeader.Error()) // not an admin.ErrUndecided, so it is not retried
 	}
 	commands, err := f(l.r.Market())
 	if err == nil {
@@ -144,11 +166,12 @@ func (l *Leader) AwaitsDay(m *book.Market) bool {
 	return l.changesDay || m.Opening() || l.day.holdsOrders(l.r.Wall)
 }
 
-// AwaitsClocks reports whether clients' commands must wait for a phase that is due by this
-// replica's clock alone.
+// AwaitsClocks reports whether clients' commands must wait, because a change of phase is due by
+// this replica's clock, but not yet by a majority of the clocks.
 func (l *Leader) AwaitsClocks() bool { return l.phases.holdsOrders }
 
-// Take returns the leader's own next command, for an entry that will have a time of day.
+// Take puts the leader's next own command into c, and returns false if there is none. wall is the
+// time of day for the entry that is being built.
 func (l *Leader) Take(wall int64, c *book.Command) bool {
 	if len(l.outage.cancels) != 0 {
 		l.queueDueCancels(wall)
@@ -173,14 +196,16 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 		l.r.Market().NoteDuePoint(c, max(wall, l.r.LastTime()), l.day.zone)
 	}
 	if len(l.queue) > 1 {
-		l.queue = l.queue[1:] // not copied: it may have thousands of listings
+		l.queue = l.queue[1:] // reslice instead of copying: there may be thousands of listings
 	} else {
 		l.queue = l.queue[:0]
 	}
 	return true
 }
 
-// Tend looks after the market's start and the sessions.
+// Tend queues the commands that are due. It completes the market's start first. After that it
+// handles the end of the day, the replica's chores, the next day and the cluster version. It does
+// nothing while its earlier steps are still pending.
 func (l *Leader) Tend(now int64) {
 	if !l.active || len(l.queue) > 0 || l.r.Market().Index() < l.asked || l.changesDay || l.r.Market().Opening() {
 		return
@@ -205,7 +230,8 @@ func (l *Leader) Tend(now int64) {
 		l.asked = l.r.Market().Index() + uint64(len(l.queue))
 	}
 	if next := l.r.Market().NextDay(); next != "" && l.r.Market().Unfinished() == 0 {
-		// the day's orders have ended; what else was asked for is known
+		// The old day's orders have ended, so complete the change of day. The market remembers from
+		// the first NewDay whether to reset sequence numbers.
 		l.queue = append(l.queue, admin.NewDay(next, false))
 		return
 	}
@@ -215,14 +241,14 @@ func (l *Leader) Tend(now int64) {
 	}
 }
 
-// Applied takes each command that the market has applied, on every replica.
+// Applied is called on every replica after the market has applied a command.
 func (l *Leader) Applied(c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.Tick:
 		l.pieces.tickApplied()
 		if book.SetsTime(c) && l.active {
 			l.FollowSchedule()
-			l.outage.cancels = nil // the gateways time the graces
+			l.outage.cancels = nil // their due times are obsolete; the gateways time the grace periods
 		}
 	case book.NewDay:
 		l.changesDay = false
@@ -231,9 +257,9 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 		}
 	case book.RecordPart, book.ListInstrument:
 		if c.Kind == book.RecordPart && l.active {
-			l.FollowSchedule() // a changed schedule may be due before the next chores
+			l.FollowSchedule() // the new schedule may make a day due before the next Tend
 		}
 		l.followListing(c, events)
-		l.phases.looked = 0 // a new calendar holds before the next order
+		l.phases.looked = 0 // check the calendars again before the next order
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// alone is a leader without peers, whose commands are decided at once.
+// alone is a leader without other replicas. Its commands are committed and applied at once.
 type alone struct {
-	clientsWait bool // every entry without a command of the leader has one of a client
+	clientsWait bool // if true, a client's command is always waiting
 	*Leader
 	market *book.Market
 	now    int64
@@ -47,7 +47,7 @@ func (a *alone) apply(c book.Command) {
 	a.Applied(&c, a.market.Apply(&c, nil))
 }
 
-// turn lets a millisecond pass, and applies the leader's next command, if it has one.
+// turn advances the time by a millisecond, and applies the leader's next command, if there is one.
 func (a *alone) turn() (c book.Command, proposed bool) {
 	a.now += int64(time.Millisecond)
 	a.Tend(a.now)
@@ -66,13 +66,14 @@ func (a *alone) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	for turns := 0; !done(); turns++ {
 		a.turn()
-		if turns == 900 { // less than the second after which a Tick comes anyway
+		if turns == 900 { // fail within a second, before the regular Tick could hide a bug
 			t.Fatalf("waited in vain until %s", what)
 		}
 	}
 }
 
-// withOrders has eight open orders, which end in as many pieces.
+// withOrders returns a leader whose market has eight open orders. The market cancels only one order
+// in each piece of work.
 func withOrders(t *testing.T) *alone {
 	a := newAlone(func(l *book.Limits) { l.EndAtOnce = 1 })
 	a.await(t, "the market opens", a.Ready)

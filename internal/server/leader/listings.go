@@ -7,33 +7,38 @@ import (
 	"exchange/internal/config"
 )
 
-// appendListing appends the commands that list an instrument: a record, if the rules in effect have
-// records and it fits into one, or else the older command.
+// appendListing appends the commands that list an instrument. It uses a change record if the
+// cluster version has records and the instrument fits into one. Otherwise it uses the older command
+// ListInstrument.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()
 	if err == nil && !t.Plain() {
-		return q // it waits for the rules for reference data
+		return q // this instrument can be listed only from book.ReferenceBehaviour on
 	} else if err != nil {
-		t.Tick = 1 // without a lot, the market refuses it
+		t.Tick = 1 // the lot stays 0, so the market refuses the listing
 	}
 	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: t.Tick, Lot: t.Lot}, 0); err == nil {
 		return q
 	}
-	return append(q, book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID(i.Symbol), Price: t.Tick, Qty: t.Lot})
+	return append(q, book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID(i.Symbol),
+		Price: t.Tick, Qty: t.Lot})
 }
 
-// listingRecord is the Code of the events about a book.Listing.
+// listingRecord is the value of Event.Code in the events of a book.Listing record.
 const listingRecord = 1
 
-// followListing reports a listing that the market has refused. The leader does not propose it
-// again, and opens the market without the instrument.
+// followListing passes the events of a record to the open Editor, and logs a listing that the
+// market has refused. The leader does not propose that listing again, and opens the market without
+// the instrument.
 func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	if l.editor != nil {
 		l.editor.follow(events)
 	}
 	symbol, why := c.ClientID, "the cluster version in effect gives no reason"
 	if c.Kind == book.RecordPart {
-		i := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordRefused && e.Code == listingRecord })
+		i := slices.IndexFunc(events, func(e book.Event) bool {
+			return e.Kind == book.RecordRefused && e.Code == listingRecord
+		})
 		if i < 0 {
 			return
 		}
@@ -46,8 +51,9 @@ func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	}
 }
 
-// toAdd is the configuration with the reference data that the leader adds by the older commands:
-// without the instruments that the market has refused, and with none once records add it.
+// toAdd returns a copy of cfg with only the reference data that AppendStart has to add. It leaves
+// out the instruments that the market has refused. From book.ReferenceBehaviour on it leaves out
+// all reference data, because change records add it then.
 func (l *Leader) toAdd(cfg config.Config, m *book.Market) *config.Config {
 	if m.Behaviour() >= book.ReferenceBehaviour {
 		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil

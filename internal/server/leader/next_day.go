@@ -11,42 +11,54 @@ import (
 	"exchange/internal/server/peers"
 )
 
+// The leader begins each trading day at the time that the schedule gives:
+//
+//  1. FollowSchedule computes when the next day begins.
+//  2. From that time on, clients' commands wait, because they belong to the next day (holdsOrders).
+//  3. beginDueDay waits until a majority of the clocks has reached that time, and until the closing
+//     auctions have run. It then queues a NewDay.
+//  4. When the NewDay is proposed, chooseResets decides which sequence numbers it resets.
+
 const (
-	// dayEvery is how often the leader compares the rules and the schedule with the replicas', ns.
+	// dayEvery is how often the leader compares the cluster version, the bounds and the schedule
+	// with what the replicas have reported, in ns.
 	dayEvery = int64(time.Second)
-	// clocksTimeout is how long a day that is due waits for the clocks of the other replicas.
+	// clocksTimeout is how long a due day or change of phase waits for a majority of the clocks to
+	// reach its time, in ns.
 	clocksTimeout = int64(10 * time.Second)
 )
 
-// dayWatch is what a leader needs to begin days by the schedule.
+// dayWatch has the state that a leader needs to begin days by the schedule.
 type dayWatch struct {
 	calendar
-	looked  int64  // when the rules and the schedule were compared, monotonic ns
-	plan    string // hash of the plan that was found to be in effect
-	due     int64  // since when the next day waits for clocks, monotonic ns; 0: it does not
-	stuck   bool   // the next day cannot begin, and the log says why
+	looked  int64  // when watchRules last ran, in monotonic ns
+	plan    string // hash of the files' schedule that was last proposed or found in effect
+	due     int64  // when the next day began to wait for clocks, in monotonic ns, or 0
+	stuck   bool   // the next day cannot begin, and the reason has been logged
 	closing closing
 }
 
-// calendar has the next times of a schedule, ns since the Unix epoch.
+// calendar has the times at which the next day and the next week begin, in ns since the Unix epoch.
 type calendar struct {
 	of                calendarSource
-	nextDay, nextWeek int64 // nextDay 0: none
+	nextDay, nextWeek int64 // nextDay is 0 if no day is scheduled
 	zone              *time.Location
 	unknownZone       error
-	// scheduled is nextDay by the schedule alone, and revision that of the calendars which it waits
-	// for.
+	// scheduled is the start of the next day by the schedule alone. nextDay is later if a change to
+	// summer time has moved an instrument's close past that time. revision is the revision of the
+	// reference data from which nextDay was computed.
 	scheduled int64
 	revision  uint64
 }
 
 type calendarSource struct {
 	book.Schedule
-	decided      bool // the log has the schedule; otherwise it is the files'
+	decided      bool // true if the schedule is from the log, false if it is from the files
 	began, since int64
 }
 
-// update follows the market's schedule and its day.
+// update computes the times again if the schedule or the market's day has changed, and reports
+// whether that was so.
 func (c *calendar) update(l *Leader) (changed bool) {
 	of := calendarSource{began: l.r.Market().DayBegan()}
 	of.Schedule, of.since, of.decided = l.r.Market().Schedule()
@@ -75,7 +87,8 @@ func (c *calendar) update(l *Leader) (changed bool) {
 
 func (c *calendar) followCalendars(m *book.Market) {
 	if revision := m.ReferenceRevision(); revision != c.revision && c.scheduled != 0 {
-		c.revision, c.nextDay = revision, schedule.AfterSkippedCloses(c.scheduled, c.zone, m.Calendars)
+		c.revision = revision
+		c.nextDay = schedule.AfterSkippedCloses(c.scheduled, c.zone, m.Calendars)
 	}
 }
 
@@ -84,7 +97,8 @@ func (d *dayWatch) holdsOrders(wall func() int64) bool {
 	return d.nextDay != 0 && !d.stuck && wall() >= d.nextDay && !planted.Bug("orders are taken while a day is due")
 }
 
-// FollowSchedule updates the leader's calendar, and the zones by which gateways read dates.
+// FollowSchedule computes when the next day begins. If the schedule or the day has changed, it also
+// gives the gateways the time zones in which they interpret dates.
 func (l *Leader) FollowSchedule() {
 	if !l.day.update(l) {
 		return
@@ -105,8 +119,9 @@ func (l *Leader) FollowSchedule() {
 	}
 }
 
-// beginDueDay proposes the next day if its time has come. busy: it is proposed, or waits for the
-// clocks of the other replicas.
+// beginDueDay queues the commands that begin the next day, if its time has come. It returns true if
+// the change of day is in progress, which includes waiting for the other replicas' clocks or for
+// the closing auctions.
 func (l *Leader) beginDueDay(now int64) (busy bool) {
 	l.FollowSchedule()
 	d := &l.day
@@ -122,7 +137,7 @@ func (l *Leader) beginDueDay(now int64) (busy bool) {
 			d.due = now
 		}
 		if now-d.due < clocksTimeout {
-			return true // the other replicas have not been asked yet
+			return true // the other replicas' clocks may not have been read yet
 		}
 		err = peers.ErrClocksDiffer
 	}
@@ -139,13 +154,14 @@ func (l *Leader) beginDueDay(now int64) (busy bool) {
 	return true
 }
 
-// chooseResets completes a NewDay that resets sequence numbers by the schedule, at the moment when
-// it is proposed.
+// chooseResets decides which sequence numbers a scheduled NewDay resets. It is called when the
+// command is proposed, and changes c if the day also begins a week or if the cluster version is too
+// old for schedules.
 func (l *Leader) chooseResets(c *book.Command) {
 	l.FollowSchedule()
 	switch of := &l.day.of; {
 	case c.Code != book.ScheduledDay:
-	case !of.decided: // the rules in effect can reset only all sessions
+	case !of.decided: // this cluster version can only reset all sessions or none
 		*c = admin.NewDay(name(c.ClientID), of.Reset == book.ResetDaily)
 	case max(l.r.LastTime(), l.r.Wall()) >= l.day.nextWeek:
 		c.Code = book.ScheduledWeek

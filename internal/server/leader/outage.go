@@ -8,40 +8,48 @@ import (
 	"exchange/book"
 )
 
-// In an outage no client can cancel, and much becomes overdue. Before the first order, each new
-// leader cancels the orders of the sessions whose grace has ended. After an outage it also holds
-// all auctions until clients have had time to return.
+// During an outage of the whole cluster, clients cannot cancel their orders, and timers become
+// overdue. So before a new leader accepts the first order, it cancels the orders of the
+// disconnected sessions whose grace period has ended. After an outage, it also delays all auctions
+// until clients have had time to reconnect.
 
 const (
-	// outageAfter is how long nothing is decided in an outage, unless all replicas start again.
+	// outageAfter is how long the log must have had no command for the pause to count as an outage,
+	// in ns. A shorter pause also counts if it began before this replica started.
 	outageAfter = int64(5 * time.Second)
-	// shortestHold and longestHold bound how long auctions wait for clients.
+	// shortestHold and longestHold are the limits for how long auctions wait for clients to
+	// reconnect.
 	shortestHold, longestHold = 10 * time.Second, 5 * time.Minute
 )
 
-// outageWatch is what a leader has left to do about an outage.
+// outageWatch has what a new leader still has to do because of an outage.
 type outageWatch struct {
-	// checked: the graces have been looked at in this leadership.
+	// happened is true if this leadership follows an outage. checked is true once returnFromOutage
+	// has checked the sessions' grace periods.
 	happened, checked bool
-	// cancels are those of the sessions that had left before the outage, the earliest first. The
-	// gateways begin all graces again, so they would come too late.
+	// cancels has the cancel commands for the sessions that had disconnected before the outage, the
+	// earliest first. The leader proposes them itself, because the gateways restart all grace
+	// periods and so would cancel too late.
 	cancels []dueCommand
 }
 
-// dueCommand is due at a time, ns since the Unix epoch.
+// dueCommand is a command with the time at which it is due, in ns since the Unix epoch.
 type dueCommand struct {
 	at int64
 	book.Command
 }
 
-// followsOutage reports whether a leadership that begins now ends an outage.
+// followsOutage reports whether the cluster has had an outage before the leadership that begins
+// now.
 func (l *Leader) followsOutage() bool {
 	last := l.r.Market().Time()
 	silence := l.r.Wall() - last
 	return last != 0 && silence > min(l.r.Monotonic()-l.started, outageAfter)
 }
 
-// returnFromOutage queues what a new leader has overdue, and reports whether there is any.
+// returnFromOutage queues the cancels that are overdue for a new leader, and after an outage also
+// the command that delays auctions. It does so once per leadership, and reports whether it has
+// queued anything.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked || m.Behaviour() < book.IsolationBehaviour {
@@ -66,13 +74,14 @@ func (l *Leader) returnFromOutage() bool {
 	if o.happened {
 		l.holdCalls(min(hold, longestHold))
 	} else {
-		o.cancels = nil // a logon that is being checked may have come in time
+		o.cancels = nil // no outage, so leave the later cancels to the gateways, which see logons
 	}
 	l.asked = m.Index() + uint64(len(l.queue))
 	return len(l.queue) > 0
 }
 
-// queueDueCancels leaves a session to the gateway if its logon came in time and is being checked.
+// queueDueCancels queues the cancels that are due at the time wall. It leaves a cancel to the
+// gateway if the session's logon arrived in time and is still being checked.
 func (l *Leader) queueDueCancels(wall int64) {
 	for o := &l.outage; len(o.cancels) > 0 && o.cancels[0].at <= wall && !l.DayIsChanging(); o.cancels = o.cancels[1:] {
 		if c := &o.cancels[0]; !l.r.TakeOverCancel(&c.Command, l.r.Monotonic()-(wall-c.at)) {
@@ -81,7 +90,8 @@ func (l *Leader) queueDueCancels(wall int64) {
 	}
 }
 
-// holdCalls lets no call end by itself for some time, or until the next day if that comes sooner.
+// holdCalls queues a command that keeps call phases from ending by themselves. It lasts for the
+// duration hold, or until the next day begins if that is sooner.
 func (l *Leader) holdCalls(hold time.Duration) {
 	if !mayHaveCalls(l.r.Market()) {
 		return
@@ -96,7 +106,8 @@ func (l *Leader) holdCalls(hold time.Duration) {
 	l.r.Log.Info().Time("until", time.Unix(0, until)).Msg("auctions wait for clients to return from the outage")
 }
 
-// mayHaveCalls reports whether an instrument is in a call, or a calendar may begin one.
+// mayHaveCalls reports whether any instrument is in a call phase, or has a calendar that may begin
+// one.
 func mayHaveCalls(m *book.Market) bool {
 	for number := 1; number <= m.NumInstruments(); number++ {
 		if n := uint16(number); m.PhaseStatus(n).Phase.IsCall() || m.InstrumentRules(n).Calendar != "" {

@@ -33,7 +33,7 @@ func (a *alone) enter(session uint16, c book.Command) {
 	a.apply(c)
 }
 
-// runUntil lets the leader work until a second of the test.
+// runUntil runs the leader until the test's clock reaches the given second.
 func (a *alone) runUntil(second int64) {
 	for a.now < second*int64(time.Second) {
 		a.turn()
@@ -42,8 +42,8 @@ func (a *alone) runUntil(second int64) {
 
 const cancelGrace = 3 * time.Second
 
-// inCall has crossing orders of two sessions in a call whose auction is due at the second 20. The
-// first session has cancel on disconnect.
+// inCall returns a leader whose market is in a call phase, with crossing orders of two sessions.
+// The auction is due at second 20. The first session uses cancel on disconnect.
 func inCall(t *testing.T, k book.Calendar) *alone {
 	a := newAlone(func(*book.Limits) {})
 	a.r.CancelOnDisconnect = func(session uint16) (book.Command, time.Duration, bool) {
@@ -112,7 +112,7 @@ func TestALogonInTimeKeepsItsOrdersAfterAnOutage(t *testing.T) {
 			askedFor = at
 			return checked
 		}
-		a.started = a.now + 1 // all replicas have started again
+		a.started = a.now + 1 // as if all replicas had restarted
 		a.Begin()
 		a.runUntil(10)
 		if open := a.market.Session(1).OpenOrders != 0; open != checked || askedFor != due {
@@ -121,7 +121,7 @@ func TestALogonInTimeKeepsItsOrdersAfterAnOutage(t *testing.T) {
 	}
 }
 
-// withDay gives the leader's file a schedule.
+// withDay sets the schedule in the leader's configuration.
 func (a *alone) withDay(d config.Day) {
 	a.r.Config.Day = d
 	plan := peers.PlanOf(a.r.Config)

@@ -9,27 +9,32 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// The book keeps calendars and the ends of calls, but has no clock. The leader looks at them ten
-// times a second, and proposes what is due in front of the clients' commands. So no order of a new
-// leader, or after an outage, meets a phase that is over.
+// The book stores the calendars and the end times of call phases, but it has no clock. So the
+// leader checks them ten times a second, and proposes the changes of phase that are due before the
+// clients' commands. Even after a change of leader or an outage, no order therefore arrives in a
+// phase that should have ended.
 
 const (
-	// phasesEvery divides a second, so the leader looks at each time of a calendar.
+	// phasesEvery is how often the leader checks the phases, in ns. It divides a second evenly, so
+	// a check is due exactly at each time in a calendar.
 	phasesEvery = int64(100 * time.Millisecond)
-	// lateClose is how late a day may begin for the closing auctions of the day before to run.
+	// lateClose is the longest delay of a new day for which the leader still runs the previous
+	// day's closing auctions, in ns.
 	lateClose = int64(time.Minute)
 )
 
-// phaseWatch is what a leader needs for that.
+// phaseWatch has the state that a leader needs to propose changes of phase.
 type phaseWatch struct {
-	looked int64 // the time of day of the last look, in units of phasesEvery
-	// unconfirmed is since when a time of a calendar waits for the other replicas' clocks,
-	// monotonic ns; 0: none does. Clients' commands wait with it, for clocksTimeout at most.
+	looked int64 // the time of day of the last check, in units of phasesEvery
+	// unconfirmed is when a due change of phase began to wait for the other replicas' clocks, in
+	// monotonic ns, or 0 if none waits. holdsOrders is true while clients' commands wait too, which
+	// they do for at most clocksTimeout.
 	unconfirmed int64
 	holdsOrders bool
 }
 
-// watchPhases queues the commands that are due. The queue is empty.
+// watchPhases queues the changes of phase, and the other commands for call phases, that are due.
+// The queue must be empty.
 func (l *Leader) watchPhases(wall int64) {
 	p, m := &l.phases, l.r.Market()
 	if !l.ready || m.Behaviour() < book.VenueBehaviour {
@@ -45,7 +50,7 @@ func (l *Leader) watchPhases(wall int64) {
 	}
 	held := false
 	l.queue = slices.DeleteFunc(m.AppendPhaseCommands(l.queue, max(wall, l.r.LastTime()), l.day.zone, l.r.Secret),
-		func(c book.Command) bool { // a close ends orders, so one clock alone does not decide it
+		func(c book.Command) bool { // a close ends orders, so a majority of the clocks must agree
 			unconfirmed := c.Kind == book.SetPhase && !l.clocksReached(c.Expire)
 			held = held || unconfirmed
 			return unconfirmed || c.Kind == book.SetPhase && l.day.unknownZone != nil
@@ -61,19 +66,23 @@ func (l *Leader) watchPhases(wall int64) {
 	}
 }
 
-// closing is how far the closes before a day have come.
+// closing has the progress of closeBeforeDay.
 type closing struct {
-	day  int64 // when that day begins, ns since the Unix epoch
-	done int   // steps
+	day  int64 // when the new day begins, in ns since the Unix epoch
+	done int   // the number of steps taken
 }
 
-// closeBeforeDay takes the next step before a day that is due, and reports whether the day can
-// begin. Otherwise the new day would end the orders of the closing auctions.
+// closeBeforeDay runs the closing auctions before a new day begins, because the new day would
+// otherwise cancel their orders. Each call takes the next step, and reports whether the day can
+// begin.
 //
-//  1. The closes that are due are made, without their random ends.
-//  2. The closing calls that are left are finished, without a further extension.
+//  1. It closes the instruments whose close is due, without waiting for the random end of the call
+//     phase.
+//  2. It finishes the closing calls that remain, without a further extension.
 //
-// Each step waits for the auctions before it. After an outage it is too late for them.
+// Each step waits for the auctions of the step before. If the day is overdue by more than
+// lateClose, as after an outage, it is too late for these auctions. Step 1 then delays all auctions
+// instead, so that step 2 closes the instruments without an auction.
 func (l *Leader) closeBeforeDay() (closed bool) {
 	m, c := l.r.Market(), &l.day.closing
 	late := l.r.Wall()-l.day.nextDay > lateClose
@@ -110,8 +119,9 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 	return false
 }
 
-// awaitsAuctions reports whether the market has work left that a close has to wait for. A large
-// order in continuous trading is none: the end of the day stops it.
+// awaitsAuctions reports whether the market has unfinished work for which a close has to wait. From
+// book.TurnsBehaviour on, a large order in continuous trading does not count, because the end of
+// the day stops it.
 func awaitsAuctions(m *book.Market) bool {
 	if m.Behaviour() < book.TurnsBehaviour {
 		return m.Unfinished() != 0 && mayHaveCalls(m)

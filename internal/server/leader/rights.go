@@ -8,18 +8,20 @@ import (
 	"exchange/internal/gateway"
 )
 
-// ErrRevoked says that an operator's login no longer holds.
+// ErrRevoked means that an operator's login is no longer valid.
 var ErrRevoked = errors.New("the operator was removed, or has another password or role now")
 
-// Login is an operator whose password was right, and gateway.OperatorCredentials of the
-// settings that it was checked against. The zero value stands for a client that needs no password.
+// Login identifies an operator who has given the right password. Credentials is the fingerprint
+// (gateway.OperatorCredentials) of the settings against which the password was checked. The zero
+// value stands for a client that needs no password.
 type Login struct {
 	Name        string
 	Credentials uint64
 }
 
-// Revokes reports whether a login will no longer hold when all that this leader has queued is
-// applied. An operator whom the state has never had is one of a file. The loop's.
+// Revokes reports whether a login will be invalid once all commands that this leader has queued are
+// applied. If the state has never had the operator, the operator comes from a configuration file,
+// and the login stays valid. Only the loop calls it.
 func (l *Leader) Revokes(login Login) bool {
 	if login.Name == "" {
 		return false
@@ -37,5 +39,6 @@ func (l *Leader) Revokes(login Login) bool {
 	return HadOperator(l.r.Market(), login.Name)
 }
 
-// HadOperator reports whether the state has an operator's history, which outlives a removal.
+// HadOperator reports whether the state has the note that is kept for each operator. That note
+// remains after the operator is removed.
 func HadOperator(m *book.Market, name string) bool { return m.Note("operator "+name) != "" }

@@ -8,7 +8,8 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// watchPlan proposes the schedule of a majority's files, if the log has another one.
+// watchPlan proposes the schedule in the configuration files of a majority, if it should replace
+// the schedule in the log.
 func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
 	var changes []book.Command
@@ -18,7 +19,7 @@ func (l *Leader) watchPlan() {
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
 			if note, is := record.(book.Note); is && note.Name == localZoneNote {
-				l.day.looked = 0 // the schedule follows at once
+				l.day.looked = 0 // run again as soon as the note is applied, to propose the schedule
 				l.asked = l.r.Market().Index() + 1
 			}
 			changes, _ = l.r.Market().AppendRecord(nil, record, 0)
@@ -27,9 +28,10 @@ func (l *Leader) watchPlan() {
 	case plan.Hash != l.day.plan:
 		var err error
 		if changes, err = plan.AppendChanges(nil, l.r.Market()); err != nil {
-			return // the rules in effect have no schedule
+			return // the cluster version in effect has no schedule
 		}
-		l.day.plan, fresh = plan.Hash, len(changes) > 0
+		l.day.plan = plan.Hash
+		fresh = len(changes) > 0
 	}
 	l.queue = append(l.queue, changes...)
 	if fresh {
@@ -38,11 +40,13 @@ func (l *Leader) watchPlan() {
 	}
 }
 
-// localZoneNote is the book.Note with the zone that the name Local stands for in this cluster: that
-// of the first leader which met the name.
+// localZoneNote is the name of the book.Note that says which time zone "Local" means in this
+// cluster. It is the host's time zone of the first leader that found "Local" in the schedule.
 const localZoneNote = "local time zone"
 
-// scheduleChange returns the record that the files' schedule needs next; nil: none.
+// scheduleChange returns the next record that is needed to bring the files' schedule into effect,
+// or nil if none is needed. It replaces the time zone "Local" with a real name, which it first
+// stores in a note.
 func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	record := reference.FollowSchedule(m, ofFiles)
 	wanted, isNew := record.(book.Schedule)
@@ -64,8 +68,8 @@ func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	return wanted
 }
 
-// planOfMajority returns the plan that the files of a majority have. If there is none, it returns
-// this replica's and false.
+// planOfMajority returns the schedule that the configuration files of a majority have. If no
+// majority agrees, it returns this replica's schedule and false.
 func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 	if l.r.Peers() == nil {
 		return l.r.Plan(), true
@@ -73,13 +77,14 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 	return l.r.Peers().PlanOfMajority()
 }
 
-// clocksReached reports whether the clocks of a majority have reached a time that this replica's
-// time of day has reached, ns since the Unix epoch.
+// clocksReached reports whether a majority of the clocks has reached the time at, in ns since the
+// Unix epoch. This replica's own time of day must have reached it already.
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }
 
-// ScheduleStatus returns the schedule in effect, and how this replica's file differs from it.
+// ScheduleStatus returns the schedule in effect, and whether this replica's configuration file
+// differs from it.
 func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 	c, file := &l.shown, l.r.Plan()
 	c.update(l)

@@ -10,12 +10,14 @@ import (
 	"exchange/internal/reference"
 )
 
-// starts takes the next step of the market's start, and reports whether there was one. A new
-// cluster settles its rules first, because they decide how reference data is added.
+// starts takes the next step of the market's start. It returns false when the start is complete. A
+// new cluster settles its cluster version first, because the version decides how reference data is
+// added.
 func (l *Leader) starts(now int64) bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
-		l.queue = append(append(l.queue, l.foundingBounds()...), book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
+		l.queue = append(l.queue, l.foundingBounds()...)
+		l.queue = append(l.queue, book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
 	} else if l.awaitsFirstRules(now) || l.awaitsFile() {
 		return true
 	} else {
@@ -25,10 +27,11 @@ func (l *Leader) starts(now int64) bool {
 	return len(l.queue) > 0
 }
 
-// AppendStart appends what is missing between the market's state and its configured start, in
-// order: start of messages, directory, system hours, market hours; or what is missing of a day's
-// end that was begun. A leader that died in the middle is followed by one that goes on where it
-// stopped.
+// AppendStart appends the commands that the market still needs in order to open as cfg says. In
+// order, these are the start of messages, the instruments, participants and sessions, the start of
+// system hours, and the start of market hours. If the end of a day is in progress, it appends the
+// next step of that instead. It looks only at the market's state, so a new leader continues where
+// the old leader stopped.
 func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Command {
 	phase := m.Phase()
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }
@@ -57,13 +60,16 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 		q = admin.EndOfDay(m, q)
 	}
 	if phase == book.EndOfMessages && m.FeedSession() != "" && config.FollowsSession(cfg.FeedSession, m.FeedSession()) {
-		// the replicas were stopped after the day, and configured for the next one
+		// The replicas were stopped after the end of the day, and their files now name the next
+		// feed session.
 		q = append(q, admin.ScheduledDay(cfg.FeedSession))
 	}
 	return q
 }
 
-// awaitsFile reports whether the market must stay closed until the leader's own file is followed.
+// awaitsFile reports whether the market must stay closed, because the changes of reference data
+// from the leader's own configuration file have not been made yet. Normally a goroutine of the
+// replica makes them. In a simulation, awaitsFile queues them itself.
 func (l *Leader) awaitsFile() bool {
 	m := l.r.Market()
 	l.takesFile = m.Behaviour() >= book.ReferenceBehaviour && !l.r.FileFollowed.Load()
@@ -85,14 +91,16 @@ func (l *Leader) awaitsFile() bool {
 	if !l.proposedFile {
 		for _, c := range state.Follow(*file, l.r.Config) {
 			for _, record := range c.Records() {
-				l.queue, _ = m.AppendRecord(l.queue, record, 0) // the book would refuse one that is too long
+				// Skip a record that is too long, because the book would refuse it.
+				l.queue, _ = m.AppendRecord(l.queue, record, 0)
 			}
 		}
 	}
-	l.proposedFile, l.asked = true, m.Index()+uint64(len(l.queue))
+	l.proposedFile = true
+	l.asked = m.Index() + uint64(len(l.queue))
 	l.r.FileFollowed.Store(len(l.queue) == 0)
 	return len(l.queue) > 0
 }
 
-// name returns the text that a client id carries.
+// name returns the text in a ClientID, without the zero bytes that pad it.
 func name(id book.ClientID) string { return string(bytes.TrimRight(id[:], "\x00")) }

@@ -2,40 +2,41 @@ package leader
 
 import "exchange/book"
 
-// clockWatch makes time pass in a market without orders. The state machine knows no time but that
-// of its last command, so what the clock decides (an order that ends at its time) needs one, and
-// only the leader may propose it. It also marks the time once a second: answers that depend on the
-// time of day (statistics over 24 hours, candles) are the same on all replicas that way. The loop's
-// own.
+// clockWatch advances the time in a market that gets no orders. The state machine knows only the
+// time of its last command. So when something is due, such as the expiry of an order, the leader
+// proposes a Tick. It also proposes a Tick once a second, so that answers that depend on the time
+// of day, such as candles and 24-hour statistics, are equal on all replicas. Only the loop uses a
+// clockWatch.
 type clockWatch struct {
-	looked int64 // monotonic ns
-	asked  int64 // the time that the last Tick was proposed for, ns since the Unix epoch
-	marked int64 // monotonic ns: the last Tick that only shows that something is decided
+	looked int64 // when the clock was last checked, in monotonic ns
+	asked  int64 // the due time for which the last Tick was proposed, in ns since the Unix epoch
+	marked int64 // when silent last returned true, in monotonic ns
 }
 
 const (
-	// clockEvery is how often it is looked, ns: what is due is proposed at most that and a nap
-	// late.
+	// clockEvery is how often the leader checks whether a Tick is due, in ns. A Tick is late by at
+	// most this time plus one sleep of the loop.
 	clockEvery = int64(1_000_000)
-	// timeMarkEvery is how old the replicated time may get, ns.
+	// timeMarkEvery is how old the market's time may get before the leader proposes a Tick, in ns.
 	timeMarkEvery = int64(1_000_000_000)
 )
 
-// due reports whether a Tick has to be proposed now. next is when the state machine has something
-// to do by itself, last the time of its last command, wall the time of day; ns since the Unix
-// epoch.
+// due reports whether a Tick has to be proposed now. next is when the market's next timer expires,
+// last is the timestamp of its last command, and wall is the time of day. All three are in ns since
+// the Unix epoch.
 func (c *clockWatch) due(next, last, wall int64) bool {
 	next = min(next, last+timeMarkEvery)
 	if wall < next || c.asked == next {
-		return false // not yet; or the Tick for it is under way
+		return false // nothing is due yet, or its Tick is already in flight
 	}
 	c.asked = next
 	return true
 }
 
-// silent reports whether a Tick has to show the other replicas, and all who read the market, that a
-// majority goes on deciding: also while this leader's time of day is behind the replicated time,
-// which does not move then.
+// silent reports whether a Tick is needed because no entry has been applied for timeMarkEvery. That
+// Tick shows the other replicas and the readers of market data that a majority still commits
+// entries. This matters while the leader's time of day is behind the market's time, because due
+// then returns false.
 func (c *clockWatch) silent(appliedAt, now int64) bool {
 	if now-max(appliedAt, c.marked) < timeMarkEvery {
 		return false
@@ -44,8 +45,8 @@ func (c *clockWatch) silent(appliedAt, now int64) bool {
 	return true
 }
 
-// WatchClock proposes a Tick when the clock has something to do. It also paces the pieces of large
-// work, which wait unless mayAddOutput.
+// WatchClock queues a Tick when one is due. While the market has unfinished work, it paces the
+// pieces of that work instead (pieces.go). No new piece becomes due while mayAddOutput is false.
 func (l *Leader) WatchClock(m *book.Market, now int64, mayAddOutput bool) {
 	if !l.active {
 		return

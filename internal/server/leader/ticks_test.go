@@ -36,8 +36,8 @@ func TestTicksAreProposedWhenTheClockHasSomethingToDo(t *testing.T) {
 	}
 }
 
-// TestALeaderShowsThatAMajorityDecides each second, also while its time of day is behind the
-// replicated time.
+// A leader proposes a Tick each second to show that a majority still commits entries. It does so
+// even while its time of day is behind the market's time.
 func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
 	second := int64(time.Second)
 	var c clockWatch
@@ -54,8 +54,8 @@ func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
 	}
 }
 
-// A Tick may find its piece done by another command. The change of day after it must still get
-// its Ticks.
+// Another command may finish the market's work before the Tick for that work is applied. A later
+// change of day must still get the Ticks that it needs.
 func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a := withOrders(t)
 	a.pieces.stage = proposed
@@ -64,7 +64,8 @@ func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a.await(t, "the next day begins", func() bool { return a.market.FeedSession() == "NEXT" && a.market.Phase() == 'Q' })
 }
 
-// A piece ends its entry. However long it takes, the next entry has room for clients.
+// A piece of large work is the last command of its entry. However long the piece takes, the next
+// entry is for clients' commands.
 func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	a := withOrders(t)
 	a.apply(book.Command{Kind: book.MassCancel, Session: 1, Epoch: a.market.Session(1).Epoch, InSeq: a.inSeq + 1, Code: 'S',
@@ -83,7 +84,8 @@ func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	}
 }
 
-// Clients have the loop for at least as long as the piece before has had it.
+// The pause after a piece of large work is as long as the piece took, within shortestPause and
+// longestPause.
 func TestThePauseIsAsLongAsThePiece(t *testing.T) {
 	for took, pause := range map[int64]int64{10: shortestPause, 3_000_000: 3_000_000, 9e9: longestPause} {
 		p := pieceWatch{stage: proposed, began: 1000}

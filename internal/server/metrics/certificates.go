@@ -9,8 +9,9 @@ import (
 	"exchange/internal/config"
 )
 
-// certificateFigures says when the certificates in use expire. A renewed file counts only once the
-// replica has taken it: a certificate at a reload, and an authority at a start.
+// certificateFigures returns a collector for the expiry times of the certificates in use. A renewed
+// file counts only once the replica has loaded it. The replica loads a certificate at a reload, and
+// a certificate authority only at a start.
 func certificateFigures(cfg *config.Config) figures {
 	clients, members := readAuthority(cfg.Gateway.TLSClientAuthority), readAuthority(cfg.Replication.TLSAuthority)
 	return func() (all []metric) {
@@ -27,16 +28,17 @@ func certificateFigures(cfg *config.Config) figures {
 	}
 }
 
-// readAuthority returns the certificates of a PEM file, in DER.
+// readAuthority returns the certificates in a PEM file, in DER encoding.
 func readAuthority(path string) (all [][]byte) {
-	text, _ := textfile.Read(path) // no path has none, and a replica does not start with a wrong one
+	text, _ := textfile.Read(path) // an empty path has no certificates, and a wrong path stops the replica
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		all = append(all, block.Bytes)
 	}
 	return all
 }
 
-// firstExpiry returns the zero time if there is no certificate.
+// firstExpiry returns the earliest expiry time of the certificates, or the zero time if there is no
+// certificate.
 func firstExpiry(certificates [][]byte) (first time.Time) {
 	for _, der := range certificates {
 		if c, err := x509.ParseCertificate(der); err == nil && (first.IsZero() || c.NotAfter.Before(first)) {

@@ -11,10 +11,11 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// roles are the values of the label role.
+// roles are the values of the metric label "role".
 var roles = []string{"leader", "candidate", "follower", "learner"}
 
-// readyMetrics has what /readyz says.
+// readyMetrics returns the metrics for the replica's readiness and for the members. They are
+// available even before the replica has joined its cluster.
 func (r *Replica) readyMetrics() []metric {
 	return []metric{
 		r.poisonMetric(),
@@ -28,7 +29,8 @@ func (r *Replica) readyMetrics() []metric {
 	}
 }
 
-// clusterMetrics has the replica's part in the cluster, and how far it is.
+// clusterMetrics returns the metrics for the replica's role in the cluster and its progress in the
+// log.
 func clusterMetrics(s *replicaapi.Status) (all []metric) {
 	for _, role := range roles {
 		all = append(all, flag("exchange_role", "1 for the replica's current role.", s.Role == role, "role", role))
@@ -68,7 +70,7 @@ func stateMetrics(equalAt uint64, differ []int, mismatches uint64) []metric {
 	}
 }
 
-// peerMetrics has what the comparison of states knows of each other replica.
+// peerMetrics returns, for each other replica, the metrics that come from the comparison of states.
 func peerMetrics(others []peers.Peer) (all []metric) {
 	for _, p := range others {
 		peer := fmt.Sprint(p.ID)
@@ -91,7 +93,8 @@ func clockMetric(c replicaapi.ClockStatus) metric {
 		"How far the market's time is ahead of a majority of the voters' clocks.", time.Duration(c.MarketAhead).Seconds())
 }
 
-// poisonMetric names the command that the replica waits before.
+// poisonMetric returns the metric that names the entry and the command on which the replica has
+// crashed twice. Its value is 0 if there is no such entry.
 func (r *Replica) poisonMetric() metric {
 	p, _ := r.Poisoned()
 	return gauge("exchange_poisoned_entry", "The entry on which this replica has crashed twice, and does not "+

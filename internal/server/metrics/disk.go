@@ -27,7 +27,8 @@ func diskMetrics(s *replicaapi.Status) []metric {
 	return all
 }
 
-// journalDirMetrics has what the file system says of the journal's directory.
+// journalDirMetrics returns the size and the free space of the journal's disk, and the time of the
+// newest snapshot.
 func journalDirMetrics(dir string) (all []metric) {
 	if free, size, err := disk.Space(dir); err == nil {
 		all = append(all, gauge("exchange_journal_disk_free_bytes", "Free space on the disk of the journal.", free),
@@ -48,7 +49,7 @@ func journalDirMetrics(dir string) (all []metric) {
 	return all
 }
 
-// recordsMetrics has the figures of the day history; s is nil if none is kept.
+// recordsMetrics returns the metrics of the daily records. s is nil if the replica keeps none.
 func recordsMetrics(s *records.Status) []metric {
 	if s == nil {
 		return nil

@@ -25,36 +25,39 @@ import (
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 )
 
-// Replica is what the metrics are read from. Any goroutine may call the functions.
+// Replica has the parts and functions of a replica from which the metrics are read. Any goroutine
+// may call the functions.
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
-	// Status returns the last status that the loop has published; nil: none yet.
+	// Status returns the last status that the loop has published, or nil if there is none yet.
 	Status func() *replicaapi.Status
-	// Ready reports what /readyz says.
+	// Ready reports whether the replica can serve, by the checks of /readyz.
 	Ready func() bool
-	// Poisoned returns the command that the replica has died at twice.
+	// Poisoned returns the command on which the replica has crashed twice, if there is one.
 	Poisoned func() (replica.Poison, bool)
-	// MemberDifferences lists how the replica's file differs from the members in effect.
+	// MemberDifferences lists how the members in the replica's configuration file differ from the
+	// members in effect.
 	MemberDifferences func() []string
-	// Records returns nil if the replica keeps no day history.
+	// Records returns the status of the daily records, or nil if the replica keeps none.
 	Records func() *records.Status
 
 	Entry      *gateway.Entry
 	Ports      *ports.Ports
 	Peers      *peers.Monitor
 	Feed       *publish.Feed
-	Archive    *archive.Archive // nil: there is none
+	Archive    *archive.Archive // nil if there is no archive
 	Rejections *state.Rejections
 	OrderTimes *OrderTimes
 	REST       RESTCounts           // may be nil
-	Syncs      prometheus.Histogram // nil: there is no journal
+	Syncs      prometheus.Histogram // nil if there is no journal
 }
 
-// scrapesAtOnce bounds the answers that are made at one time.
+// scrapesAtOnce is how many requests a handler of /metrics serves at the same time.
 const scrapesAtOnce = 4
 
-// Handler returns the handler of /metrics. With ?names=current it leaves out the old names.
+// Handler returns the handler of /metrics. With the query ?names=current, the handler leaves out
+// the deprecated metrics.
 func Handler(r *Replica) fasthttp.RequestHandler {
 	handler := func(g prometheus.Gatherer) fasthttp.RequestHandler {
 		return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(g, promhttp.HandlerOpts{
@@ -76,19 +79,20 @@ func Handler(r *Replica) fasthttp.RequestHandler {
 	}
 }
 
-// labelled gives everything that is registered the label replica.
+// labelled returns a Registerer that adds the label "replica" to all metrics that are registered
+// through it.
 func (r *Replica) labelled(registry *prometheus.Registry) prometheus.Registerer {
 	return prometheus.WrapRegistererWith(prometheus.Labels{"replica": strconv.Itoa(r.Config.ID)}, registry)
 }
 
-// scrapeErrors writes to the log what could not be gathered.
+// scrapeErrors writes the errors of a scrape to the server log.
 type scrapeErrors struct{ log zerolog.Logger }
 
 func (f scrapeErrors) Println(what ...any) {
 	f.log.Error().Msg(strings.TrimSpace(fmt.Sprintln(what...)))
 }
 
-// metricsRegistry gathers what /metrics says.
+// metricsRegistry returns a registry with all metrics except the deprecated ones.
 func (r *Replica) metricsRegistry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	own := r.labelled(registry)
@@ -100,14 +104,15 @@ func (r *Replica) metricsRegistry() *prometheus.Registry {
 	return registry
 }
 
-// figures is a collector of what a function returns. Which metrics there are depends on how far the
-// replica is, so none are described before.
+// figures is a prometheus.Collector that gets its metrics from a function. The set of metrics
+// depends on the replica's state, so Describe announces none in advance.
 type figures func() []metric
 
 func (figures) Describe(chan<- *prometheus.Desc) {}
 
-// Collect runs on a goroutine of its own. A panic in it must not end the replica: the log says what
-// is wrong, and the page has the other figures.
+// Collect sends the metrics that f returns. The registry calls it on a separate goroutine, where a
+// panic would end the replica. So Collect turns a panic into an error of the scrape. The error is
+// logged, and the other collectors' metrics are still served.
 func (f figures) Collect(out chan<- prometheus.Metric) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -120,7 +125,8 @@ func (f figures) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// figures are this replica's own. One that has not joined the cluster yet has few of them.
+// figures returns the replica's own metrics. Most of them are missing until the replica has joined
+// its cluster.
 func (r *Replica) figures() []metric {
 	all := append(buildMetrics(), r.readyMetrics()...)
 	all = append(all, r.portMetrics()...)
@@ -151,17 +157,18 @@ func (r *Replica) figures() []metric {
 	return append(all, r.OrderTimes.metric())
 }
 
-// errFigures is a bug in the program.
+// errFigures is the error for a panic while metrics are read, which means a bug in the program.
 var errFigures = errors.New("the replica's figures cannot be read")
 
-// buildMetrics says which program this is.
+// buildMetrics returns the metric whose labels have the program's version.
 func buildMetrics() []metric {
 	b := replicaapi.ThisBuild()
 	return []metric{gauge("exchange_build_info", "1, with the version of the program as labels.", 1,
 		"version", b.Version, "revision", b.Revision, "goversion", b.Go, "behaviour", fmt.Sprint(b.Behaviour))}
 }
 
-// turnMetrics has the times of the loop's turns, and the longest.
+// turnMetrics returns a histogram of the durations of the loop's turns, and the longest recent
+// turn.
 func turnMetrics(t *replica.TurnTimes) []metric {
 	return []metric{
 		histogram("exchange_loop_turn_seconds", "Duration of the busy iterations of the replica's loop. Other work "+
@@ -173,7 +180,8 @@ func turnMetrics(t *replica.TurnTimes) []metric {
 	}
 }
 
-// oldFigures have names against the conventions of Prometheus. Users' dashboards may have them.
+// oldFigures returns the deprecated metrics, whose names break the conventions of Prometheus. They
+// remain because users' dashboards may use them.
 func (r *Replica) oldFigures() []metric {
 	s := r.Status()
 	if s == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// A fault while figures are read is an error of the scrape, and not the end of the replica.
+// A panic while metrics are read becomes an error of the scrape, and does not stop the replica.
 func TestAFaultInTheFiguresEndsNothing(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(figures(func() []metric { panic("a fault") }), figures(func() []metric { return []metric{gauge("other", "Another.", 1)} }))

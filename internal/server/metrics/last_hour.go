@@ -12,12 +12,14 @@ import (
 )
 
 const (
-	// sampleEvery is the length of a slot of LastHour, and samplesKept how many slots an hour has.
+	// LastHour divides the time into slots of the length sampleEvery. samplesKept is the number of
+	// slots in an hour.
 	sampleEvery = 10 * time.Second
 	samplesKept = int(time.Hour / sampleEvery)
 )
 
-// LastHour keeps this replica's rates and latencies for the operator's page, in memory.
+// LastHour keeps this replica's rates and latencies of the last hour in memory, for the operator's
+// page.
 type LastHour struct {
 	ticker ticker.Ticker
 
@@ -33,30 +35,31 @@ type totals struct {
 	latencies      latencyCounts
 }
 
-// latencyCounts counts entries of the log by the classes of orderBounds.
+// latencyCounts counts log entries by their latency, in the buckets that orderBounds defines.
 type latencyCounts [len(orderBounds) + 1]uint64
 
-// Sample is one slot. Every replica has the cluster's rates; only a leader has latencies.
+// Sample has the rates and latencies of one time slot. Every replica measures the rates of the
+// whole cluster, but only the leader measures latencies.
 type Sample struct {
-	Time      int64         `json:"time"` // the slot's end, seconds since the Unix epoch
+	Time      int64         `json:"time"` // the end of the slot, in seconds since the Unix epoch
 	Orders    float64       `json:"orders_per_second"`
 	Trades    float64       `json:"trades_per_second"`
 	Latencies latencyCounts `json:"latencies"`
 }
 
-// Start reads the counters once a second, until Stop.
+// Start starts a goroutine that reads the counters once a second, until Stop is called.
 func (h *LastHour) Start(status func() *replicaapi.Status, times *OrderTimes) {
 	h.ticker.Start(time.Second, func() { h.read(status(), times) })
 }
 
-// Stop is called once.
+// Stop ends the goroutine that Start has started. It must be called only once.
 func (h *LastHour) Stop() { h.ticker.Stop() }
 
-// read closes a slot when the time of day enters the next one.
-// So the slots of all replicas cover the same times.
+// read reads the replica's counters, and passes them to add.
 func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 	var now totals
-	// A replica that catches up or installs a state would show old orders as a burst.
+	// Ignore the counters while the replica catches up or installs a state, because old orders
+	// would appear as a burst.
 	if s != nil && s.Role != "learner" && replica.Now()-s.DecidedAt < int64(sampleEvery/2) {
 		now = totals{at: time.Now(), orders: s.Orders, trades: s.Trades}
 		for class := range now.latencies {
@@ -66,7 +69,8 @@ func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 	h.add(now)
 }
 
-// add takes the counters. Their zero value says that they are not known now.
+// add completes a sample when the time of day has entered the next slot. So the slots of all
+// replicas cover the same times. The zero value of now means that the counters are unknown.
 func (h *LastHour) add(now totals) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -87,15 +91,15 @@ func (h *LastHour) add(now totals) {
 	h.samples = append(h.samples[max(0, len(h.samples)+1-samplesKept):], s)
 }
 
-// Samples returns the slots, the oldest first.
+// Samples returns a copy of the samples, the oldest first.
 func (h *LastHour) Samples() []Sample {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.samples)
 }
 
-// HourPoint is one slot of the whole cluster. P50 and P99 are upper bounds in seconds, and absent
-// if the slot had no order.
+// HourPoint has the rates and latencies of the whole cluster in one time slot. P50 and P99 are
+// upper bounds in seconds. They are left out if no latency was measured in the slot.
 type HourPoint struct {
 	Time   int64   `json:"time"`
 	Orders float64 `json:"orders_per_second"`
@@ -104,8 +108,9 @@ type HourPoint struct {
 	P99    float64 `json:"p99_seconds,omitempty"`
 }
 
-// JoinSamples makes the cluster's last hour from the samples of its replicas, so that neither a
-// restart nor a change of leader leaves a gap. For the rates, the first replica with a slot counts.
+// JoinSamples merges the samples of all replicas into the cluster's last hour, so that neither a
+// restart nor a change of leader leaves a gap. It adds up the latency counts of a slot, and takes
+// the rates from the first replica that has the slot.
 func JoinSamples(now time.Time, replicas ...[]Sample) []HourPoint {
 	slots := map[int64]*Sample{}
 	for _, s := range slices.Concat(replicas...) {
@@ -125,8 +130,9 @@ func JoinSamples(now time.Time, replicas ...[]Sample) []HourPoint {
 	return points
 }
 
-// percentile is the upper bound of the class that has it, in seconds; 0: nothing was counted. The
-// last class has no bound, and returns that of the class before.
+// percentile returns the upper bound of the bucket that contains the given percentile, in seconds.
+// It returns 0 if nothing was counted. The last bucket has no upper bound, so the bound of the
+// bucket before it is used.
 func (c *latencyCounts) percentile(percent uint64) float64 {
 	var total, below uint64
 	for _, n := range c {

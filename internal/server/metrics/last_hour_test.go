@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The leader dies after 20 s and restarts with its counters at 0. The cluster's hour has no gap,
-// no burst, and the latencies of both leaders.
+// The leader dies after 20 s, and restarts with its counters at 0. The merged samples must have no
+// gap and no burst, and must include the latencies of both leaders.
 func TestLastHourAcrossAChangeOfLeader(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	var first, second LastHour

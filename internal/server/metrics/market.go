@@ -9,7 +9,8 @@ import (
 	"exchange/internal/state"
 )
 
-// marketMetrics has what the state machine counts, the same on all replicas.
+// marketMetrics returns the counts of the state machine, which are equal on all replicas after the
+// same command.
 func marketMetrics(s *replicaapi.Status) []metric {
 	return append(slices.Concat(phaseMetrics(s.Phases), fundsMetrics(s), busyMetrics(s.Busy)),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
@@ -21,7 +22,8 @@ func marketMetrics(s *replicaapi.Status) []metric {
 	)
 }
 
-// fundsMetrics has a line for each currency that is not backed, and one that counts them.
+// fundsMetrics returns the number of currencies whose balances exceed their deposits, and one
+// metric for each of those currencies.
 func fundsMetrics(s *replicaapi.Status) []metric {
 	all := []metric{gauge("exchange_unbacked_currencies",
 		"Currencies whose balances exceed their deposits less withdrawals.", len(s.Unbacked))}
@@ -33,8 +35,8 @@ func fundsMetrics(s *replicaapi.Status) []metric {
 	return all
 }
 
-// busyMetrics has a line that counts the busy instruments, and one for each of those with the
-// longest queues.
+// busyMetrics returns the number of instruments in which a large order is being matched, and one
+// metric for each of the longest queues.
 func busyMetrics(b replicaapi.BusyStatus) []metric {
 	all := []metric{gauge("exchange_busy_instruments", "Instruments whose matching goes on in pieces.", b.Instruments)}
 	for _, in := range b.Longest {
@@ -45,7 +47,7 @@ func busyMetrics(b replicaapi.BusyStatus) []metric {
 	return all
 }
 
-// rejectionMetrics has a line for each reason that has occurred.
+// rejectionMetrics returns a counter for each reject reason that has occurred.
 func rejectionMetrics(r *state.Rejections) (all []metric) {
 	for reason := range r.Orders {
 		for request, n := range map[string]uint64{"order": r.Orders[reason].Load(),
@@ -60,7 +62,7 @@ func rejectionMetrics(r *state.Rejections) (all []metric) {
 	return all
 }
 
-// portMetrics has a line for each kind of port.
+// portMetrics returns the open connections, refused connections and failed logons by kind of port.
 func (r *Replica) portMetrics() (all []metric) {
 	fix, ouch := r.Entry.Refused()
 	fixLogons, ouchLogons := r.Entry.FailedLogons()
@@ -91,9 +93,9 @@ func door(port string, d *admission.Door) (p struct {
 	return p
 }
 
-// limitMetrics compares what is used with the limits of the configuration. Memory in which the
-// oldest returns way to the newest, such as the feed's, is full on every busy day and not among
-// them.
+// limitMetrics returns the configured limits of tables, queues and connections, and how much of
+// each is used. It leaves out the stores in which new data replaces the oldest data, such as the
+// feed store, because they are full on every busy day.
 func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 	fix, ouch := r.Entry.Connections()
 	most := r.Config.Limits

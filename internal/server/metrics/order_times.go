@@ -2,50 +2,55 @@ package metrics
 
 import "sync/atomic"
 
-// OrderTimes measures how long the leader takes for orders: from the turn that takes them out of
-// the inbox to the end of the turn that matched them and handed out their answers. Replication is a
-// part of it, what the durability policy waits for is not.
+// OrderTimes measures the latency of orders at the leader. The time starts with the turn of the
+// loop that takes the orders from the inbox. It ends with the turn that has matched them and passed
+// their reports on. It includes replication, but not the wait for the durability policy.
 //
-// All of it is for entries of the log, whatever number of orders they have, and with times that the
-// loop has anyway: it costs an order next to nothing.
+// OrderTimes counts each log entry once, however many orders the entry has. It uses only times that
+// the loop has already read, so it adds almost no cost to an order.
 type OrderTimes struct {
-	// begun has when each proposed entry's turn began, monotonic ns, in a ring; the loop's own.
+	// begun is a ring buffer with the start time of each proposed entry's turn, in monotonic ns.
+	// Only the loop uses it.
 	begun [orderTimesKept]int64
-	// how many entries were proposed, applied, and counted
+	// These count the entries of this leadership that were proposed, applied, and added to the
+	// histogram.
 	proposed, applied, settled uint64
 
 	counts [len(orderBounds) + 1]atomic.Uint64
 	sum    atomic.Int64
 }
 
-// orderTimesKept is for how many entries under way times are kept; those of more are not measured.
+// orderTimesKept is the size of the ring buffer. If more entries are in flight, the oldest ones are
+// not measured.
 const orderTimesKept = 1 << 10
 
-// orderBounds are the upper bounds of the classes, ns.
+// orderBounds are the upper bounds of the histogram's buckets, in ns.
 var orderBounds = [...]int64{5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000, 10_000_000,
 	100_000_000, 1_000_000_000}
 
-// Begin starts anew with a leadership.
+// Begin is called when a leadership begins. It forgets the entries that are in flight.
 func (t *OrderTimes) Begin() { t.proposed, t.applied, t.settled = 0, 0, 0 }
 
-// Propose notes an entry in a turn that began at now.
+// Propose notes that an entry was proposed in the turn that began at now.
 func (t *OrderTimes) Propose(now int64) {
 	t.begun[t.proposed%orderTimesKept] = now
 	t.proposed++
 }
 
-// Apply notes that the next entry was applied. Followers have proposed none.
+// Apply notes that the next proposed entry was applied. It does nothing if no proposed entry is in
+// flight, as on a follower.
 func (t *OrderTimes) Apply() {
 	if t.applied < t.proposed {
 		t.applied++
 	}
 }
 
-// Turn counts what was applied so far. The leader calls it when a turn begins.
+// Turn adds the latencies of the entries that were applied since its last call to the histogram.
+// The leader calls it when a turn begins.
 func (t *OrderTimes) Turn(now int64) {
 	for ; t.settled < t.applied; t.settled++ {
 		if t.proposed-t.settled > orderTimesKept {
-			continue // another entry has its place
+			continue // a newer entry has overwritten the start time
 		}
 		took := now - t.begun[t.settled%orderTimesKept]
 		class := 0
@@ -62,5 +67,7 @@ func (t *OrderTimes) metric() metric {
 	for class := range counts {
 		counts[class] = t.counts[class].Load()
 	}
-	return histogram("exchange_order_seconds", "Latency from the leader's inbox to the release of the answers, per log entry.", orderBounds[:], counts[:], t.sum.Load())
+	return histogram("exchange_order_seconds",
+		"Latency from the leader's inbox to the release of the answers, per log entry.",
+		orderBounds[:], counts[:], t.sum.Load())
 }

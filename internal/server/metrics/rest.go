@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// RESTCounts gives the number of signed REST requests by method and status, and their time.
+// RESTCounts calls visit for each method and status of signed REST requests, with the number of
+// those requests and their total duration.
 type RESTCounts func(visit func(method string, status int, answers int64, took time.Duration))
 
 func (each RESTCounts) metrics() (all []metric) {

@@ -6,7 +6,8 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// standbyMetrics has what a takeover by each other site would lose. Only the leader knows that.
+// standbyMetrics returns how much a takeover by each other site would lose. Only the leader has
+// these metrics.
 func standbyMetrics(sites []replicaapi.Standby) (all []metric) {
 	for _, s := range sites {
 		age := float64(s.Lag) / 1e9
@@ -14,9 +15,10 @@ func standbyMetrics(sites []replicaapi.Standby) (all []metric) {
 			age = math.Inf(1)
 		}
 		all = append(all,
-			gauge("exchange_standby_lag_entries", "Entries that a takeover by the site would lose now.", s.LagEntries, "site", s.Site),
-			gauge("exchange_standby_lag_seconds", "Age of the oldest of those entries; +Inf: older than the leader's process.", age,
-				"site", s.Site))
+			gauge("exchange_standby_lag_entries", "Entries that a takeover by the site would lose now.",
+				s.LagEntries, "site", s.Site),
+			gauge("exchange_standby_lag_seconds",
+				"Age of the oldest of those entries; +Inf: older than the leader's process.", age, "site", s.Site))
 	}
 	return all
 }

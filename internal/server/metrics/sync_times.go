@@ -10,7 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// timedDisk measures how long the journal's syncs take. Its thread does them, not the loop.
+// timedDisk is a journal.Disk that measures how long syncs take. The syncs run on the journal's
+// thread, so measuring does not delay the loop.
 type timedDisk struct {
 	journal.Disk
 	syncs prometheus.Observer
@@ -28,7 +29,8 @@ func (d timedDisk) Open(name string) (journal.File, error) {
 
 func (d timedDisk) Link(from, to string) error { return journal.Link(d.Disk, from, to) }
 
-// over measures the files of entries. Nobody waits for the other files.
+// over wraps f in a timedFile if it is a segment, which is a file with log entries. No order waits
+// for the syncs of other files.
 func (d timedDisk) over(name string, f journal.File, err error) (journal.File, error) {
 	if err != nil || !strings.Contains(filepath.Base(name), ".segment") {
 		return f, err
@@ -48,7 +50,8 @@ func (f timedFile) Sync() error {
 	return err
 }
 
-// TimeSyncs returns a disk that measures the syncs of another one, in classes from 50 µs to 3 s.
+// TimeSyncs wraps a disk, so that the durations of its syncs go into the returned histogram. The
+// buckets range from 50 µs to 3 s.
 func TimeSyncs(disk journal.Disk) (journal.Disk, prometheus.Histogram) {
 	syncs := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "exchange_journal_sync_seconds", Help: "Latency of the journal's syncs to disk.",

@@ -2,13 +2,14 @@ package metrics
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metric is one value of /metrics, or a histogram.
+// metric is one gauge, counter or histogram of /metrics.
 type metric struct {
 	name, means string
 	kind        prometheus.ValueType
 	value       float64
-	labels      []string // names and values in turn
-	// of a histogram: how many were at most so long, in s; value is their sum then
+	labels      []string // pairs of a name and a value
+	// Only a histogram has buckets and count. buckets maps each upper bound, in seconds, to the
+	// number of durations up to that bound. value is then the sum of all durations.
 	buckets map[float64]uint64
 	count   uint64
 }
@@ -23,7 +24,7 @@ func counter[N int | int64 | uint64 | float64](name, means string, value N, labe
 	return m
 }
 
-// flag is a gauge of 1 or 0.
+// flag returns a gauge whose value is 1 for true and 0 for false.
 func flag(name, means string, is bool, labels ...string) metric {
 	value := 0
 	if is {
@@ -32,7 +33,8 @@ func flag(name, means string, is bool, labels ...string) metric {
 	return gauge(name, means, value, labels...)
 }
 
-// histogram is one of durations. counts has one class more than bounds, which are in ns, as sum is.
+// histogram returns a histogram of durations. bounds and sum are in ns. counts has one element more
+// than bounds, for the durations above the last bound.
 func histogram(name, means string, bounds []int64, counts []uint64, sum int64) metric {
 	m := metric{name: name, means: means, value: float64(sum) / 1e9, buckets: map[float64]uint64{}}
 	for class, n := range counts {
@@ -44,7 +46,7 @@ func histogram(name, means string, bounds []int64, counts []uint64, sum int64) m
 	return m
 }
 
-// made is the metric as Prometheus' client has it.
+// made converts the metric into the type of the Prometheus client library.
 func (m *metric) made() prometheus.Metric {
 	var names, values []string
 	for i := 0; i < len(m.labels); i += 2 {

@@ -11,91 +11,104 @@ import (
 	"exchange/internal/planted"
 )
 
-// Clock is the time that a leader stamps its commands with, and that decides when a day begins and
-// when an order ends. It is kept as an offset from the monotonic clock, so no host's clock moves it
-// by itself:
+// Clock keeps the time of day with which a leader timestamps its commands. That time decides when a
+// day begins and when an order expires. It is stored as an offset from the monotonic clock, so a
+// jump of one host's clock does not move it. The Clock chooses its time like this:
 //
-//   - At a start it takes the time that a running voter keeps. If there is none, it takes the time
-//     on which a majority of the clocks agrees, unless that is too long after the market's time.
-//   - If no majority agrees at a start, it waits a little for all clocks. It takes the earliest
-//     that can be right, provided that a majority of the clocks has reached it. Otherwise it goes
-//     on from the market's time.
-//   - Clocks that are long before the market's time cannot be right. While a majority of them
-//     agrees, the market's time stands, and their correction counts as a start.
-//   - Afterwards it follows a majority of the clocks, except through a large jump.
+//   - At a start, it takes the time that a running voter keeps. If there is no such voter, it takes
+//     the time on which a majority of the hosts' clocks agrees, unless that is more than
+//     longestStop after the market's time.
+//   - If no majority agrees at a start, it waits briefly for all clocks. It then takes the earliest
+//     plausible clock, if a majority of the clocks has reached that time. Otherwise it continues
+//     from the market's time.
+//   - A clock that is far behind the market's time is not plausible. While a majority agrees on
+//     such a time, the market's time stands still. When the clocks are corrected, the Clock chooses
+//     again as at a start.
+//   - After the start, it follows the majority of the clocks, unless they jump by more than
+//     largestJump.
 //
-// An operator can make it follow where it does not by itself (Confirm). Any goroutine may call the
-// methods. All times in this file are offsets from the monotonic clock, in ns.
+// An operator can make the Clock follow the majority in the other cases too (Confirm). Any
+// goroutine may call the methods. All times in this file are offsets from the monotonic clock, in
+// ns.
 type Clock struct {
-	// FollowsJumps switches both limits off. It is set before the first Follow.
+	// FollowsJumps turns off the limits largestJump and longestStop. It must be set before the
+	// first call of Follow.
 	FollowsJumps bool
 
 	ahead atomic.Int64
-	trust atomic.Int32 // a trust
+	trust atomic.Int32 // holds a value of the type trust
 
 	mu       sync.Mutex
 	readings Readings
-	market   MarketTime // at the last decision
+	market   MarketTime // the market's time at the last call of decide
 }
 
-// trust is how far the time of a Clock can be relied on.
+// trust says how reliable the time of a Clock is.
 type trust int32
 
 const (
 	unknown  trust = iota // too few clocks have been read
-	tooFar                // every clock that can be right is too long after the market's time
-	doubted               // too few clocks can be right, so the start is decided again when they change
-	possible              // no majority has agreed yet, and it is the earliest clock that can be right
+	tooFar                // every plausible clock is more than longestStop after the market's time
+	doubted               // too few clocks are plausible; the time is chosen again with each reading
+	possible              // no majority has agreed yet; the time is that of the earliest plausible clock
+	// agreed means that a majority of the clocks has agreed with the time.
 	agreed
 )
 
 const (
-	// clocksAgree is how far clocks that agree may be apart.
+	// clocksAgree is the largest difference at which two clocks still count as agreeing.
 	clocksAgree = int64(time.Second)
-	// largestJump is the largest jump of the clocks that a running market follows.
+	// largestJump is the largest jump of the clocks that a running market follows without an
+	// operator.
 	largestJump = int64(10 * time.Minute)
-	// longestStop is how far the clocks may be ahead of the market's time at a start.
+	// longestStop is how far the clocks may be ahead of the market's time at a start. A longer gap
+	// more likely means wrong clocks than a long downtime.
 	longestStop = int64(100 * 24 * time.Hour)
 )
 
-// Readings are the clocks as they were last read.
+// Readings has the last readings of the hosts' clocks.
 type Readings struct {
-	// Own is this host's clock. Voters has the clocks of all voters, also that one if it votes.
+	// Own is this host's clock. Voters has the clock of each voter that has been read, including
+	// this host's clock if this replica is a voter.
 	Own    int64
 	Voters []int64
-	// Kept has the times of the other voters whose Clock is Agreed.
+	// Kept has the time of each other voter whose Clock is Agreed. Majority is the number of voters
+	// that form a majority.
 	Kept     []int64
 	Majority int
 }
 
-// MarketTime is what a replica's state says about the time. The zero value: it has no state yet.
+// MarketTime is the time according to a replica's state. The zero value means that the replica has
+// no state yet.
 type MarketTime struct {
 	HasState bool
-	// Last is the time of the last command, if Begun.
+	// Begun is true if the market has applied a command. Last is then the time of its last command.
 	Begun bool
 	Last  int64
-	// LimitsStop reports whether longestStop applies. A market under older rules opens after any
-	// stop, as it did with its own program.
+	// LimitsStop is true if longestStop applies. A market with an older cluster version opens after
+	// a downtime of any length, as it does under the older program.
 	LimitsStop bool
 }
 
-// NewClock returns a Clock that begins at this host's clock, and is not Known yet.
+// NewClock returns a Clock that begins with own, the time of this host's clock. It is not Known
+// yet.
 func NewClock(own int64) *Clock {
 	c := &Clock{readings: Readings{Own: own, Majority: 1}}
 	c.ahead.Store(own)
 	return c
 }
 
-// Ahead returns the time.
+// Ahead returns the Clock's time, as an offset from the monotonic clock in ns.
 func (c *Clock) Ahead() int64 { return c.ahead.Load() }
 
-// Known reports whether a leader may stamp commands with the time.
+// Known reports whether the time is reliable enough for a leader to timestamp commands with it.
 func (c *Clock) Known() bool { return trust(c.trust.Load()) >= doubted }
 
-// Agreed reports whether a majority of the clocks has agreed with the time since the start.
+// Agreed reports whether a majority of the clocks has agreed with the Clock's time since the start.
 func (c *Clock) Agreed() bool { return c.has(agreed) }
 
-// AwaitsOperator reports whether the market stays closed until the clocks are set or confirmed.
+// AwaitsOperator reports whether the market must stay closed until an operator corrects or confirms
+// the clocks.
 func (c *Clock) AwaitsOperator() bool { return c.has(tooFar) }
 
 func (c *Clock) has(t trust) bool { return trust(c.trust.Load()) == t }
@@ -105,7 +118,7 @@ func (c *Clock) set(ahead int64, t trust) {
 	c.trust.Store(int32(t))
 }
 
-// Follow takes new readings.
+// Follow stores new readings of the hosts' clocks, and updates the time from them.
 func (c *Clock) Follow(r Readings, m MarketTime) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,14 +126,16 @@ func (c *Clock) Follow(r Readings, m MarketTime) {
 	c.decide(m, false)
 }
 
-// Review decides again with the last readings, because the replica is about to lead. If impatient,
-// it does not wait for the clocks that are still to be read.
+// Review updates the time from the last readings. A replica calls it when it is about to lead. If
+// impatient is true, Review does not wait for the clocks that have not been read yet.
 func (c *Clock) Review(m MarketTime, impatient bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.decide(m, impatient)
 }
 
+// decide chooses the time from c.readings, by the rules in the comment of Clock. The caller must
+// hold c.mu.
 func (c *Clock) decide(m MarketTime, impatient bool) {
 	r := &c.readings
 	c.market = m
@@ -143,25 +158,30 @@ func (c *Clock) decide(m MarketTime, impatient bool) {
 	}
 }
 
-// mayFollow reports whether the time may become that of a majority without an operator.
+// mayFollow reports whether the Clock may take the time of the majority without an operator's
+// confirmation.
 func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 	if !c.Agreed() {
 		return m.HasState && !m.isFarBefore(majority) && !m.isFarAfter(majority)
 	}
-	// The market's time shows a jump that an operator has confirmed at another replica.
+	// A large jump is allowed if the market's time has already made it. An operator has then
+	// confirmed the jump at another replica.
 	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
 		planted.Bug("the market follows any jump of the clocks")
 }
 
-// suffice reports whether clocks that disagree can be decided on. One that is still to be read may
-// be the only right one, which matters unless some clock shows a short stop.
+// suffice reports whether enough clocks have been read to choose a time although they disagree. A
+// clock that has not been read may be the only correct one. So a bare majority of readings is
+// enough only if one of them is close to the market's time.
 func (r *Readings) suffice(m MarketTime) bool {
 	short := func(clock int64) bool { return m.Begun && distance(clock, m.Last) <= largestJump }
 	return len(r.Voters) >= 2*r.Majority-1 || len(r.Voters) >= r.Majority && slices.ContainsFunc(r.Voters, short)
 }
 
-// takeEarliest takes the earliest clock that is not long before the market's time. A time that is
-// too early ends no order. Fewer clocks than a majority may only explain a short stop.
+// takeEarliest takes the earliest clock that is not far behind the market's time. The earliest
+// clock is the safe choice, because a time that is too early expires no order. Unless a majority of
+// the clocks has reached that time, it must be within largestJump of the market's time. Otherwise
+// the Clock continues from the market's time.
 func (c *Clock) takeEarliest(m MarketTime) {
 	earliest := int64(math.MaxInt64)
 	for _, clock := range append([]int64{c.readings.Own}, c.readings.Voters...) {
@@ -180,7 +200,7 @@ func (c *Clock) takeEarliest(m MarketTime) {
 	switch {
 	case backed && !tooLate:
 		c.set(earliest, possible)
-	case c.has(doubted): // The market is open, and its time goes on as it is.
+	case c.has(doubted): // the market is already open, so keep its time
 	case tooLate:
 		c.set(m.Last, tooFar)
 	default:
@@ -188,16 +208,18 @@ func (c *Clock) takeEarliest(m MarketTime) {
 	}
 }
 
-// isFarAfter reports whether a clock is so long before the market's time that one of them is wrong.
+// isFarAfter reports whether the market's time is so far after a clock that one of the two must be
+// wrong.
 func (m MarketTime) isFarAfter(clock int64) bool { return m.Begun && clock < m.Last-largestJump }
 
-// isFarBefore reports whether no stop explains the time between the market's and a clock's.
+// isFarBefore reports whether the market's time is so far before a clock that no downtime explains
+// the gap.
 func (m MarketTime) isFarBefore(clock int64) bool {
 	return m.Begun && m.LimitsStop && clock-m.Last > longestStop
 }
 
-// agreement returns a time on which a majority agrees. It prefers this host's clock, and then the
-// time that is kept, so that the time moves as little as possible.
+// agreement returns a time on which a majority of the voters' clocks agrees. It prefers this host's
+// clock, and then kept, the Clock's current time. So the time moves as little as possible.
 func (r *Readings) agreement(kept int64) (majority int64, found bool) {
 	for _, candidate := range append([]int64{r.Own, kept}, r.Voters...) {
 		agree := 0
@@ -215,7 +237,8 @@ func (r *Readings) agreement(kept int64) (majority int64, found bool) {
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-// Majority returns the time on which a majority of the clocks agrees, or else this host's clock.
+// Majority returns the time on which a majority of the clocks agrees. If there is no such time, it
+// returns this host's clock and false.
 func (c *Clock) Majority() (ahead int64, agrees bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -226,14 +249,14 @@ func (c *Clock) Majority() (ahead int64, agrees bool) {
 	return majority, true
 }
 
-// ErrClocksDiffer says that there is no time of a majority.
+// ErrClocksDiffer means that no majority of the clocks agrees on the time.
 var ErrClocksDiffer = errors.New("no majority of the replicas' clocks agrees on the time: set the hosts' clocks")
 
-// ErrClocksBehind says that the time of the majority is earlier than the caller allows.
+// ErrClocksBehind means that the time of the majority is earlier than the caller of Confirm allows.
 var ErrClocksBehind = errors.New("the clocks are behind the market's time")
 
-// Confirm takes the time of a majority, however far away it is, unless it is before earliest. An
-// error changes nothing.
+// Confirm sets the Clock to the time of the majority, however large the jump is. It returns an
+// error, and changes nothing, if no majority agrees or if that time is before earliest.
 func (c *Clock) Confirm(earliest int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -248,9 +271,10 @@ func (c *Clock) Confirm(earliest int64) error {
 	return nil
 }
 
-// TimeWasSet takes the time that an operator has set at another replica. The readings may be from
-// before the clocks were corrected, so they no longer count. A time that was not the market's
-// stays: it has followed already, or the replica applies old commands.
+// TimeWasSet takes the time that an operator has set at another replica. It drops the readings,
+// because they may be from before the clocks were corrected. The Clock keeps its time if that was
+// far from the market's previous time. In that case it has already followed the corrected clocks,
+// or the replica is applying old commands.
 func (c *Clock) TimeWasSet(ahead int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,19 +13,22 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// The Monitor reads the clocks for the Clock. They come with each comparison of states. A replica
-// that has just started cannot compare yet, so it asks for the status of the voters.
+// The Monitor reads the other replicas' clocks, and passes the readings to the Clock. Normally they
+// come with the answers to the comparison of states. A replica that has just started has no state
+// to compare, so it requests the voters' status instead (readFirstClocks).
 
 const (
-	// clockDoubt is how long an answer may take that a clock's offset is shown by, and roughDoubt
-	// how long one may take that the Clock goes by.
+	// A slow answer gives an inexact reading of a clock. clockDoubt is the longest round trip for a
+	// reading that the metrics show. roughDoubt is the longest round trip for a reading that the
+	// Clock uses.
 	clockDoubt, roughDoubt = 50 * time.Millisecond, 800 * time.Millisecond
-	// firstReadingsEvery is how often the clocks are read until the time is known.
+	// firstReadingsEvery is how often a starting replica reads the clocks until it knows the time.
 	firstReadingsEvery = 10 * time.Millisecond
 )
 
-// OwnClock returns how far this host's clock is ahead of the monotonic one, ns. The shortest of
-// some looks counts: others were interrupted.
+// OwnClock returns how far this host's time of day is ahead of the monotonic clock, in ns. It
+// measures five times and uses the fastest measurement, because the slower ones may have been
+// interrupted.
 func OwnClock(c *config.Config) (ahead int64) {
 	for look, shortest := 0, int64(1<<62); look < 5; look++ {
 		before := replica.Now()
@@ -38,13 +41,15 @@ func OwnClock(c *config.Config) (ahead int64) {
 	return ahead + int64(clockError(c))
 }
 
-// TimeOf returns what a market says about the time. now is the monotonic time.
+// TimeOf returns the MarketTime of a market whose last command has the timestamp last, under the
+// cluster version behaviour. now is the current monotonic time.
 func TimeOf(last int64, behaviour int, now int64) MarketTime {
 	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsBehaviour}
 }
 
-// noteClock notes another replica's clock, and the time that it keeps; 0: it has told none. Its
-// answer is from the middle between the question and the answer, give or take half of that time.
+// noteClock stores a reading of another replica's clocks. wall is that host's time of day, and kept
+// is the time of its Clock, or 0 if it has sent none. The reading is assumed to be from the middle
+// of the round trip, so its error is at most half of the round trip.
 func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	took := time.Since(asked)
 	middle := replica.Now() - int64(took/2)
@@ -66,8 +71,8 @@ func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	}
 }
 
-// keptTime returns the time that this replica tells others to take, ns since the Unix epoch; 0:
-// none.
+// keptTime returns the time of this replica's Clock for other replicas to adopt, in ns since the
+// Unix epoch. It returns 0 until a majority has agreed with that time.
 func (s *Monitor) keptTime() int64 {
 	if s.r.Clock == nil || !s.r.Clock.Agreed() {
 		return 0
@@ -75,14 +80,15 @@ func (s *Monitor) keptTime() int64 {
 	return replica.Now() + s.r.Clock.Ahead()
 }
 
-// firstReadings is what readFirstClocks remembers.
+// firstReadings has the state of readFirstClocks.
 type firstReadings struct {
 	at     time.Time
-	asking [17]atomic.Bool // by id
+	asking [17]atomic.Bool // indexed by replica id; true while a request is in flight
 }
 
-// readFirstClocks is called every firstReadingsEvery, as long as it returns true. A voter that does
-// not answer delays no question to another one.
+// readFirstClocks reads the voters' clocks after a start. It is called every firstReadingsEvery
+// until it returns false, which it does once a majority agrees. Each request has its own goroutine,
+// so a voter that does not answer delays no other reading.
 func (s *Monitor) readFirstClocks() (again bool) {
 	clock := s.r.Clock
 	settled := clock.Known() || clock.AwaitsOperator()
@@ -103,7 +109,7 @@ func (s *Monitor) readFirstClocks() (again bool) {
 	return true
 }
 
-// ReadClocks reads the clocks of all voters now.
+// ReadClocks reads the clocks of all voters now, and updates the Clock. It waits for the answers.
 func (s *Monitor) ReadClocks() {
 	var asking sync.WaitGroup
 	for _, m := range s.cfg.Others() {
@@ -125,7 +131,7 @@ func (s *Monitor) readClock(m config.Member) {
 	}
 }
 
-// followClocks gives the readings to the Clock, and logs what they show.
+// followClocks passes the current readings to the Clock, and logs any problem that they show.
 func (s *Monitor) followClocks() {
 	clock := s.r.Clock
 	if clock == nil {
@@ -139,12 +145,12 @@ func (s *Monitor) followClocks() {
 	defer s.mu.Unlock()
 	r := s.readings()
 	clock.Follow(r, market)
-	if len(r.Voters) >= r.Majority { // otherwise the voters have not answered yet
+	if len(r.Voters) >= r.Majority { // otherwise too few voters have answered to judge the clocks
 		s.logClocks(r.Own)
 	}
 }
 
-// TimeWasSet forgets the clocks that were read so far, and calls Clock.TimeWasSet.
+// TimeWasSet drops the readings of the other clocks, and calls Clock.TimeWasSet.
 func (s *Monitor) TimeWasSet(ahead int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,7 +160,7 @@ func (s *Monitor) TimeWasSet(ahead int64) {
 	s.r.Clock.TimeWasSet(ahead)
 }
 
-// readings is called with the lock.
+// readings returns the current readings of the voters' clocks. The caller must hold s.mu.
 func (s *Monitor) readings() Readings {
 	seats := s.cfg.Seats()
 	hasNoVote := func(id int, _ int64) bool { return !seats.Has(id) }
@@ -169,7 +175,7 @@ func (s *Monitor) readings() Readings {
 	return r
 }
 
-// logClocks writes a line when what is wrong with the clocks changes.
+// logClocks logs a line when a problem with the clocks appears, changes or ends.
 func (s *Monitor) logClocks(own int64) {
 	clock, problem := s.r.Clock, ""
 	majority, agrees := clock.Majority()
@@ -193,7 +199,8 @@ func (s *Monitor) logClocks(own int64) {
 	s.clockProblem = problem
 }
 
-// ClockStatus compares the market's time with the clocks. last is the time of its last command.
+// ClockStatus compares the market's time with the hosts' clocks. last is the timestamp of the
+// market's last command.
 func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
 	clock, now := s.r.Clock, replica.Now()
 	status := replicaapi.ClockStatus{Kept: s.keptTime()}
@@ -202,12 +209,13 @@ func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
 	}
 	majority, agrees := clock.Majority()
 	status.MarketAhead = max(last-now, clock.Ahead()) - majority
-	status.NoMajority, status.Closed = !agrees, clock.AwaitsOperator()
+	status.NoMajority = !agrees
+	status.Closed = clock.AwaitsOperator()
 	return status
 }
 
-// ClocksReached reports whether the clocks of a majority have reached a time that this replica's
-// time of day has reached, ns since the Unix epoch.
+// ClocksReached reports whether a majority of the clocks has reached the time at, in ns since the
+// Unix epoch. This replica's own time of day must have reached it already, and counts as one clock.
 func (s *Monitor) ClocksReached(at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -220,7 +228,7 @@ func (s *Monitor) ClocksReached(at int64) bool {
 	return reached >= s.cfg.Seats().Majority()
 }
 
-// HostTime returns the time of this host's clock, whatever the other replicas' clocks say.
+// HostTime returns the time of this host's own clock, without regard to the other replicas' clocks.
 func HostTime(c *config.Config) time.Time { return time.Now().Add(clockError(c)) }
 
 // clockError returns how far a drill has set this host's clock ahead.

@@ -15,12 +15,13 @@ const (
 	year = 365 * day
 )
 
-// readingsOf has the clocks of a voter, and of the others that have answered.
+// readingsOf returns the Readings of a voter with the clock own, in a cluster with the given number
+// of voters. others are the clocks of the voters that have answered.
 func readingsOf(voters int, own int64, others ...int64) Readings {
 	return Readings{Own: own, Voters: append(others, own), Majority: voters/2 + 1}
 }
 
-// stoppedAt is a market whose last command has a time.
+// stoppedAt returns the MarketTime of a market whose last command has the time last.
 func stoppedAt(last int64) MarketTime {
 	return MarketTime{HasState: true, Begun: true, Last: last, LimitsStop: true}
 }
@@ -30,7 +31,7 @@ func TestARunningMarketFollowsAMajorityOfClocks(t *testing.T) {
 	for name, c := range map[string]struct {
 		clocks Readings
 		market int64
-		want   int64 // 0: the time goes on as it was
+		want   int64 // 0 if the time does not move
 	}{
 		"all agree":                            {readingsOf(3, near, 0, 1), 0, near},
 		"this clock jumps ahead":               {readingsOf(3, day, 0, 1), 0, 0},
@@ -55,7 +56,7 @@ func TestARunningMarketFollowsAMajorityOfClocks(t *testing.T) {
 	}
 }
 
-// The right time is 0 in every case.
+// In every case of this test, the true time is 0.
 func TestTheTimeAtAStart(t *testing.T) {
 	withKept := readingsOf(3, day, day, day)
 	withKept.Kept = []int64{0}
@@ -155,7 +156,8 @@ func TestAnOperatorConfirmsOnlyAMajority(t *testing.T) {
 	}
 }
 
-// Without a majority that agrees, a day begins only when a majority of the clocks has reached it.
+// If no majority of the clocks agrees, a day begins only when a majority of them has reached its
+// start time.
 func TestATimeIsReachedByAMajorityOfClocks(t *testing.T) {
 	cfg := config.Default()
 	s := monitorOf(&cfg, nil)

@@ -2,24 +2,26 @@ package peers
 
 import "sync"
 
-// Hashes remembers the state hash after each of the last commands, so that replicas can be
-// compared at equal index from outside. The loop writes it, any goroutine reads.
+// Hashes keeps the state hash after each of the most recent commands, so that replicas can be
+// compared at the same command index. Only the loop writes to it, and any goroutine may read it.
 type Hashes struct {
-	fresh []hashCell // the loop's: stored, and not published yet
+	fresh []hashCell // stored but not yet published; only the loop uses it
 
 	mu    sync.Mutex
 	cells []hashCell
 }
 
-// HashesKept is how many hashes a served replica keeps.
+// HashesKept is how many hashes a real replica keeps.
 const HashesKept = 1 << 16
 
 type hashCell struct{ index, hash uint64 }
 
-// NewHashes keeps the last kept hashes, a power of two.
+// NewHashes returns a Hashes with room for the hashes of kept commands. kept must be a power of
+// two.
 func NewHashes(kept int) *Hashes { return &Hashes{cells: make([]hashCell, kept)} }
 
-// Store notes a hash, which can be read after Publish.
+// Store notes the state hash after the command with the given index. At returns it only after
+// Publish.
 func (r *Hashes) Store(index, hash uint64) {
 	if len(r.fresh) == len(r.cells) {
 		r.fresh = r.fresh[:copy(r.fresh, r.fresh[len(r.fresh)/2:])]
@@ -27,7 +29,8 @@ func (r *Hashes) Store(index, hash uint64) {
 	r.fresh = append(r.fresh, hashCell{index, hash})
 }
 
-// Publish does not wait for a reader: the next call does the work then.
+// Publish makes the stored hashes visible to At. The loop must not wait, so Publish does nothing if
+// a reader holds the lock. The next call then publishes these hashes too.
 func (r *Hashes) Publish() {
 	if len(r.fresh) == 0 || !r.mu.TryLock() {
 		return
@@ -39,7 +42,8 @@ func (r *Hashes) Publish() {
 	r.fresh = r.fresh[:0]
 }
 
-// At returns the hash after the command; false: not applied yet, or too long ago.
+// At returns the state hash after the command with the given index. It returns false if that
+// command has not been applied yet, or if its hash is no longer kept.
 func (r *Hashes) At(index uint64) (uint64, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,31 +18,34 @@ import (
 type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
-	// Status returns the last status that the loop has published; nil: none yet.
+	// Status returns the last status that the loop has published, or nil if there is none yet.
 	Status func() *replicaapi.Status
 	Hashes *Hashes
-	Clock  *Clock // nil: the clocks are not followed
-	// Plan is the schedule in this replica's file, and Tables what its tables have room for.
+	Clock  *Clock // nil if the replica does not follow the other clocks
+	// Plan is the schedule in this replica's configuration file. Tables says how many orders and
+	// client order ids its tables can hold.
 	Plan   *Plan
 	Tables book.Bounds
-	// MembersChanged reports whether the members are no longer those that founded the cluster.
+	// MembersChanged reports whether the list of members has changed since the cluster was created.
 	MembersChanged func() bool
-	// HistoryAt returns when the history of a command began; zero: it is the first one. It may be
-	// nil if there is only one.
+	// HistoryAt returns the start time of the history to which a command belongs, or the zero time
+	// for the cluster's first history. HistoryAt may be nil if there is only one history.
 	HistoryAt func(command uint64) time.Time
-	// UseSecret takes the key of the proofs of passwords.
+	// UseSecret gives the gateway the key for its proofs of passwords (see proofSecret).
 	UseSecret func(secret []byte)
-	// Fail ends the replica.
+	// Fail stops the replica with an error.
 	Fail func(error)
 }
 
-// Monitor asks the other replicas once a second for the hash of their state after the same command.
-// Replicas that applied the same log and differ have a bug, or damaged memory. The difference is an
-// alarm in the log, the status and the metrics. A replica that differs from a majority of the
-// voters stops: it never leads, and nobody is answered from its state.
+// Monitor asks the other replicas once a second for their state hash after the last command that
+// this replica has applied. Their answers also carry their clocks, cluster versions and settings.
+// If replicas have applied the same log and their states differ, the cause is a bug or damaged
+// memory. The server log, the status and the metrics then raise an alarm. A replica that differs
+// from a majority of the voters stops, so that it never leads or answers clients from its wrong
+// state.
 //
-// Any goroutine may call the methods. A replica in virtual time has a nil Monitor; the methods that
-// allow for that say so.
+// Any goroutine may call the methods. A simulated replica has a nil Monitor, and the methods that
+// allow a nil receiver say so.
 type Monitor struct {
 	r      Replica
 	cfg    *config.Config
@@ -55,35 +58,36 @@ type Monitor struct {
 	firstReadings firstReadings
 
 	mu         sync.Mutex
-	equalAt    uint64   // last command at which all that answered were equal
-	known      [17]int  // by id: the newest rules version that its program knows
-	differ     []int    // replicas whose state was another at the last comparison
-	mismatches uint64   // comparisons with a difference
-	answers    [17]bool // by id: the replica answered the last comparison
+	equalAt    uint64   // the last command at which all replicas that answered were equal
+	known      [17]int  // by replica id: the newest cluster version that it supports, or 0
+	differ     []int    // the replicas whose state differed at the last comparison
+	mismatches uint64   // the number of comparisons that found a difference
+	answers    [17]bool // by replica id: whether it answered the last comparison
 
-	timeSetAt    time.Time             // clocks that were asked for earlier do not count
-	clocks       map[int]time.Duration // by replica: how far its clock is ahead of ours
-	ahead, kept  map[int]int64         // by voter: see Readings
-	clockProblem string                // as it was last logged
+	timeSetAt    time.Time             // readings that were requested before this time are ignored
+	clocks       map[int]time.Duration // by replica id: how far its clock is ahead of ours
+	ahead, kept  map[int]int64         // by voter id: its values for Readings.Voters and Readings.Kept
+	clockProblem string                // the problem that logClocks logged last
 
-	settings      map[string]string   // hashes of ours
-	otherSettings map[int][]string    // by replica: in which it differs
-	tables        map[int]book.Bounds // by replica: what its tables have room for, when it answered last
-	plans         [17]*Plan           // by id: the schedule in its file, when it answered last
+	settings      map[string]string   // the hashes of this replica's settings, by name
+	otherSettings map[int][]string    // by replica id: the settings in which it differs
+	tables        map[int]book.Bounds // by replica id: its table sizes in its last answer
+	plans         [17]*Plan           // by replica id: its file's schedule in its last answer
 }
 
 const (
-	// compareEvery is how often the other replicas are asked.
+	// compareEvery is how often the states are compared.
 	compareEvery = time.Second
-	// compareTimeout bounds the wait for a replica that has not applied the command yet;
-	// compareRetry is the pause between two questions.
+	// compareTimeout is how long a comparison waits for another replica to apply the command.
+	// compareRetry is the pause between two requests to that replica.
 	compareTimeout = 200 * time.Millisecond
 	compareRetry   = 5 * time.Millisecond
-	// otherSiteTimeout is compareTimeout for a member that is some round trips behind.
+	// otherSiteTimeout replaces compareTimeout for a member at another site, which applies commands
+	// a few round trips later.
 	otherSiteTimeout = 700 * time.Millisecond
 )
 
-// New returns a Monitor that has asked nobody yet.
+// New returns a Monitor. It sends no regular requests until Start is called.
 func New(r Replica) *Monitor {
 	s := &Monitor{r: r, cfg: r.Config, log: r.Log, client: replicaapi.NewClient(replicaapi.MemberOptions(r.Config)),
 		settings: r.Config.SharedSettings(), otherSettings: map[int][]string{},
@@ -94,7 +98,7 @@ func New(r Replica) *Monitor {
 	return s
 }
 
-// Start begins to compare.
+// Start starts the goroutines that compare states and read clocks.
 func (s *Monitor) Start() {
 	s.ticker.Start(compareEvery, s.compare)
 	if s.r.Clock != nil {
@@ -103,20 +107,22 @@ func (s *Monitor) Start() {
 	}
 }
 
-// Stop ends the comparisons. It is called once.
+// Stop ends the goroutines that Start has started. It must be called only once.
 func (s *Monitor) Stop() {
 	s.ticker.Stop()
 	s.clockTicker.Stop()
 }
 
-// managed reports whether the rules in effect keep the reference data in the state.
+// managed reports whether the cluster version in effect keeps the reference data in the state.
 func (s *Monitor) managed() bool {
 	status := s.r.Status()
 	return status != nil && status.Behaviour >= book.ReferenceBehaviour
 }
 
-// Answer returns what this replica tells another one about its state after a command. plan is the
-// hash of the asking replica's schedule. false: the command is not applied yet, or too long ago.
+// Answer returns this replica's answer to another replica's request for the state hash after a
+// command. plan is the hash of the requester's schedule, and the answer includes this replica's
+// schedule only if that differs. Answer returns false if the command has not been applied yet, or
+// if its hash is no longer kept.
 func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bool) {
 	hash, ok := s.r.Hashes.At(command)
 	if !ok {
@@ -131,7 +137,8 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	return answer, true
 }
 
-// historyAt is the History of a replicaapi.StateHash.
+// historyAt returns the start time of the history to which a command belongs, in ns since the Unix
+// epoch. It returns 0 for the cluster's first history.
 func (s *Monitor) historyAt(command uint64) int64 {
 	if s.r.HistoryAt != nil {
 		if began := s.r.HistoryAt(command); !began.IsZero() {
@@ -141,7 +148,8 @@ func (s *Monitor) historyAt(command uint64) int64 {
 	return 0
 }
 
-// Learn takes all of another replica's answer but its hash. asked is when the question was sent.
+// Learn stores everything in another replica's answer except the state hash. asked is when the
+// request was sent.
 func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.hasTables(id, answer.Tables)
 	s.hasPlan(id, answer)
@@ -151,8 +159,8 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.compareSettings(id, answer.Settings)
 }
 
-// compare asks every other replica for its hash after the last command applied here. One that does
-// not answer is passed over.
+// compare asks every other replica for its state hash after the last command that this replica has
+// applied, and compares the hashes. A replica that does not answer is skipped.
 func (s *Monitor) compare() {
 	own := s.r.Status()
 	if own == nil || own.Commands == 0 {
@@ -160,7 +168,7 @@ func (s *Monitor) compare() {
 	}
 	command, hashes := own.Commands, map[int]string{s.cfg.ID: own.StateHash}
 	site := s.ownSite()
-	var asking sync.WaitGroup // at once: a member that stands still takes no time from the others
+	var asking sync.WaitGroup // ask concurrently, so that a stalled member delays no other request
 	for _, m := range s.cfg.Others() {
 		until := time.Now().Add(compareTimeout)
 		if m.Site != site {
@@ -186,7 +194,8 @@ func (s *Monitor) compare() {
 	}
 }
 
-// ownSite is this replica's site by the list in effect, which its file may lack.
+// ownSite returns this replica's site from the list of members in effect. The configuration file
+// may not have the site.
 func (s *Monitor) ownSite() string {
 	for _, m := range s.cfg.Current() {
 		if m.ID == s.cfg.ID {
@@ -196,8 +205,8 @@ func (s *Monitor) ownSite() string {
 	return ""
 }
 
-// ask returns a replica's hash after the command; a replica that has not applied it yet is asked
-// again until the time is over.
+// ask returns another replica's state hash after the command. If that replica has not applied the
+// command yet, ask repeats the request up to the deadline until.
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
 		var theirs replicaapi.StateHash
@@ -206,7 +215,7 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 		status, err := s.client.Get(address, question, time.Until(until)+compareTimeout, &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
 			if theirs.History != nil && *theirs.History != s.historyAt(command) {
-				return "", false // after a takeover, the old site has other commands until it yields
+				return "", false // not comparable: after a takeover, the old site has other commands
 			}
 			s.Learn(id, &theirs, asked)
 			return theirs.Hash, true
@@ -222,8 +231,9 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 	}
 }
 
-// judge compares the hashes after one command, by replica, this one's included. The error says
-// that a majority agrees on another state than this replica's.
+// judge compares the state hashes after one command, and records the result. hashes maps replica
+// ids to hashes, and includes this replica. judge returns an error if a majority of the voters
+// agrees on a state that differs from this replica's.
 func (s *Monitor) judge(command uint64, hashes map[int]string) (err error) {
 	own := hashes[s.cfg.ID]
 	var differ []int
@@ -253,27 +263,30 @@ func (s *Monitor) judge(command uint64, hashes map[int]string) (err error) {
 	if fresh {
 		s.log.Error().Ints("others", differ).Uint64("command", command).Str("hash",
 			own).Interface("hashes", hashes).
-			Uint64("equal_at", equalAt).Msg("replicas have different states after the same command; keep their directories and logs")
+			Uint64("equal_at", equalAt).
+			Msg("replicas have different states after the same command; keep their directories and logs")
 	}
 	for h, n := range votes {
 		if h != own && n >= s.cfg.Seats().Majority() {
-			return fmt.Errorf("replica %d stops: its state differs from that of %d of the %d replicas after command %d (hash %s instead of %s); "+
-				"the others continue. Keep its log, then start it again: it gets the state of another replica",
+			return fmt.Errorf("replica %d stops: its state differs from that of %d of the %d replicas "+
+				"after command %d (hash %s instead of %s); the others continue. "+
+				"Keep its log, then start it again: it gets the state of another replica",
 				s.cfg.ID, n, s.cfg.Seats().Count(), command, own, h)
 		}
 	}
 	return nil
 }
 
-// States returns the last command at which all replicas that answered were equal, those that differ
-// now, and how many comparisons found a difference.
+// States returns the results of the comparisons: the last command at which all replicas that
+// answered were equal, the replicas that differ now, and the number of comparisons that found a
+// difference.
 func (s *Monitor) States() (equalAt uint64, differ []int, mismatches uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.equalAt, s.differ, s.mismatches
 }
 
-// Forget drops what is known of a member that was removed, or has a new process. s may be nil.
+// Forget drops what is known about a member that was added, moved or removed. s may be nil.
 func (s *Monitor) Forget(id int) {
 	if s == nil {
 		return
@@ -291,15 +304,17 @@ func (s *Monitor) Forget(id int) {
 // Peer is what a Monitor knows of another member.
 type Peer struct {
 	ID             int
-	Votes, Answers bool // Answers: it answered the last comparison
-	// SettingsDiffer counts the settings in which it differs and must not.
+	Votes, Answers bool // Answers is true if it answered the last comparison
+	// SettingsDiffer is the number of settings that must be equal at all replicas, but differ at
+	// this member.
 	SettingsDiffer int
-	// ClockAhead is how far its time of day is ahead of this replica's, if ClockKnown.
+	// ClockAhead is how far the member's time of day is ahead of this replica's. It is valid only
+	// if ClockKnown is true.
 	ClockAhead time.Duration
 	ClockKnown bool
 }
 
-// Peers lists the other members.
+// Peers returns what is known about each other member.
 func (s *Monitor) Peers() (all []Peer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// hashServer is a replica that has the hash behind command 100, and applies it while it is asked
-// for the second time.
+// hashServer starts a fake replica that has the given state hash after command 100. It answers the
+// first request as if it had not applied that command yet.
 func hashServer(t *testing.T, id int, cluster, hash string) config.Member {
 	t.Helper()
 	var asked atomic.Int64
@@ -41,7 +41,7 @@ func hashServer(t *testing.T, id int, cluster, hash string) config.Member {
 func TestStatesThatDiffer(t *testing.T) {
 	cases := []struct {
 		name    string
-		others  []string // hashes of replicas 2, 3, …; empty: it does not answer
+		others  []string // the hashes of replicas 2, 3, …; "" if a replica does not answer
 		differ  []int
 		equalAt uint64
 		stops   bool
@@ -87,8 +87,8 @@ func TestStatesThatDiffer(t *testing.T) {
 	}
 }
 
-// Another cluster on a port that was given to a replica of this one before is no replica that
-// differs.
+// A replica of another cluster may listen at a member's former port. It must not count as a member
+// whose state differs.
 func TestStateOfAnotherClusterIsNotCompared(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, hashServer(t, 2, "another", "b"), hashServer(t, 3, "another", "b")}
@@ -106,7 +106,8 @@ func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
 		MembersChanged: func() bool { return false }})
 }
 
-// A replica that does not answer may return with an older program than it had, as in a roll-back.
+// A replica that does not answer may return with an older program, as in a rollback. So the cluster
+// version must not be raised meanwhile.
 func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	newest := int(book.KnownBehaviour())
 	cfg := config.Default()
@@ -122,7 +123,8 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// Until the old site has yielded to a takeover, it has other commands under the same indexes.
+// After a takeover, the old site has other commands at the same indexes until it learns of the
+// takeover. Its state hashes must not be compared.
 func TestStateOfAnotherHistoryIsNotCompared(t *testing.T) {
 	for history, want := range map[int64][]int{0: nil, 7: {2}} {
 		other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -140,7 +142,8 @@ func TestStateOfAnotherHistoryIsNotCompared(t *testing.T) {
 	}
 }
 
-// After a move the voters are too far away to compare clocks with. That is no wrong clock.
+// After the voters have moved to a distant site, their answers may be too slow to read their
+// clocks. The replica must not log that as a wrong clock.
 func TestUnknownClocksAreNoAlarm(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{config.Member{ID: 1}.WithoutVote(), {ID: 2}}

@@ -11,22 +11,26 @@ import (
 	"time"
 )
 
-// proofSecret keys the proofs of passwords in the log (internal/gateway/password.go). It must not
-// be in the log, a snapshot or a backup, which have the hashes. Each replica makes one at its first
-// start, and keeps it in a file beside the journal's directory. Replicas tell each other theirs
-// when they compare their states, and all take the oldest. A lost secret costs one hash for each
-// client.
+// proofSecret is the key for the proofs of passwords. A proof is a keyed digest in the log that
+// shows that a password was checked, so that other replicas need not compute the slow password hash
+// again (internal/gateway/password.go).
+//
+// The key must not be in the log, a snapshot or a backup, because an attacker with the key could
+// test passwords quickly against the proofs there. Each replica creates a key at its first start,
+// and keeps it in a file outside the journal's directory. The replicas exchange their keys when
+// they compare states, and all adopt the oldest key. If the key is lost, each client's password is
+// hashed once more.
 type proofSecret struct {
 	path string
 	use  func(secret []byte)
 
 	mu   sync.Mutex
-	text string // 32 random bytes in hex, and when they were made in ns since the Unix epoch
+	text string // 32 random bytes in hex, and their creation time in ns since the Unix epoch
 }
 
 var proofSecretText = regexp.MustCompile(`^[0-9a-f]{64} [0-9]{20}\n$`)
 
-// open reads the file, or makes a secret.
+// open reads the secret from its file. If the file has no valid secret, open creates one.
 func (p *proofSecret) open() error {
 	if f, err := os.OpenFile(p.path, os.O_RDONLY|syscall.O_NOFOLLOW, 0); err == nil {
 		defer f.Close()
@@ -41,8 +45,8 @@ func (p *proofSecret) open() error {
 	return p.offer(fmt.Sprintf("%x %020d\n", random, max(time.Now().UnixNano(), 0)))
 }
 
-// offer takes a secret if it is older than the present one. After an error it is used until the
-// replica ends.
+// offer adopts and saves a secret if it is valid and older than the current one. If saving fails,
+// offer returns the error, and the secret is still used until the replica stops.
 func (p *proofSecret) offer(text string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,7 +70,7 @@ func (p *proofSecret) get() string {
 	return p.text
 }
 
-// warnOfSecret logs that the secret is not in its file.
+// warnOfSecret logs that the secret could not be saved, if err is not nil.
 func (s *Monitor) warnOfSecret(err error) {
 	if err != nil {
 		s.log.Warn().Err(err).
@@ -74,5 +78,6 @@ func (s *Monitor) warnOfSecret(err error) {
 	}
 }
 
-// OpenSecret reads this replica's secret from its file, or makes one.
+// OpenSecret reads this replica's key for the proofs of passwords from its file, or creates the
+// key.
 func (s *Monitor) OpenSecret() { s.warnOfSecret(s.secret.open()) }

@@ -21,7 +21,7 @@ func TestReplicasAgreeOnOneProofSecret(t *testing.T) {
 	if first[:64] == second[:64] {
 		t.Fatal("two replicas made the same secret")
 	}
-	for _, text := range []string{second, first, "", "0 0\n"} { // an older program sends none
+	for _, text := range []string{second, first, "", "0 0\n"} { // an older program sends an empty secret
 		if a.offer(text) != nil || b.offer(text) != nil {
 			t.Fatal("the secret was not saved")
 		}

@@ -7,18 +7,19 @@ import (
 	"exchange/internal/schedule"
 )
 
-// The schedule in the log follows the files of a majority of the voters. So one edited or
-// outdated file changes nothing, whichever replica leads.
+// The schedule in the log follows the configuration files of a majority of the voters. So a single
+// edited or outdated file changes nothing, whichever replica leads.
 
-// Plan is the schedule of a replica's file.
+// Plan is the schedule in a replica's configuration file.
 type Plan struct {
 	schedule.Plan
 	Hash string
-	// Silent: the file has no reference data and no [day]. It has no vote.
+	// Silent is true if the file has neither reference data nor a [day] table. Such a file does not
+	// count towards a majority.
 	Silent bool
 }
 
-// PlanOf returns the schedule of a file.
+// PlanOf returns the schedule in a configuration file.
 func PlanOf(c *config.Config) *Plan {
 	plan := hashPlan(c.Schedule())
 	plan.Silent = !c.HasSchedule()
@@ -26,13 +27,14 @@ func PlanOf(c *config.Config) *Plan {
 }
 
 func hashPlan(p schedule.Plan) *Plan {
-	schedule.LoadZone(p.TimeZone) // here, so that the loop need not
+	schedule.LoadZone(p.TimeZone) // load the zone now, so that the loop finds it in the cache
 	return &Plan{Plan: p, Hash: p.Hash()}
 }
 
-// hasPlan notes the plan that another replica has answered with.
+// hasPlan stores the schedule from another replica's answer. The answer leaves the schedule out if
+// it equals this replica's.
 func (s *Monitor) hasPlan(id int, answer *replicaapi.StateHash) {
-	var plan *Plan // nil: an older program
+	var plan *Plan // stays nil if the answer names no schedule, as with an older program
 	if answer.Schedule != nil {
 		plan = hashPlan(*answer.Schedule)
 	} else if answer.Settings["day"] == s.r.Plan.Hash {
@@ -43,8 +45,8 @@ func (s *Monitor) hasPlan(id int, answer *replicaapi.StateHash) {
 	s.plans[id] = plan
 }
 
-// PlanOfMajority returns the plan that the files of a majority have. If there is none, it returns
-// this replica's and false.
+// PlanOfMajority returns the schedule that the configuration files of a majority of the voters
+// have. If no majority agrees, it returns this replica's schedule and false.
 func (s *Monitor) PlanOfMajority() (plan *Plan, agreed bool) {
 	if planted.Bug("the leader's file is the schedule") {
 		return s.r.Plan, true
@@ -52,7 +54,7 @@ func (s *Monitor) PlanOfMajority() (plan *Plan, agreed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seats := s.cfg.Seats()
-	managed := s.managed() // the sessions have their own rules then
+	managed := s.managed() // if so, ignore the sessions' reset rules, which are reference data then
 	for _, plan := range s.plans {
 		votes := 0
 		for id, other := range s.plans {

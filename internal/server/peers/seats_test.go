@@ -7,8 +7,8 @@ import (
 	"exchange/internal/config"
 )
 
-// Members without a vote are no majority against the voters: not with their states, their schedules
-// or their clocks. One that is away does not hold back the rules that it must know.
+// Non-voters do not count towards a majority of states, schedules or clocks. A non-voter that is
+// down does not hold back a cluster version that it must support.
 func TestOnlyVotersMakeAMajority(t *testing.T) {
 	cfg := config.Default()
 	for id := 4; id <= 7; id++ {

@@ -2,12 +2,14 @@ package peers
 
 import "slices"
 
-// stateSettings are the settings that the rules for reference data make state. Each file is then
-// compared with the state, and not with the other files.
+// stateSettings lists the settings that are part of the replicated state from
+// book.ReferenceBehaviour on. Each replica then compares them with the state, and not with the
+// other replicas' files.
 var stateSettings = []string{"instruments", "participants", "fix_sessions", "ouch_accounts", "day"}
 
-// compareSettings notes in which settings another replica differs, and says so when that changes.
-// One that says nothing has an older program.
+// compareSettings stores the settings in which another replica differs from this one, and logs a
+// warning when there are new differences. A replica that sends no settings runs an older program,
+// and is skipped.
 func (s *Monitor) compareSettings(id int, theirs map[string]string) {
 	if len(theirs) == 0 {
 		return
@@ -30,21 +32,22 @@ func (s *Monitor) compareSettings(id int, theirs map[string]string) {
 	}
 }
 
-// shared are the hashes that other replicas compare with theirs.
+// shared returns the hashes of this replica's settings, which other replicas compare with their
+// own.
 func (s *Monitor) shared() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.settings // never changed, only replaced
+	return s.settings // no copy is needed: the map is replaced, but never changed
 }
 
-// Reloaded notes that settings were changed while the replica runs.
+// Reloaded stores the hashes of this replica's settings after a reload.
 func (s *Monitor) Reloaded(settings map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.settings = settings
 }
 
-// SettingsDiffer returns the settings in which other replicas differ from this one, by replica.
+// SettingsDiffer returns the settings in which other replicas differ from this one, by replica id.
 func (s *Monitor) SettingsDiffer() map[int][]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,11 +2,11 @@ package peers
 
 import "exchange/book"
 
-// limits.orders and limits.client_ids say how large a replica's tables are. The leader brings the
-// lowest settings among the voters into effect. A non-voter never lowers them: if it has no room
-// for what is in effect, it stays out.
+// The settings limits.orders and limits.client_ids give the sizes of a replica's tables. The leader
+// makes the lowest settings among the voters the limits of the market. A non-voter never lowers
+// these limits. If its tables are too small for them, it stops.
 
-// hasTables notes what another replica has room for.
+// hasTables stores the table sizes from another replica's answer, if the answer has them.
 func (s *Monitor) hasTables(id int, tables book.Bounds) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -15,9 +15,10 @@ func (s *Monitor) hasTables(id int, tables book.Bounds) {
 	}
 }
 
-// RoomOfAll returns what the voters that have answered have room for; all: every voter has. A
-// non-voter that runs with room for the bounds in effect holds a raise back, which would end it.
-// inEffect is the zero value for a new market.
+// RoomOfAll returns the highest limits that fit into the tables of all voters that have answered.
+// all is true if every voter has answered. A running non-voter also counts if the limits inEffect
+// fit into its tables, because higher limits would stop it. inEffect is the zero value for a new
+// market.
 func (s *Monitor) RoomOfAll(inEffect book.Bounds) (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,13 +12,16 @@ import (
 	"exchange/internal/planted"
 )
 
-// nonVoterRules is known to every program that accepts voter = false.
+// nonVoterRules is a cluster version that every program with non-voters supports.
 const nonVoterRules = 12
 
-// knownBy returns the newest rules version that a member is known to know. So a member without a
-// vote that is away holds back only later rules than nonVoterRules. So does any member after a
-// change of members, which shuts out the programs before that. A host that joins needs these rules:
-// its file has no sessions and accounts.
+// knownBy returns the newest cluster version that a member certainly supports. The caller must hold
+// s.mu.
+//
+// Even without an answer, two kinds of member must support nonVoterRules: a non-voter, and any
+// member after a change of members, which older programs cannot follow. So such a member does not
+// keep the version below nonVoterRules while it is down. A host that joins needs that version,
+// because its file has no sessions and accounts.
 func (s *Monitor) knownBy(m config.Member) int {
 	changed := s.r.MembersChanged() && !planted.Bug("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
@@ -27,8 +30,8 @@ func (s *Monitor) knownBy(m config.Member) int {
 	return s.known[m.ID]
 }
 
-// KnownByAll returns the newest rules version that the programs of all replicas know; 0: a voter
-// has not answered yet, or is away.
+// KnownByAll returns the newest cluster version that all replicas certainly support. It returns 0
+// if nothing is known about a member's version, for example because a voter has not answered yet.
 func (s *Monitor) KnownByAll() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,7 +42,8 @@ func (s *Monitor) KnownByAll() int {
 	return known
 }
 
-// Outdated names the replicas that are not known to know the newest rules version.
+// Outdated returns a message that names the replicas which may not support the newest cluster
+// version.
 func (s *Monitor) Outdated() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,8 +65,8 @@ func (s *Monitor) knows(id, version int) {
 	s.known[id] = max(version, 1)
 }
 
-// ForgetProgram is called for a replica that has died or does not answer: it may return with an
-// older program, which could not follow newer rules. s may be nil.
+// ForgetProgram forgets which cluster version a replica supports. It is called when that replica
+// has died or does not answer, because it may return with an older program. s may be nil.
 func (s *Monitor) ForgetProgram(id int) {
 	if s == nil || planted.Bug("a program is remembered over a restart") {
 		return
@@ -72,11 +76,12 @@ func (s *Monitor) ForgetProgram(id int) {
 	s.known[id] = 0
 }
 
-// foundingTimeout bounds AskAll. A replica that is away does not keep a new
-// market closed: the rules are then raised when it comes.
+// foundingTimeout is how long AskAll repeats its requests. So a replica that is down does not keep
+// a new market closed. The cluster version is then raised when that replica starts.
 const foundingTimeout = time.Second
 
-// AskAll asks the other members once, about a command. Then it sets done.
+// AskAll requests the state hash after a command from all other members, in order to learn their
+// cluster versions from the answers. It sets done when all requests have ended.
 func (s *Monitor) AskAll(command uint64, done *atomic.Bool) {
 	defer done.Store(true)
 	until := time.Now().Add(foundingTimeout)
@@ -87,8 +92,9 @@ func (s *Monitor) AskAll(command uint64, done *atomic.Bool) {
 	asking.Wait()
 }
 
-// AssumeNewest takes the members without a vote that have not answered to run this program. In a
-// new cluster they have no data and no clients yet, so they need not hold back the rules.
+// AssumeNewest assumes that the non-voters which have not answered run the same program as this
+// replica. It is for a new cluster, in which they have no data and no clients yet, and so need not
+// hold back the cluster version.
 func (s *Monitor) AssumeNewest() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"exchange/internal/config"
 )
 
-// Elsewhere lists the other replicas' addresses of one kind: " (A, B)".
+// Elsewhere returns the addresses of the other members in the form " (A, B)", for use in a message.
+// address chooses the kind of address. The result is "" if there are no other members.
 func Elsewhere(cfg *config.Config, address func(config.Member) string) string {
 	var others []string
 	for _, m := range cfg.Others() {
@@ -22,29 +23,32 @@ func Elsewhere(cfg *config.Config, address func(config.Member) string) string {
 	return " (" + strings.Join(others, ", ") + ")"
 }
 
-// MarketAddress returns where the public asks a member about the market.
+// MarketAddress returns the address at which the public gets a member's market data: its port
+// http_public, or else its port http.
 func MarketAddress(m config.Member) string { return cmp.Or(m.HTTPPublic, m.HTTP) }
 
-// Page is a kind of port that has the page.
+// Page describes a kind of port that serves the public web page.
 type Page struct {
 	scheme  string
 	address func(config.Member) string
-	// Roles: clients that may use /v1/ on the port http see the replica's role and progress.
+	// Roles is true if the port may reveal the replica's role and progress. The page shows them
+	// only to clients that may use the routes below /v1/ on the port http.
 	Roles bool
 }
 
-// The ports http, http_tls and http_public.
+// PlainPage, TLSPage and PublicPage describe the ports http, http_tls and http_public.
 var (
 	PlainPage  = Page{"http", func(m config.Member) string { return m.HTTP }, true}
 	TLSPage    = Page{"https", func(m config.Member) string { return m.HTTPTLS }, true}
 	PublicPage = Page{"http", func(m config.Member) string { return m.HTTPPublic }, false}
 )
 
-// Origin returns that of a member's page at such a port; empty: it has none.
+// Origin returns the origin of the web page at this port of a member, or "" if the member has no
+// such port.
 func (p Page) Origin(m config.Member) string { return pageOrigin(p.scheme, p.address(m)) }
 
-// pageOrigin returns the origin of the pages at an address, as browsers write it; empty without an
-// address.
+// pageOrigin returns the origin of an address in the form that browsers use, which leaves out the
+// default port. It returns "" for an empty address.
 func pageOrigin(scheme, address string) string {
 	if address == "" {
 		return ""
@@ -53,7 +57,8 @@ func pageOrigin(scheme, address string) string {
 	return scheme + "://" + strings.TrimSuffix(address, usual)
 }
 
-// PageOrigins lists web.origins, and the origins of the pages of all members.
+// PageOrigins returns the origins in the setting web.origins, and those of the web pages of all
+// members.
 func PageOrigins(c *config.Config) []string {
 	all := slices.Clone(c.Web.Origins)
 	for _, m := range c.Current() {

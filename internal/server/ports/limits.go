@@ -10,7 +10,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// ConnectionLimits bound what one address may open at each kind of port.
+// ConnectionLimits has the limiter of connections for each kind of port.
 type ConnectionLimits struct{ ITCH, Glimpse, HTTP, HTTPPublic *admission.Door }
 
 func newConnectionLimits(f *config.Feed) ConnectionLimits {
@@ -20,24 +20,27 @@ func newConnectionLimits(f *config.Feed) ConnectionLimits {
 	itch.Connections, itch.ConnectionsSetting = f.MaxPerAddress, "feed.max_connections_per_address"
 	glimpse.All, glimpse.AllSetting = f.MaxSnapshots, "feed.max_snapshots"
 	glimpse.Connections, glimpse.ConnectionsSetting = f.MaxSnapshotsPerAddress, "feed.max_snapshots_per_address"
-	// marketdata/web has limits of its own. The public gets none of the operators' descriptors.
+	// The HTTP ports set no limits here, because marketdata/web has its own. Only the limiter HTTP
+	// may use the file descriptors that are reserved for operators.
 	return ConnectionLimits{admission.New(itch), admission.New(glimpse), admission.New(admission.Limits{Operators: true}),
 		admission.New(admission.Limits{})}
 }
 
-// soupRefusal returns the answer to a refused client of the feed.
+// soupRefusal returns the SoupBinTCP message that tells a client why its connection is refused.
 func soupRefusal(why error) []byte {
 	return soupbin.AppendRefusal(nil, soupbin.SessionNotAvailable, why.Error())
 }
 
-// httpRefusal returns the answer to a refused HTTP client, whatever it asked.
+// httpRefusal returns the HTTP response that tells a client why its connection is refused. It does
+// not depend on the request.
 func httpRefusal(why error) []byte {
 	body, _ := json.Marshal(map[string]string{"message": why.Error()})
 	return fmt.Appendf(nil, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\n"+
 		"Content-Length: %d\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s", len(body), body)
 }
 
-// of returns the limits of the port that a setting names, and the answer to a refused client.
+// of returns the limiter for the port with the given setting name, and the function that builds the
+// answer to a refused client.
 func (c *ConnectionLimits) of(setting string) (_ *admission.Door, refusal func(why error) []byte) {
 	switch strings.TrimSuffix(setting, "_tls") {
 	case "itch":

@@ -1,6 +1,6 @@
 // Package ports opens a replica's TCP ports for market data and HTTP, with their connection limits,
-// the PROXY protocol and TLS. It also knows the addresses at which clients reach the members. Order
-// entry has limits of its own, in package gateway.
+// the PROXY protocol and TLS. It also provides the addresses at which clients reach the members.
+// The ports for order entry have their own limits, in package gateway.
 package ports
 
 import (
@@ -21,37 +21,40 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Ports opens the ports of one replica. The limits outlast a port that is closed and opened again.
+// Ports opens the ports of one replica. Its limiters keep their counts when a port is closed and
+// opened again.
 type Ports struct {
 	Limits ConnectionLimits
-	// Opening holds clients back while a demo builds its market.
+	// Opening makes clients wait while a demo builds its market.
 	Opening *admission.Opening
 
 	cfg *config.Config
 	log zerolog.Logger
 }
 
-// New opens nothing yet.
+// New returns the Ports for a configuration. It does not open any port.
 func New(cfg *config.Config, log zerolog.Logger) *Ports {
 	return &Ports{Limits: newConnectionLimits(&cfg.Feed), Opening: admission.NewOpening(cfg.Demo.OpeningFile),
 		cfg: cfg, log: log}
 }
 
-// Port is a port of a member.
+// Port describes one port of a member.
 type Port struct {
-	Setting string      // its key in [[members]]
-	Address string      // empty: the member has no such port
-	TLS     *tls.Config // nil: it is plain
+	Setting string      // the port's key in [[members]]
+	Address string      // empty if the member has no such port
+	TLS     *tls.Config // nil for a port without TLS
 }
 
-// Listen opens all of the ports that have an address, or none. A TLS port without a certificate is
-// left out. A handshake comes with the first read, under that read's deadline.
+// Listen opens the given ports. It skips a port without an address, and a TLS port without a
+// certificate. If one port fails, Listen closes the others and returns the error. The TLS handshake
+// of a connection happens in its first read, under that read's deadline.
 func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 	for _, port := range ports {
 		if port.Address == "" {
 			continue
 		}
-		if port.TLS == nil && strings.HasSuffix(port.Setting, "_tls") { // the list of members has added it
+		// The list of members may have a TLS port for which this replica's file has no certificate.
+		if port.TLS == nil && strings.HasSuffix(port.Setting, "_tls") {
 			p.log.Error().Str("port", port.Setting).
 				Msg("the port stays closed, because this replica has no certificate; set gateway.tls_certificate")
 			continue
@@ -64,7 +67,7 @@ func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 			return nil, err
 		}
 		if strings.HasPrefix(port.Setting, "itch") || strings.HasPrefix(port.Setting, "glimpse") {
-			l = p.Opening.Hold(l) // the HTTP ports hold single requests, because operators use them too
+			l = p.Opening.Hold(l) // the HTTP ports delay single requests instead, because operators use them too
 		}
 		l = p.limit(port, p.behindProxies(port.Setting, l))
 		if port.TLS != nil {
@@ -75,7 +78,8 @@ func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 	return all, nil
 }
 
-// limit refuses connections above the limits per address. Without TLS the refusal names the limit.
+// limit returns a listener that refuses the connections which exceed the port's limits. On a port
+// without TLS, the client gets a message that names the limit.
 func (p *Ports) limit(port Port, l net.Listener) net.Listener {
 	limits, refusal := p.Limits.of(port.Setting)
 	return admission.NewListener(l, limits, bulk.Admit, func(conn net.Conn, why error) {
@@ -87,8 +91,9 @@ func (p *Ports) limit(port Port, l net.Listener) net.Listener {
 	})
 }
 
-// behindProxies has a port take the PROXY protocol. The ports http and admin never do: replicas and
-// operators use them, also from a proxy's host.
+// behindProxies returns a listener that accepts the PROXY protocol from the configured proxies. The
+// ports http and admin never accept it, because replicas and operators connect to them directly,
+// possibly from a proxy's host.
 func (p *Ports) behindProxies(setting string, l net.Listener) net.Listener {
 	if setting == "http" || setting == "admin" {
 		return l
@@ -99,7 +104,7 @@ func (p *Ports) behindProxies(setting string, l net.Listener) net.Listener {
 	})
 }
 
-// ListenTCP opens a TCP port, or says which setting to change.
+// ListenTCP opens a TCP port. Its error names the setting that the operator has to change.
 func ListenTCP(setting, address string) (net.Listener, error) {
 	l, err := names.Listen(address)
 	if err != nil {

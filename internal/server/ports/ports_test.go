@@ -10,7 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// The list of members may have a port that the replica's own file has no certificate for.
+// The list of members may have a TLS port for which the replica's own file has no certificate. That
+// port must stay closed.
 func TestATLSPortIsNeverPlain(t *testing.T) {
 	cfg := config.Default()
 	for _, setting := range []string{"itch_tls", "glimpse_tls", "http_tls"} {

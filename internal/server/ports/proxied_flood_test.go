@@ -19,8 +19,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// The port is built as http_tls is behind a load balancer. Clients that stall in the handshake, and
-// refused ones that stay, keep out no firm: neither from one address, nor from many.
+// The test builds a port like http_tls behind a load balancer. Clients that stall in the handshake,
+// or that stay connected after a refusal, must not lock a firm out. That holds whether they come
+// from one address or from many.
 func TestIdleClientsGiveWayOverTLSBehindAProxy(t *testing.T) {
 	const most = 8
 	certified := httptest.NewTLSServer(nil)
@@ -44,7 +45,7 @@ func TestIdleClientsGiveWayOverTLSBehindAProxy(t *testing.T) {
 		defer port.Close()
 
 		clients := 0
-		connect := func() net.Conn { // the handshake comes with the first request
+		connect := func() net.Conn { // the TLS handshake happens with the first request
 			conn, err := net.Dial("tcp", plain.Addr().String())
 			if err != nil {
 				t.Fatal(err)

@@ -13,9 +13,10 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// comparison compares this replica's feed with the others' by the rolling hash, at the last number
-// that both have. A consumer takes any replica's message for any other's, so feeds that differ are
-// an alarm: a line in the log at once, and the status and the metrics say so from then on.
+// comparison compares this replica's feed with the feeds of the other replicas. It compares their
+// rolling hashes at the last feed number that both replicas have. Subscribers rely on all replicas
+// sending the same message for a feed number, so a difference is an alarm. It is logged at once,
+// and the status and the metrics show it for the rest of the feed session.
 type comparison struct {
 	cfg     *config.Config
 	session string
@@ -28,20 +29,20 @@ type comparison struct {
 	others map[int]compared
 }
 
-// compared is what the last comparison with a replica said.
+// compared has the results of the comparisons with one replica.
 type compared struct {
-	number  uint64 // the hashes after it were compared; 0: never
-	differs bool   // they once were not equal
-	strange int    // how often in a row it had another session
+	number  uint64 // the feed number of the last comparison, or 0
+	differs bool   // some comparison has found a difference
+	strange int    // how many answers in a row named another feed session
 }
 
 const (
-	// compareEvery is how often every other replica is asked, compareTimeout how long one may take
-	// to answer.
+	// compareEvery is how often each other replica is asked for its hash. compareTimeout is how
+	// long it may take to answer.
 	compareEvery   = time.Second
 	compareTimeout = 500 * time.Millisecond
-	// strangeAtMost is how often in a row another replica may have another session of the feed:
-	// they do not begin a new one at the same moment.
+	// strangeAtMost is how many answers in a row may name another feed session before that is an
+	// alarm. Replicas do not begin a new session at exactly the same moment.
 	strangeAtMost = 10
 )
 
@@ -51,7 +52,7 @@ func newComparison(cfg *config.Config, session string, store *feed.Store, log ze
 	return t
 }
 
-// start begins to compare, once this replica has a feed of its own.
+// start starts the regular comparisons. It is called once this replica has a state, and so a feed.
 func (t *comparison) start() {
 	t.ticker.Start(compareEvery, func() {
 		var asking sync.WaitGroup
@@ -65,13 +66,13 @@ func (t *comparison) start() {
 		}()
 		select {
 		case <-asked:
-		case <-t.ticker.Stopping(): // the next session does not wait for a lost host
+		case <-t.ticker.Stopping(): // do not let an unreachable host delay the next feed session
 		}
 	})
 }
 
-// compare asks one replica. One that does not answer, or has what this one has no longer, is passed
-// over.
+// compare asks one replica for its hash, and judges the answer. It skips a replica that does not
+// answer, or whose feed number is older than what this replica keeps.
 func (t *comparison) compare(m config.Member) {
 	var theirs replicaapi.FeedHash
 	last := t.store.Next() - 1
@@ -88,7 +89,8 @@ func (t *comparison) compare(m config.Member) {
 	}
 }
 
-// judge compares another replica's hash with ours.
+// judge compares another replica's hash with this replica's hash at the same feed number, and
+// stores the result. It logs the first difference.
 func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Lock()
 	was := t.others[id]
@@ -113,12 +115,14 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 		t.log.Error().Int("other", id).Uint64("number", theirs.Number).Str("session",
 			t.session).Str("hash", replicaapi.HashText(ours)).
 			Str("other_session", theirs.Session).Str("other_hash", theirs.Hash).Uint64("equal_at", was.number).
-			Msg("the feeds of two replicas differ: subscribers may get different messages for one number; keep both directories and logs")
+			Msg("the feeds of two replicas differ: subscribers may get different messages for one number; " +
+				"keep both directories and logs")
 	}
 }
 
-// status returns the highest number at which every replica that ever answered has the same feed as
-// this one, and who has another.
+// status returns the replicas whose feed differs from this replica's. equalAt is the feed number up
+// to which the remaining replicas are known to have the same feed. Replicas that have never
+// answered do not count.
 func (t *comparison) status() (equalAt uint64, differ []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -132,8 +136,8 @@ func (t *comparison) status() (equalAt uint64, differ []int) {
 	return equalAt, differ
 }
 
-// Hash returns the rolling hash after the message with a number, or after the last message if that
-// has a lower number.
+// Hash returns the rolling hash of the feed after the message with the given feed number. If the
+// feed has not reached that number, it returns the hash after the last message.
 func (f *Feed) Hash(number uint64) (replicaapi.FeedHash, error) {
 	s := f.now()
 	at := min(number, s.store.Next()-1)

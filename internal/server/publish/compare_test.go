@@ -16,7 +16,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// other is another replica, which serves its hashes as feedHash does.
+// other starts a fake replica that serves the hashes of a feed store, like the route /v1/feed/hash.
 func other(t *testing.T, session string, store *feed.Store) config.Member {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -71,7 +71,7 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	bad.ID = 7
 	renamed := other(t, "DAY2", same)
 	renamed.ID = 8
-	for range strangeAtMost + 1 { // a session that ended a moment ago is no fault
+	for range strangeAtMost + 1 { // another session name is tolerated for a while
 		if _, differ := comparison.status(); slices.Contains(differ, renamed.ID) {
 			t.Fatal("another session is an alarm at once")
 		}
@@ -86,7 +86,7 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	if n := strings.Count(log.String(), `"level":"error"`); n != 2 || !strings.Contains(log.String(), `"other":7`) {
 		t.Errorf("%d lines in the log: %s", n, &log)
 	}
-	// Once seen, it stays: a replica that was replaced since has the same name.
+	// A difference stays in the status, even if the replica with that id later has the right feed.
 	healed := other(t, cfg.FeedSession, same)
 	healed.ID = 7
 	comparison.compare(healed)

@@ -13,14 +13,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// contact reports whether this replica still hears what is decided. A leader proposes something
-// every second, and it is decided only with a majority; so a replica at which nothing was decided
-// for lostAfter is cut off from the majority, whether it leads or follows. The market goes on
-// without it, or stands still: in both cases it must not show its own as the present one. After the
-// last message of the session there is nothing to miss.
+// contact checks whether this replica still receives committed entries. A leader proposes an entry
+// at least once a second, and only a majority can commit it. So a replica that has applied nothing
+// for lostAfter has lost contact with the majority, whether it leads or follows. The market may
+// have continued without it, so it must not present its market data as current. After the last
+// message of the feed session, nothing can be missed, and the check ends.
 type contact struct {
 	status func() *replicaapi.Status
-	now    func() int64 // CLOCK_MONOTONIC, ns
+	now    func() int64 // returns CLOCK_MONOTONIC in ns
 	store  *feed.Store
 	log    zerolog.Logger
 	ticker ticker.Ticker
@@ -35,8 +35,8 @@ func newContact(r *Replica, store *feed.Store) *contact {
 	return &contact{status: r.Status, now: replica.Now, store: store, log: r.Log}
 }
 
-// lost tells since when nothing was decided here; nil: the market is the present one, or has not
-// begun.
+// lost returns an error if this replica has lost contact with the majority. It returns nil if the
+// market data is current, or if the replica has not applied any entry yet.
 func (c *contact) lost() error {
 	s := c.status()
 	if s == nil || s.DecidedAt == 0 {
@@ -49,14 +49,15 @@ func (c *contact) lost() error {
 	return fmt.Errorf("this replica has had no contact with a majority for %v", silent.Round(time.Second))
 }
 
-// over reports whether the feed has had its last message.
+// over reports whether the feed session has ended with the system event "end of messages".
 func (c *contact) over() bool {
 	var m itch.Message
 	last, err := c.store.Read(c.store.Next() - 1)
 	return err == nil && itch.Decode(last, &m) == nil && m.Type == itch.SystemEvent && m.Code == 'C'
 }
 
-// watch calls lost and found when contact is lost and found again, until the ticker is stopped.
+// watch starts a goroutine that calls lost when contact is lost, and found when contact is
+// restored. It runs until c.ticker is stopped.
 func (c *contact) watch(lost func(why string), found func()) {
 	was := false
 	c.ticker.Start(contactEvery, func() {

@@ -11,7 +11,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestContactWithAMajority: what was decided last says it, until the session is over.
+// The time of the last applied entry shows whether the replica has contact with a majority. After
+// the end of the feed session, contact is not needed.
 func TestContactWithAMajority(t *testing.T) {
 	store, second := feed.NewStore(0), int64(time.Second)
 	var status *replicaapi.Status

@@ -1,13 +1,14 @@
-// Package publish serves a replica's copy of the feed: over SoupBinTCP, MoldUDP64, WebSocket and
-// REST, and as snapshots of the books. It reads the feed's store, which the loop fills, and never
-// the market. The protocols are in package marketdata.
+// Package publish serves a replica's copy of the feed over SoupBinTCP, MoldUDP64, WebSocket and
+// REST, and as GLIMPSE snapshots of the books. It reads only the feed store, which the loop fills,
+// and never the market. The protocols themselves are in package marketdata. In this package, a
+// "session" is a feed session, and the "line" is this replica's MoldUDP64 stream.
 //
-//	feed.go            one session of the feed after the other
-//	session.go         the ports of one session
+//	feed.go            changing from one feed session to the next
+//	session.go         the ports of one feed session
 //	mold.go            the MoldUDP64 line and its request server
 //	mold_position.go   where the line continues after a restart
-//	mold_receivers.go  the addresses to which it goes
-//	contact.go         no market data without contact with a majority
-//	compare.go         the replicas' feeds must be equal
-//	status.go          figures for the status and the metrics
+//	mold_receivers.go  the addresses to which the line is sent
+//	contact.go         suspending market data without contact with a majority
+//	compare.go         checking that the replicas' feeds are equal
+//	status.go          values for the status and the metrics
 package publish

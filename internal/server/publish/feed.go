@@ -26,79 +26,86 @@ type Replica struct {
 	Config *config.Config
 	Log    zerolog.Logger
 	Ports  *ports.Ports
-	// Status returns the last status that the loop has published; nil: none yet.
+	// Status returns the last status that the loop has published, or nil if there is none yet.
 	Status func() *replicaapi.Status
-	// Directory has what the feed's messages do not say of an instrument.
+	// Directory has the details of instruments that the feed's messages lack, such as the tick
+	// size.
 	Directory *gateway.Directory
-	// Private serves the WebSocket channel user.
+	// Private returns the handler of the WebSocket channel "user" for a connection.
 	Private func(web.Connection) web.PrivateChannel
-	// UseArchive lets a session's store read its older messages from disk, if there is an archive.
+	// UseArchive lets the store of a feed session read its older messages from disk, if there is an
+	// archive.
 	UseArchive func(*feed.Store)
-	// GiveWay reports whether work that can wait should.
+	// GiveWay reports whether background work should pause, because clients are reconnecting to a
+	// new leader.
 	GiveWay func() bool
-	// Stopping reports whether the replica ends, and Fail ends it.
+	// Stopping reports whether the replica is stopping. Fail stops the replica with an error.
 	Stopping func() bool
 	Fail     func(error)
 }
 
-// Feed serves one session of the feed after the other. The state machine begins a new session
-// with a new day, on every replica at the same message. Then:
+// Feed serves the feed sessions, one after the other. The state machine begins a new session with
+// each new day, at the same message on every replica. Feed then takes these steps:
 //
-//  1. The old session's ports take no more connections, and its line sends what is left and the end
-//     of the session.
-//  2. The ports and the line are opened for the new session, whose first number is 1.
-//  3. The old session lingers: its clients read on, its line repeats the end, and requests and
-//     logins that name it are served.
-//  4. It is closed, and its memory is free.
+//  1. The old session's ports stop accepting connections. Its MoldUDP64 line sends the remaining
+//     messages, and then the end of the session.
+//  2. The ports and the line are opened for the new session, whose first feed number is 1.
+//  3. The old session lingers for a while. Its clients can read to the end, its line repeats the
+//     end of the session, and requests and logins that name it are still served.
+//  4. The old session is closed, which frees its memory.
 //
-// A replica that took a later state from another one lacks the old session's last messages. It
-// closes that session without an end, which would tell clients that they have all of it.
+// A replica that has copied a later state from another replica lacks the old session's last
+// messages. It closes that session without announcing an end, because an end would tell clients
+// that they have all messages.
 type Feed struct {
 	r        *Replica
 	present  atomic.Pointer[sessionPorts]
-	next     atomic.Pointer[Session]  // the newest one
-	requests *moldudp64.RequestServer // of all sessions; nil: there is no port for it
+	next     atomic.Pointer[Session]  // the session of the last call of Begin
+	requests *moldudp64.RequestServer // shared by all sessions; nil if it has no port
 	linger   time.Duration
 	changes  sync.WaitGroup
 
-	queueing sync.Mutex // held only to change waiting, so that the loop may take it
-	waiting  []Session  // begun and not served yet, the oldest first
+	queueing sync.Mutex // guards waiting; held only briefly, because the loop takes it
+	waiting  []Session  // sessions that have begun but are not served yet, the oldest first
 
-	mu      sync.Mutex // held while ports are opened, begun or closed
-	started bool       // there is a state: see sessionPorts.start
+	mu      sync.Mutex // held while ports are opened, started or closed
+	started bool       // Start has been called
 	closed  bool
-	ended   []endedSession // those that linger, the oldest first
+	ended   []endedSession // the sessions that linger, the oldest first
 }
 
-// Session is a session of the feed: its id, its messages, the figures before it, and its
+// Session is one feed session: its id, its messages, the trades and candles from before it, and its
 // trade cancels.
 type Session struct {
 	Name    string
 	Store   *feed.Store
 	Earlier *ws.EarlierFigures
 	Cancels *ws.TradeCancels
-	// NeedsName: readers may have the same sequence numbers from another session, of a lost site or
-	// of a demo before its reset. So a reader that resumes has to name its session.
+	// NeedsName is true if readers may have seen the same sequence numbers in another session, at a
+	// lost site or in a demo before its reset. A reader that resumes must then name its session.
 	NeedsName bool
 }
 
-// endedSession is a session that lingers until its time is over, or cut is closed.
+// endedSession is a session that is still served after its end. It is closed when Feed.linger has
+// passed, or earlier when cut is closed.
 type endedSession struct {
 	ports *sessionPorts
 	cut   chan struct{}
 }
 
 const (
-	// An ended session lingers for lingerAtLeast, and for lingerHeartbeats of its line.
+	// An ended session is served for lingerHeartbeats heartbeat intervals of its line, but at least
+	// for lingerAtLeast.
 	lingerAtLeast    = 10 * time.Second
 	lingerHeartbeats = 5
-	// sessionsAtMost bounds the sessions that linger, and those that wait to be served.
+	// sessionsAtMost is how many ended sessions may linger, and also how many new sessions may wait
+	// to be served.
 	sessionsAtMost = 4
-	// reopenEvery is how often it is tried to open the ports again.
+	// reopenEvery is the pause between two attempts to open the ports for a new session.
 	reopenEvery = 100 * time.Millisecond
 )
 
-// Open opens the ports for the present session.
+// Open opens the ports for the feed session s. They accept no connections until Serve is called.
 func Open(of Replica, s Session) (*Feed, error) {
 	r := &of
 	f := &Feed{r: r, linger: max(lingerAtLeast, lingerHeartbeats*r.Config.Feed.Heartbeat.D())}
@@ -116,11 +123,11 @@ func Open(of Replica, s Session) (*Feed, error) {
 	return f, nil
 }
 
-// now returns what serves the present session.
+// now returns the ports of the session that is currently served.
 func (f *Feed) now() *sessionPorts { return f.present.Load() }
 
-// Wake wakes those who follow the feed: the newest session's, and the one's before while it is
-// still served.
+// Wake wakes the readers of the feed. During a change of session, it wakes the readers of both the
+// served session and the newest session.
 func (f *Feed) Wake() {
 	f.now().store.Wake()
 	if s := f.next.Load(); s != nil {
@@ -128,10 +135,11 @@ func (f *Feed) Wake() {
 	}
 }
 
-// Serve begins to take connections.
+// Serve starts to accept connections.
 func (f *Feed) Serve() { f.now().serve() }
 
-// Start begins what needs a state.
+// Start starts the MoldUDP64 line and the checks against the other replicas. It is called once the
+// replica has a state.
 func (f *Feed) Start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -142,7 +150,7 @@ func (f *Feed) Start() error {
 	return f.now().start()
 }
 
-// Begin goes over to another session. The loop calls it, and does not wait.
+// Begin starts the change to the feed session s, and does not wait for it. The loop calls it.
 func (f *Feed) Begin(s Session) {
 	f.next.Store(&s)
 	f.queueing.Lock()
@@ -155,15 +163,17 @@ func (f *Feed) Begin(s Session) {
 	f.changes.Go(s.Earlier.Pack)
 }
 
-// Await returns when the session of the last Begin is the one that is served. A new history goes on
-// in the store of the session before, whose ports must not send any of its messages.
+// Await returns when the session of the last Begin is being served. A new history needs that: it
+// continues in the store of the previous session, and the previous session's ports must not send
+// any of the new messages.
 func (f *Feed) Await() {
 	for range sessionsAtMost {
 		f.change()
 	}
 }
 
-// takeWaiting returns the oldest session that is not served yet.
+// takeWaiting removes and returns the oldest session that is not served yet. It returns false if
+// there is none.
 func (f *Feed) takeWaiting() (s Session, ok bool) {
 	f.queueing.Lock()
 	defer f.queueing.Unlock()
@@ -175,7 +185,7 @@ func (f *Feed) takeWaiting() (s Session, ok bool) {
 	return s, true
 }
 
-// change goes from the present session to the next one that waits.
+// change ends the served session, and starts to serve the oldest waiting session, if there is one.
 func (f *Feed) change() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -197,7 +207,8 @@ func (f *Feed) change() {
 	if served == nil {
 		return
 	}
-	served.requests, served.line.fromFirst = f.requests, complete
+	served.requests = f.requests
+	served.line.fromFirst = complete
 	f.present.Store(served)
 	f.nameSessions()
 	served.serve()
@@ -210,22 +221,23 @@ func (f *Feed) change() {
 	f.r.Log.Info().Str("session", s.Name).Msg("the feed has a new session")
 }
 
-// reopen opens the ports for a session; nil: the replica stops.
+// reopen opens the ports for a session, and keeps trying until it succeeds. It returns nil if the
+// replica stops first.
 func (f *Feed) reopen(s Session) *sessionPorts {
-	for said := false; ; said = true {
+	for logged := false; ; logged = true {
 		served, err := listen(f.r, s)
 		if err == nil || f.r.Stopping() {
 			return served
 		}
-		if !said {
+		if !logged {
 			f.r.Log.Error().Err(err).Msg("the feed's new session cannot be served yet")
 		}
 		time.Sleep(reopenEvery)
 	}
 }
 
-// nameSessions tells the request server and the present ports which sessions they serve. mu is
-// held.
+// nameSessions gives the request server and the current SoupBinTCP server the list of sessions that
+// they may serve. The caller must hold f.mu.
 func (f *Feed) nameSessions() {
 	all, present := map[soupbin.Session]*feed.Store{}, f.now()
 	for _, e := range f.ended {
@@ -240,8 +252,8 @@ func (f *Feed) nameSessions() {
 	}
 }
 
-// letLinger closes an ended session when its time is over, and the oldest one at once if there are
-// too many. mu is held.
+// letLinger starts a goroutine that closes an ended session after f.linger. If too many sessions
+// linger, it closes the oldest one at once. The caller must hold f.mu.
 func (f *Feed) letLinger(e endedSession) {
 	if len(f.ended) > sessionsAtMost {
 		f.cutOldest()
@@ -265,13 +277,13 @@ func (f *Feed) letLinger(e endedSession) {
 	})
 }
 
-// cutOldest ends the lingering of the oldest session. mu is held.
+// cutOldest makes the oldest lingering session close now. The caller must hold f.mu.
 func (f *Feed) cutOldest() {
 	close(f.ended[0].cut)
 	f.ended = slices.Delete(f.ended, 0, 1)
 }
 
-// Close ends it all.
+// Close closes all sessions and ports, and waits for their goroutines.
 func (f *Feed) Close() {
 	f.mu.Lock()
 	if !f.closed {
@@ -288,8 +300,8 @@ func (f *Feed) Close() {
 	f.changes.Wait()
 }
 
-// finish frees the ports, the line and the archive for the next session. The clients that are
-// connected read on to the end of this one.
+// finish ends the session, and frees its ports, its line and the archive for the next session.
+// Connected clients can still read to the end of this session.
 func (f *sessionPorts) finish() {
 	f.closeListeners()
 	f.store.UseArchive(memoryOnly{f.store})
@@ -297,24 +309,26 @@ func (f *sessionPorts) finish() {
 	f.line.finish()
 }
 
-// memoryOnly is the archive of an ended session: the files are the next session's.
+// memoryOnly replaces the archive of an ended session, and has no messages. The archive's files
+// belong to the next session.
 type memoryOnly struct{ store *feed.Store }
 
 func (m memoryOnly) First() uint64                { return m.store.First() }
 func (memoryOnly) Read(uint64) ([][]byte, uint64) { return nil, 0 }
 
-// Store returns the messages of the session that is served.
+// Store returns the feed store of the session that is currently served.
 func (f *Feed) Store() *feed.Store { return f.now().store }
 
-// EndSession tells all who follow the feed that the store's last message was published, if its
-// session is the one that is served. Only the loop calls it, again and again.
+// EndSession tells all subscribers that the session in store has published its last message. It
+// does nothing unless that session is the one being served. Only the loop calls it, and it may do
+// so repeatedly.
 func (f *Feed) EndSession(store *feed.Store) {
 	if s := f.now(); s.store == store {
 		s.endSession()
 	}
 }
 
-// Handle answers a question about the market, over REST or WebSocket.
+// Handle answers a request for market data over REST or WebSocket.
 func (f *Feed) Handle(c *fasthttp.RequestCtx) { f.now().web.Handle(c) }
 
 // WebClients returns how many clients are connected over WebSocket.

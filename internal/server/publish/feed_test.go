@@ -22,11 +22,11 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// servedDays is a replica's feed ports, and sessions that the test fills.
+// servedDays is a Feed whose sessions the test fills with messages.
 type servedDays struct {
 	*Feed
 	t     testing.TB
-	line  string // where the line goes
+	line  string // the address to which the MoldUDP64 line is sent
 	store *feed.Store
 	day   int
 }
@@ -72,7 +72,7 @@ func (d *servedDays) publish(codes string) {
 	d.store.Publish()
 }
 
-// nextDay begins a session that has some messages already.
+// nextDay begins a new feed session, which already has the system events in codes.
 func (d *servedDays) nextDay(codes string) {
 	d.day, d.store = d.day+1, feed.NewStore(1<<22)
 	d.publish(codes)
@@ -109,8 +109,8 @@ func (d *servedDays) read(conn *net.UDPConn) moldudp64.Packet {
 	return p
 }
 
-// answered lists the days whose first message the request server gives. The present day is asked
-// last, and its answer shows that all requests were read.
+// answered returns the days whose first message the request server still sends. It requests the
+// current day last, so that answer shows that the server has handled all requests.
 func (d *servedDays) answered() (days []int) {
 	conn := udpSocket(d.t, "127.0.0.1:0")
 	for day := 1; day <= d.day; day++ {
@@ -123,7 +123,8 @@ func (d *servedDays) answered() (days []int) {
 	return days
 }
 
-// soup reads a session from a number on, to its end.
+// soup reads a day's session over SoupBinTCP, from the given feed number to its end. It returns the
+// codes of the system events.
 func (d *servedDays) soup(day int, from uint64) (codes string, err error) {
 	s := client.Soup{Addresses: []string{d.now().listeners[0].Addr().String()}, Session: dayID(day).String(), From: from,
 		NotServedAfter: time.Nanosecond}
@@ -136,8 +137,9 @@ func (d *servedDays) soup(day int, from uint64) (codes string, err error) {
 	return codes, err
 }
 
-// endedSessionsAreServed begins two days at once. The line has each session whole, then its end,
-// and only then the next session. The ends are repeated, and lost messages can be had meanwhile.
+// endedSessionsAreServed begins two days in quick succession. The line must send all messages of a
+// session, then its end, and only then the next session. It must repeat the ends, and lost messages
+// must still be available meanwhile.
 func endedSessionsAreServed(t testing.TB) {
 	d := serveDays(t, time.Hour)
 	line := udpSocket(t, d.line)
@@ -188,7 +190,8 @@ func TestEndedSessionsGo(t *testing.T) {
 	d.await("day 1 to go", func() bool { return len(d.answered()) == 1 })
 }
 
-// A replica that took a later state does not say that the old session ends where its own copy does.
+// A replica that has copied a later state lacks the old session's last messages. So it must not
+// announce an end of that session.
 func TestAnIncompleteSessionHasNoEnd(t *testing.T) {
 	d := serveDays(t, time.Hour)
 	line := udpSocket(t, d.line)
@@ -203,8 +206,9 @@ func TestAnIncompleteSessionHasNoEnd(t *testing.T) {
 	}
 }
 
-// The subscriber loses everything of the old session from its last messages until the new session
-// has begun. It recovers them. Its next Run gets the new session, although the old end comes first.
+// The subscriber loses all datagrams from the old session's last messages until the new session has
+// begun, and must recover them. Its next Run must get the new session, although it first receives
+// the repeated end of the old session.
 func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	d := serveDays(t, time.Hour)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -212,7 +216,7 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	d.publish("OSQ")
 	var codes string
 	var change sync.Once
-	losing := false // Drop and the change are on the line's goroutine
+	losing := false // no lock is needed: only the goroutine that reads the line uses it
 	mold := client.Mold{Lines: []string{d.line}, RequestServers: []string{d.requests.Addr().String()}}
 	mold.Drop = func(datagram []byte) bool {
 		p, _ := moldudp64.Parse(datagram)
@@ -246,7 +250,7 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	}
 }
 
-// openFeed opens the ports of a replica that has no status yet, for an empty session.
+// openFeed opens a Feed with an empty session, for a replica that has no status yet.
 func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 	return Open(Replica{
 		Config: cfg, Log: zerolog.Nop(), Ports: ports.New(cfg, zerolog.Nop()), Status: func() *replicaapi.Status { return nil },
@@ -254,7 +258,8 @@ func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
 }
 
-// After a takeover the feed goes on in the same store, with other messages than the lost site sent.
+// After a takeover, the feed continues in the same store, but with other messages than the lost
+// site has sent. So the old session's ports must be closed when Await returns.
 func TestANewHistoryIsNeverServedUnderTheOldName(t *testing.T) {
 	days := serveDays(t, time.Minute)
 	days.publish("O")

@@ -15,35 +15,36 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// moldLine is this replica's line of the feed in datagrams, for one session.
+// moldLine sends one feed session in MoldUDP64 datagrams. It is this replica's line of the feed.
 type moldLine struct {
 	config    moldudp64.PublisherConfig
-	receivers []moldReceiver // none: there is no line
+	receivers []moldReceiver // empty if this replica sends no line
 	log       zerolog.Logger
 	store     *feed.Store
-	fromFirst bool // the line has sent the end of the session before this one
+	fromFirst bool // the previous session was sent to its end, so begin with message 1
 	place     *linePlace
 	publisher atomic.Pointer[moldudp64.Publisher] // nil before start
 	noting    sync.WaitGroup
-	closed    chan struct{} // ends the goroutines of noting
+	closed    chan struct{} // closed to end the goroutines in noting
 	closing   sync.Once
 }
 
 const (
-	// lineOverlap is how many messages before the feed's next one a line that begins again begins
-	// at the latest: receivers drop what they know, and a hole would cost them a request.
+	// lineOverlap is the least number of old messages that a line repeats when it starts. Receivers
+	// simply drop duplicates, whereas a gap would cost them a retransmission request.
 	lineOverlap = 256
-	// lineCatchUp bounds what a line that begins again publishes of the time in which it was
-	// silent, in messages: some thousand packets. Who hears this line alone and missed more is
-	// served better by the request servers, or by a snapshot.
+	// lineCatchUp is the most messages that a restarted line sends to make up for its downtime.
+	// That is a few thousand packets. A subscriber that has missed more is better served by a
+	// request server or a snapshot.
 	lineCatchUp = 1 << 18
-	// notePlaceEvery is how often it is written down how far the line is: so much of it is repeated
-	// after a kill.
+	// notePlaceEvery is how often the line saves its position. After a kill, the line repeats the
+	// messages that it sent since then.
 	notePlaceEvery = 50 * time.Millisecond
 )
 
-// openMoldLine prepares the line. It begins with start, once there is something to follow.
-func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.Store, log zerolog.Logger) (*moldLine, error) {
+// openMoldLine prepares the line for a feed session. The line sends nothing until start is called.
+func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.Store,
+	log zerolog.Logger) (*moldLine, error) {
 	session, err := soupbin.MakeSession(name)
 	if err != nil {
 		return nil, fmt.Errorf("feed_session: %w", err)
@@ -57,7 +58,7 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 		if err != nil {
 			return nil, fmt.Errorf("member %d: %w", m.ID, err)
 		}
-		l.lookUpReceivers() // start must not wait: the loop calls it
+		l.lookUpReceivers() // resolve the names now, because start runs on the loop and must not wait
 		l.place, err = openLinePlace(cfg.Path("line"), name)
 		if err != nil {
 			return nil, err
@@ -66,7 +67,8 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 	return l, nil
 }
 
-// listenRequests opens the request server, for the ports' session; nil: it has no port.
+// listenRequests opens the server for retransmission requests, which first serves the session of
+// ports. It returns nil if the configuration has no port for that server.
 func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.RequestServer, error) {
 	m, _ := cfg.Member(cfg.ID)
 	if m.MoldRequest == "" {
@@ -84,7 +86,8 @@ func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.Request
 	return requests, nil
 }
 
-// start begins the line.
+// start starts to send the line. It does nothing if there are no receivers, or if the line is
+// already running.
 func (l *moldLine) start() error {
 	if len(l.receivers) == 0 || l.publisher.Load() != nil {
 		return nil
@@ -101,9 +104,10 @@ func (l *moldLine) start() error {
 	return nil
 }
 
-// from is where the line begins: at the first message of a new market or day; where this
-// replica's line ended before it was killed, so that it has no hole; or, if that is not known or
-// too long ago, a little before the tail of the feed that was taken over.
+// from returns the feed number at which the line starts. By default, that is lineOverlap messages
+// before the end of the feed. To leave no gap, the line starts earlier in two cases: at the first
+// message after a change of day, and at its saved position after a restart. It goes back by at most
+// lineCatchUp messages, and never before the oldest message in the store.
 func (l *moldLine) from() uint64 {
 	from, next := uint64(1), l.store.Next()
 	if next > lineOverlap {
@@ -119,7 +123,7 @@ func (l *moldLine) from() uint64 {
 	return max(from, l.store.First())
 }
 
-// notePlace writes down how far the line is, until it is closed.
+// notePlace saves the line's position regularly, until the line is closed.
 func (l *moldLine) notePlace(p *moldudp64.Publisher) {
 	tick := time.NewTicker(notePlaceEvery)
 	defer tick.Stop()
@@ -133,7 +137,8 @@ func (l *moldLine) notePlace(p *moldudp64.Publisher) {
 	}
 }
 
-// endSession ends the session on the line; false: the line has not begun.
+// endSession announces the end of the session on the line. It returns false if the line has not
+// started yet, so that the caller tries again.
 func (l *moldLine) endSession() bool {
 	if len(l.receivers) == 0 {
 		return true
@@ -145,8 +150,8 @@ func (l *moldLine) endSession() bool {
 	return p != nil
 }
 
-// finish sends what is left and the end of the session, which the line then repeats until it is
-// closed. The file of its place is left to the next session's line.
+// finish sends the remaining messages and the end of the session. The line then repeats that end
+// until it is closed. finish closes the position file, which the next session's line uses.
 func (l *moldLine) finish() { l.end((*moldudp64.Publisher).Finish) }
 
 func (l *moldLine) close() {
@@ -155,11 +160,12 @@ func (l *moldLine) close() {
 	}
 	l.end((*moldudp64.Publisher).Close)
 	if p := l.publisher.Load(); p != nil {
-		p.Close() // if it was finished before
+		p.Close() // end does nothing if finish was called before
 	}
 }
 
-// end lets the publisher send its last messages, and writes down how far it came.
+// end calls last to let the publisher send its last messages, and saves the final position. Only
+// the first call has an effect.
 func (l *moldLine) end(last func(*moldudp64.Publisher)) {
 	l.closing.Do(func() {
 		close(l.closed)

@@ -8,19 +8,21 @@ import (
 	"syscall"
 )
 
-// linePlace is the file that says how far this replica's line was published: the session, and the
-// number of the next message. It is written while the line runs and read by the replica's next
-// start. It outlives the process, not the host: it is not worth a write to the disk, since a line
-// that does not know its place leaves a hole that the other lines and the request servers fill.
+// linePlace is the file with the position of this replica's MoldUDP64 line: the feed session, and
+// the feed number of the next message to send. The running line writes it, and the replica reads it
+// at its next start. The file is never synced, so a crash of the host may lose it. The line then
+// leaves a gap, which the other lines and the request servers fill.
 //
-// Invariant: what has a lower number, the line has sent, or nobody had its port open.
+// Invariant: each message before the saved feed number was sent, or was skipped because no receiver
+// was listening.
 type linePlace struct {
 	file    *os.File
 	session string
-	number  uint64 // where the line ended, 0: not known; then what was noted last
+	number  uint64 // the feed number that was last read or written, or 0 if it is unknown
 }
 
-// openLinePlace reads the file. One of another session, or one that says nothing, is as none.
+// openLinePlace opens the position file, and reads it. The position is unknown if the file is empty
+// or belongs to another feed session.
 func openLinePlace(path, session string) (*linePlace, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
@@ -35,13 +37,15 @@ func openLinePlace(path, session string) (*linePlace, error) {
 	return p, nil
 }
 
-// note writes the number down, if it is news. The text has one length: a later one covers it.
+// note saves the feed number if it has changed. The text has a fixed length, so each write replaces
+// the previous text completely.
 func (p *linePlace) note(number uint64) {
 	if number == p.number {
 		return
 	}
 	p.number = number
-	// If it cannot be written the place that is there is an earlier one, and more is repeated.
+	// If the write fails, the file keeps an earlier position, and a restart only repeats more
+	// messages.
 	_, _ = p.file.WriteAt(fmt.Appendf(nil, "%-10s %020d\n", p.session, number), 0)
 }
 

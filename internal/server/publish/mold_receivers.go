@@ -17,7 +17,7 @@ type moldReceiver struct {
 	port uint16
 }
 
-// moldReceivers reads the setting mold. It looks up no name.
+// moldReceivers parses the setting mold. It does not resolve host names.
 func moldReceivers(setting string) (all []moldReceiver, err error) {
 	destinations, err := config.MoldDestinations(setting)
 	for _, d := range destinations {
@@ -26,7 +26,7 @@ func moldReceivers(setting string) (all []moldReceiver, err error) {
 	return all, err
 }
 
-// lookUpReceivers refreshes the addresses of the line's receivers.
+// lookUpReceivers resolves the host names of the line's receivers.
 func (l *moldLine) lookUpReceivers() {
 	var hosts []*names.Host
 	for _, r := range l.receivers {
@@ -35,7 +35,8 @@ func (l *moldLine) lookUpReceivers() {
 	names.Refresh(hosts)
 }
 
-// destinations returns the receivers' addresses by the last lookup, and the names that have none.
+// destinations returns the receivers' addresses from the last lookup. away lists the host names
+// that did not resolve.
 func (l *moldLine) destinations() (all []netip.AddrPort, away []string) {
 	for _, r := range l.receivers {
 		if found := r.host.Addresses(); len(found) > 0 {
@@ -47,7 +48,8 @@ func (l *moldLine) destinations() (all []netip.AddrPort, away []string) {
 	return all, away
 }
 
-// followReceivers sends the line to where its receivers' names lead, until it is closed.
+// followReceivers resolves the receivers' names regularly, and updates the line's destinations when
+// their addresses change. It runs until the line is closed.
 func (l *moldLine) followReceivers(p *moldudp64.Publisher) {
 	sendsTo, reported := l.config.Destinations, []string(nil)
 	for {

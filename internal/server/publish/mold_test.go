@@ -19,11 +19,12 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// lineReceiver hears one line.
+// lineReceiver receives the datagrams of one MoldUDP64 line.
 type lineReceiver struct {
 	t    *testing.T
 	conn *net.UDPConn
-	// next is the number that must come next at the latest: what is heard before it is repeated.
+	// next is the first feed number that has not been received. Lower feed numbers are repeats, and
+	// a higher one is a gap.
 	next uint64
 }
 
@@ -37,7 +38,8 @@ func hearLine(t *testing.T) *lineReceiver {
 	return &lineReceiver{t: t, conn: conn, next: 1}
 }
 
-// packet gives the first number and the count of the next packet with messages.
+// packet waits for the next packet that has messages, and returns its first feed number and its
+// message count.
 func (r *lineReceiver) packet() (number uint64, count uint64) {
 	r.t.Helper()
 	buf := make([]byte, 64<<10)
@@ -66,7 +68,8 @@ func (r *lineReceiver) packet() (number uint64, count uint64) {
 	}
 }
 
-// until hears the line up to a number; it must not leave a hole.
+// until receives all messages before the given feed number. It fails the test if the line leaves a
+// gap.
 func (r *lineReceiver) until(number uint64) {
 	r.t.Helper()
 	for r.next < number {
@@ -87,7 +90,7 @@ func extend(s *feed.Store, to uint64) {
 	s.Publish()
 }
 
-// lineOf opens the line of a replica that publishes to the receiver.
+// lineOf opens a line that sends the messages in store to the receiver r.
 func lineOf(t *testing.T, cfg *config.Config, r *lineReceiver, store *feed.Store) *moldLine {
 	t.Helper()
 	l, err := openMoldLine(cfg, config.Member{ID: cfg.ID, Mold: r.conn.LocalAddr().String()}, cfg.FeedSession, store, zerolog.Nop())
@@ -103,8 +106,8 @@ func lineConfig(t testing.TB) *config.Config {
 	return &cfg
 }
 
-// killed waits until the line's place is written down, and leaves the file as a killed replica
-// leaves it.
+// killed simulates a kill of the replica. It waits until the line has saved the given position, and
+// leaves the position file with that content.
 func killed(t *testing.T, cfg *config.Config, l *moldLine, number uint64) {
 	t.Helper()
 	var left []byte
@@ -120,9 +123,9 @@ func killed(t *testing.T, cfg *config.Config, l *moldLine, number uint64) {
 	}
 }
 
-// A replica was away while many more messages than lineOverlap came: its line goes on where it was,
-// and whoever hears it alone misses nothing. The session's name may have any length that the
-// configuration takes.
+// A replica was down for many more messages than lineOverlap. Its line must continue from the saved
+// position, so that a subscriber of only this line misses nothing. That must work for session names
+// of every allowed length.
 func TestALineThatBeginsAgainLeavesNoHole(t *testing.T) {
 	for _, session := range []string{"DAY0000001", "D1", "D"} {
 		t.Run(session, func(t *testing.T) { lineBeginsAgain(t, session) })
@@ -137,7 +140,8 @@ func lineBeginsAgain(t *testing.T, session string) {
 	if err := first.start(); err != nil {
 		t.Fatal(err)
 	}
-	// A first start begins near the tail: what came before was another's to publish.
+	// Without a saved position, the line starts near the end of the feed. Other replicas have
+	// published the earlier messages.
 	begins, count := r.packet()
 	if want := uint64(1001 - lineOverlap); begins != want {
 		t.Fatalf("the line begins at %d, want %d", begins, want)
@@ -190,7 +194,8 @@ func TestWhereALineBegins(t *testing.T) {
 	}
 }
 
-// A line begins although its receiver's name does not resolve, and follows the name.
+// A line starts even if its receiver's host name does not resolve. It sends to the receiver once
+// the name resolves.
 func TestALineFollowsItsReceiversName(t *testing.T) {
 	var resolves atomic.Bool
 	r, store := hearLine(t), feed.NewStore(1<<24)

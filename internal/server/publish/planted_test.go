@@ -8,7 +8,7 @@ import (
 	"exchange/internal/planted"
 )
 
-// failures counts what a test reports with Errorf, in place of failing.
+// failures is a testing.TB that counts the calls of Errorf instead of failing the test.
 type failures struct {
 	testing.TB
 	count int

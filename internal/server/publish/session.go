@@ -22,25 +22,26 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// sessionPorts publish this replica's copy of one session of the feed: over SoupBinTCP from any
-// number, as one MoldUDP64 line with a request server, as snapshots of the books, and over
-// WebSocket and REST. Every replica does, whoever leads: all replicas have the same feed.
+// sessionPorts serves this replica's copy of one feed session: over SoupBinTCP from any feed
+// number, as a MoldUDP64 line with a request server, as GLIMPSE snapshots of the books, and over
+// WebSocket and REST. All replicas have the same feed, so each of them serves it, whichever replica
+// leads.
 type sessionPorts struct {
 	session   string
-	id        soupbin.Session // session, as the protocols have it
+	id        soupbin.Session // session, in the format of SoupBinTCP and MoldUDP64
 	store     *feed.Store
-	web       *web.Server // on the port http
+	web       *web.Server // WebSocket and REST; package httpapi owns their ports
 	listeners []net.Listener
 	server    *marketdata.Server
 	line      *moldLine
-	requests  *moldudp64.RequestServer // Feed.requests
-	// Snapshots; nil if there is no port for them.
+	requests  *moldudp64.RequestServer // shared by all sessions; it belongs to the Feed
+	// The next three fields serve GLIMPSE snapshots. They are nil if there is no GLIMPSE port.
 	glimpseListeners  []net.Listener
 	keeper            *glimpse.Keeper
 	glimpse           *glimpse.Server
 	serving           sync.WaitGroup
 	comparison        *comparison
-	ended             bool // of the loop: the end of the session was passed on
+	ended             bool // the end of the session was announced; only the loop uses it
 	contact           *contact
 	unwatched, closed sync.Once
 }
@@ -104,7 +105,8 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	return s, err
 }
 
-// instrument and productNames return the terms and names of an instrument, which the feed lacks.
+// instrument returns the terms of an instrument, such as its tick size, which the feed's messages
+// do not contain.
 func (r *Replica) instrument(feedSymbol string) book.InstrumentSpec {
 	return r.Directory.TermsOnFeed(feedSymbol).InstrumentSpec
 }
@@ -116,16 +118,18 @@ func (r *Replica) productNames(feedSymbol string) ws.Names {
 }
 
 const (
-	// snapshotsBehind is how far the snapshots' books may be behind a busy feed; keptPerChunk is
-	// less than what a chunk of the store holds of it.
+	// snapshotsBehind is how many messages the books for GLIMPSE snapshots may lag behind a busy
+	// feed. keptPerChunk is a low estimate of the number of messages in one chunk of the feed
+	// store.
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
-	// seedTimeout bounds one try to get another replica's books.
+	// seedTimeout is the timeout of one attempt to get the books from another replica.
 	seedTimeout = 30 * time.Second
 )
 
-// seedBooks takes the books from another replica: this one has not kept the feed from its first
-// message.
+// seedBooks gets the books from another replica's GLIMPSE port. It is needed if this replica cannot
+// build the books itself, because it does not have the feed from its first message. It also returns
+// the feed number at which the books continue.
 func seedBooks(ctx context.Context, cfg *config.Config, session string) (*depth.Builder, uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout)
 	defer cancel()
@@ -142,7 +146,7 @@ func seedBooks(ctx context.Context, cfg *config.Config, session string) (*depth.
 	return taken.Books, taken.Next, nil
 }
 
-// serve begins to take connections.
+// serve starts to accept connections.
 func (f *sessionPorts) serve() {
 	go f.web.Run()
 	for _, l := range f.listeners {
@@ -153,7 +157,8 @@ func (f *sessionPorts) serve() {
 	}
 }
 
-// start begins what needs a feed: the line, and the comparison with the other replicas.
+// start starts the parts that need a state: the MoldUDP64 line, the comparison with the other
+// replicas, and the check of contact with a majority.
 func (f *sessionPorts) start() error {
 	f.comparison.start()
 	if err := f.line.start(); err != nil {
@@ -163,9 +168,9 @@ func (f *sessionPorts) start() error {
 	return nil
 }
 
-// endSession tells all who follow the feed that its last message was published; what is kept can be
-// asked for as before. The loop's, which calls it until the line, which may begin later, has heard
-// it too.
+// endSession tells all subscribers that the session's last message has been published. They can
+// still request the stored messages. The line may not have started yet, so the loop calls
+// endSession repeatedly until the line has announced the end too.
 func (f *sessionPorts) endSession() {
 	if f.ended || !f.line.endSession() {
 		return
@@ -174,7 +179,7 @@ func (f *sessionPorts) endSession() {
 	go f.server.EndSession()
 }
 
-// suspend stops serving a market that may be out of date.
+// suspend stops serving market data, because the data may be out of date.
 func (f *sessionPorts) suspend(why string) {
 	f.server.Suspend(why)
 	if f.glimpse != nil {
@@ -185,7 +190,7 @@ func (f *sessionPorts) suspend(why string) {
 	}
 }
 
-// resume serves it again.
+// resume serves market data again after suspend.
 func (f *sessionPorts) resume() {
 	f.server.Resume()
 	if f.glimpse != nil {
@@ -196,7 +201,8 @@ func (f *sessionPorts) resume() {
 	}
 }
 
-// stopWatching ends the checks of contact and of the other replicas' feeds.
+// stopWatching stops the check of contact with a majority, and the comparison with the other
+// replicas' feeds.
 func (f *sessionPorts) stopWatching() {
 	f.unwatched.Do(func() {
 		f.contact.ticker.Stop()
@@ -210,7 +216,7 @@ func (f *sessionPorts) closeListeners() {
 	}
 }
 
-// close ends all of it; what was not opened is passed over.
+// close closes all ports and servers of the session. It skips those that were never opened.
 func (f *sessionPorts) close() {
 	f.closed.Do(func() {
 		f.web.Close()
@@ -230,7 +236,8 @@ func (f *sessionPorts) close() {
 	})
 }
 
-// decidedFeed returns what the status says of the last message of a session, and the time.
+// decidedFeed returns a function that reads the last feed number and the market's time from the
+// replica's status. That function returns zeros if the status is for another feed session.
 func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
 	return func() (uint64, int64) {
 		if s := r.Status(); s != nil && s.FeedSession == session {

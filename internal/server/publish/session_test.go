@@ -8,8 +8,8 @@ import (
 	"exchange/internal/config"
 )
 
-// TestAFeedPortInUseIsAnError: whichever of the feed's ports cannot be opened, the others are
-// closed again and the error names the setting.
+// If any of the feed's ports cannot be opened, the other ports are closed again, and the error
+// names the port's setting.
 func TestAFeedPortInUseIsAnError(t *testing.T) {
 	for _, setting := range []string{"itch", "glimpse", "mold_request"} {
 		l, err := net.Listen("tcp4", "127.0.0.1:0")

@@ -6,14 +6,15 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// Status returns the figures of the session that is served.
+// Status returns the status of the feed session that is currently served.
 func (f *Feed) Status() replicaapi.FeedStatus { return f.now().status() }
 
 func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 	s.Differ = []int{}
 	equalAt, differ := f.comparison.status()
 	slices.Sort(differ)
-	s.EqualAt, s.Differ = equalAt, append(s.Differ, differ...)
+	s.EqualAt = equalAt
+	s.Differ = append(s.Differ, differ...)
 	if f.glimpse != nil {
 		k := f.keeper.Status()
 		s.SnapshotNext = k.Next
@@ -22,7 +23,8 @@ func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 		}
 		s.SnapshotsSent, s.SnapshotsRefused = f.glimpse.Counts()
 	}
-	s.First, s.Connections = f.line.store.First(), f.server.Connections()
+	s.First = f.line.store.First()
+	s.Connections = f.server.Connections()
 	f.line.status(&s)
 	if f.requests != nil {
 		s.RequestsReceived, s.RequestsAnswered = f.requests.Counts()
@@ -30,7 +32,7 @@ func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 	return s
 }
 
-// status adds the line's part.
+// status fills in the counters of the MoldUDP64 line.
 func (l *moldLine) status(s *replicaapi.FeedStatus) {
 	if p := l.publisher.Load(); p != nil {
 		sent := p.Status()

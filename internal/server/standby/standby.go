@@ -1,6 +1,7 @@
-// Package standby works out what a takeover by another site would lose. The leader knows how far
-// each member's disk has the log, and a Watch knows when each entry was applied. The leader's
-// knowledge is a moment old, so a takeover loses no more than is shown.
+// Package standby calculates how much data would be lost if another site took over. The leader
+// knows up to which entry each member has the log on disk, and a Watch knows when each entry was
+// applied. The leader learns of the members' progress with a short delay, so the real loss is at
+// most what this package reports.
 package standby
 
 import (
@@ -12,19 +13,21 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// mostSamples bounds a Watch. When it is reached, the older half gets half as exact.
+// mostSamples is how many samples a Watch keeps. When the Watch is full, it drops every second
+// sample from the older half.
 const mostSamples = 2048
 
-// Watch remembers when entries were applied. One goroutine uses it. The zero value is ready.
+// Watch remembers when entries were applied. Only one goroutine may use it. The zero value is ready
+// to use.
 type Watch struct{ samples []sample }
 
-// sample says that no entry behind index was applied at a time, monotonic ns.
+// sample says that index was the last applied entry at the time at, in monotonic ns.
 type sample struct {
 	index uint64
 	at    int64
 }
 
-// Note says which entry was the last one applied at a time.
+// Note records that applied is the index of the last applied entry at the time now.
 func (w *Watch) Note(applied uint64, now int64) {
 	if n := len(w.samples); n > 0 && w.samples[n-1].index >= applied {
 		w.samples = w.samples[:w.after(applied-min(applied, 1))]
@@ -38,12 +41,14 @@ func (w *Watch) Note(applied uint64, now int64) {
 	w.samples = append(w.samples, sample{applied, now})
 }
 
-// after returns the first sample that has an entry behind the index.
+// after returns the position of the first sample whose entry is after index, or the number of
+// samples if there is none.
 func (w *Watch) after(index uint64) int {
 	return sort.Search(len(w.samples), func(i int) bool { return w.samples[i].index > index })
 }
 
-// Sites describes each site but that of the leader, as of the last Note.
+// Sites returns how far each site lags behind the leader, as of the last call of Note. It leaves
+// out the leader's own site.
 func (w *Watch) Sites(members []config.Member, leader int, disks []replica.Disk) (all []replicaapi.Standby) {
 	own := slices.IndexFunc(members, func(m config.Member) bool { return m.ID == leader })
 	if own < 0 || len(w.samples) == 0 {

@@ -1,4 +1,5 @@
-// Package ticker calls a function at an interval, for the parts of the server.
+// Package ticker calls a function at a fixed interval. The sub-packages of the server use it for
+// their background work.
 package ticker
 
 import (
@@ -6,15 +7,15 @@ import (
 	"time"
 )
 
-// Ticker calls a function at an interval, on a goroutine of its own. Its zero value is ready. It
-// starts at most once, and not after Stop.
+// Ticker calls a function at a fixed interval, on its own goroutine. The zero value is ready to
+// use. A Ticker starts at most once, and never after Stop.
 type Ticker struct {
 	begun   sync.Once
-	done    chan struct{} // closed by Stop; nil: it was not started
+	done    chan struct{} // closed by Stop; nil if the Ticker was not started
 	running sync.WaitGroup
 }
 
-// Start begins to call f.
+// Start starts to call f at the interval every, until Stop is called.
 func (t *Ticker) Start(every time.Duration, f func()) {
 	t.StartWhile(every, func() bool {
 		f()
@@ -22,7 +23,7 @@ func (t *Ticker) Start(every time.Duration, f func()) {
 	})
 }
 
-// StartWhile begins to call f, until f returns false.
+// StartWhile is like Start, but also stops when f returns false.
 func (t *Ticker) StartWhile(every time.Duration, f func() bool) {
 	t.begun.Do(func() {
 		t.done = make(chan struct{})
@@ -41,7 +42,7 @@ func (t *Ticker) StartWhile(every time.Duration, f func() bool) {
 	})
 }
 
-// Stop waits until the function has returned. It is called once.
+// Stop ends the calls, and waits for a running call to return. It must be called only once.
 func (t *Ticker) Stop() {
 	t.begun.Do(func() {})
 	if t.done != nil {
@@ -50,5 +51,5 @@ func (t *Ticker) Stop() {
 	}
 }
 
-// Stopping returns a channel that Stop closes. The function may wait on it.
+// Stopping returns a channel that Stop closes. The called function can use it to end a wait early.
 func (t *Ticker) Stopping() <-chan struct{} { return t.done }

@@ -21,5 +21,5 @@ func TestTickerStartsOnceAndNotAfterStop(t *testing.T) {
 		<-ticks
 	}
 	running.Stop()
-	close(ticks) // a later call would panic
+	close(ticks) // if the Ticker called its function again, the send would panic
 }
