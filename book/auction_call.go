@@ -45,7 +45,7 @@ func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Cond
 		return OpeningCallOnly
 	case tif == OnReopen && v.phase < PhaseIntradayCall:
 		return IntradayCallOnly
-	case v.phase.IsCall() && (!livesOn(tif) || minimum != 0 || conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
+	case v.phase.IsCall() && (!tifMayRest(tif) || minimum != 0 || conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
 		return NotInCall
 	}
 	return NoReason
@@ -64,9 +64,9 @@ func (m *Market) entryPhaseReason() Reason {
 		return UnsupportedOrder
 	case why != NoReason:
 		return why
-	case int(m.counters.resting) >= m.most || !m.orders.HasRoom():
+	case int(m.counters.resting) >= m.maxOpenOrders || !m.orders.HasRoom():
 		return BookFull
-	case m.placesUsed(c.Session):
+	case m.orderShareUsed(c.Session):
 		return ShareOfOrdersFull
 	}
 	return NoReason
@@ -103,7 +103,7 @@ func (m *Market) collect(slot uint32) {
 // at the given price. If the order has expired or a sweep selects it, release cancels it instead,
 // because the sweep may already have passed the order's new position.
 func (m *Market) release(slot uint32, price int64) {
-	if why := m.ending(slot); why != NoReason {
+	if why := m.endingReason(slot); why != NoReason {
 		m.end(slot, why, nil)
 		return
 	}

@@ -94,21 +94,21 @@ func (m *Market) uncross(number uint16, result auction.Result) {
 // book that finishes the work. Otherwise the instrument is queued for later Ticks.
 func (m *Market) beginStep(number uint16, s step) {
 	m.venue.of[number].step = s
-	if !m.stepOn(number) {
+	if !m.continueStep(number) {
 		m.venue.working = append(m.venue.working, number)
 	}
 }
 
-// auctionsOn does one batch of work for the first instrument with an unfinished auction. If work
-// remains, the instrument moves to the back of the list.
-func (m *Market) auctionsOn() {
+// continueAuctions does one batch of work for the first instrument with an unfinished auction. If
+// work remains, the instrument moves to the back of the list.
+func (m *Market) continueAuctions() {
 	t := &m.venue
 	if len(t.working) == 0 {
 		return
 	}
 	number := m.ref.Current(t.working[0])
 	t.working = slices.Delete(t.working, 0, 1)
-	if !m.stepOn(number) {
+	if !m.continueStep(number) {
 		t.working = append(t.working, number)
 	} else {
 		m.changeDeferred(number)
@@ -124,8 +124,9 @@ func (m *Market) finishStep(v *tradingDay) {
 	}
 }
 
-// stepOn does one batch of work on an instrument's auction, and reports whether all steps are done.
-func (m *Market) stepOn(number uint16) (done bool) {
+// continueStep does one batch of work on an instrument's auction, and reports whether all steps are
+// done.
+func (m *Market) continueStep(number uint16) (done bool) {
 	v := m.venue.of[number]
 	for left := m.sweeps.piece; left > 0 && v.step != noStep; {
 		switch v.step {
@@ -232,7 +233,7 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	} else {
 		m.lowerOpen(slot, qty, *spent == 0)
 	}
-	e := m.about(Filled, slot)
+	e := m.orderEvent(Filled, slot)
 	e.Code = v.cross()
 	e.addTrade(m.counters.match, v.fixed.Price, qty, fees, o.side() == Buy)
 	if shown != 0 {
@@ -336,7 +337,7 @@ func (m *Market) beginNextPhase(number uint16) {
 	}
 	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
 	case last == 0:
-	case m.rules.bounded():
+	case m.rules.hasWorkBudget():
 		v.backlog.prices = 0 // trade prices from before the call phase are out of date
 		m.notePrice(number, last, false)
 	default:

@@ -61,7 +61,7 @@ func (m *Market) check() error {
 				better = li
 			}
 			for s := m.orders.First(l); s != 0; s = m.orders.After(s) {
-				if at := m.orders.present(s).expire; at != 0 {
+				if at := m.orders.currentTerms(s).expire; at != 0 {
 					firstDue = min(firstDue, at)
 				}
 			}
@@ -97,7 +97,7 @@ func (m *Market) checkTrailing(number uint16) error {
 		listed, older := map[uint32]bool{}, uint32(0)
 		for s := b.oldest[side]; s != 0; s = m.orders.Terms(s).Newer {
 			t := m.orders.Terms(s)
-			if t.Older != older || away(uint8(side), trailFrom(1-Side(side), t.Stop, t.Trail)) < b.still[side] {
+			if t.Older != older || away(uint8(side), trailFrom(1-Side(side), t.Stop, t.Trail)) < b.threshold[side] {
 				return fmt.Errorf("trailing order %d stands wrong", m.order(s).ID)
 			}
 			listed[s], older = true, s

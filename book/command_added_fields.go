@@ -71,8 +71,8 @@ func MaxAddedLen() int {
 	return min(n, 1) + 8*n
 }
 
-// wordsSet returns the length of words without its trailing zeros.
-func wordsSet(words []uint64) int {
+// usedWords returns the length of words without its trailing zeros.
+func usedWords(words []uint64) int {
 	n := len(words)
 	for n > 0 && words[n-1] == 0 {
 		n--
@@ -83,7 +83,7 @@ func wordsSet(words []uint64) int {
 // appendAdded appends a count byte, and then the words without their trailing zeros. It appends
 // nothing if all words are 0.
 func appendAdded(dst []byte, words []uint64) []byte {
-	n := wordsSet(words)
+	n := usedWords(words)
 	if n == 0 {
 		return dst
 	}

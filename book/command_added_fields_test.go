@@ -85,7 +85,7 @@ func TestAddedFieldsCountOnlyWhenSet(t *testing.T) {
 				t.Errorf("%d cut at %d: %v", words, n, err)
 			}
 		}
-		if _, err := decodeAdded(b, 2, make([]uint64, wordsSet(words)-1)); !errors.Is(err, ErrVersion) {
+		if _, err := decodeAdded(b, 2, make([]uint64, usedWords(words)-1)); !errors.Is(err, ErrVersion) {
 			t.Errorf("%d in a program with fewer fields: %v", words, err)
 		}
 		hashes[hashAdded(7, 0, words)], hashes[hashAdded(7, 1, words)] = true, true

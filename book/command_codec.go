@@ -68,7 +68,7 @@ func (c *Command) plain() bool {
 // versionFor returns the lowest version of the encoding that can hold a command or an event.
 func versionFor(plain bool, added []uint64) byte {
 	switch {
-	case wordsSet(added) > 0:
+	case usedWords(added) > 0:
 		return addedVersion
 	case plain:
 		return plainVersion

@@ -23,9 +23,9 @@ type opening struct {
 // propose only Ticks during that time.
 func (m *Market) Opening() bool { return m.opening.busy }
 
-// openOn carries the next batch of orders into the new day. After the last order, it begins market
-// hours.
-func (m *Market) openOn() {
+// continueOpening carries the next batch of orders into the new day. After the last order, it
+// begins market hours.
+func (m *Market) continueOpening() {
 	t, p, left := &m.sweeps, &m.opening.pass, m.sweeps.pieceNow(m.rules)
 	for left > 0 {
 		left -= t.look
@@ -59,7 +59,7 @@ func (m *Market) carryIntoDay(slot uint32) {
 		m.takeOver(slot)
 	default:
 		m.takeOver(slot)
-		e := m.about(Rested, slot)
+		e := m.orderEvent(Rested, slot)
 		m.orders.show(e, slot)
 		m.onFeed(e, feedAdd)
 	}
@@ -67,7 +67,7 @@ func (m *Market) carryIntoDay(slot uint32) {
 
 // opened begins system hours and market hours, after all orders are carried into the new day.
 func (m *Market) opened() {
-	m.tookOver()
+	m.finishTakeOver()
 	m.opening = opening{}
 	m.pointOfNewDay(StartOfSystemHours)
 	m.pointOfNewDay(StartOfMarketHours)

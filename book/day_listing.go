@@ -138,7 +138,7 @@ func (m *Market) systemEvent() {
 	// Unfinished auctions, matching and mass cancels must be completed at once before the day ends.
 	// From IsolationBehaviour on, they may continue after EndOfMarketHours, and the leader normally
 	// waits for them before it proposes a later point.
-	if !m.rules.bounded() || newDay || next > max(now, end) {
+	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
 		}
@@ -162,7 +162,7 @@ func (m *Market) systemEvent() {
 	if newDay {
 		now = 0
 	}
-	m.tellOfDay(now, next)
+	m.sendSystemEvents(now, next)
 	if now < end && next >= end {
 		m.sweep(sweep{whose: ofDay, why: DayEnded})
 	}
@@ -183,12 +183,12 @@ func (m *Market) newDay() {
 	m.ref.NewDay()
 	m.renewVenue()
 	if m.opening.busy {
-		return // openOn will take the orders over in batches
+		return // continueOpening will take the orders over in batches
 	}
 	for slot := range m.orders.All {
 		m.takeOver(slot)
 	}
-	m.tookOver()
+	m.finishTakeOver()
 }
 
 // takeOver registers an open order's client order id and details for the new day.
@@ -204,9 +204,9 @@ func (m *Market) takeOver(slot uint32) {
 	}
 }
 
-// tookOver is called after takeOver has run for all open orders. It keeps each session's latest
-// details, and frees the old details that nothing refers to.
-func (m *Market) tookOver() {
+// finishTakeOver is called after takeOver has run for all open orders. It keeps each session's
+// latest details, and frees the old details that nothing refers to.
+func (m *Market) finishTakeOver() {
 	for i := range m.sessions.All {
 		m.details.takeOver(&m.sessions.All[i].Details, m.opening.kept)
 	}

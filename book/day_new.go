@@ -68,7 +68,7 @@ func (m *Market) nextDay() {
 			m.pointOfNewDay(EndOfMarketHours)
 		}
 	}
-	if len(m.sweeps.asked) == 0 && (!m.rules.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
+	if len(m.sweeps.asked) == 0 && (!m.rules.hasWorkBudget() || len(m.venue.working)+len(m.matching.busy) == 0) {
 		if m.rules.copiesExpiriesAtNewDay() {
 			from = m.copied // also copy the expiries from the start of this command
 		}
@@ -78,7 +78,7 @@ func (m *Market) nextDay() {
 
 // pointOfNewDay replaces m.cmd with a SystemEvent that has the given code, and applies it.
 func (m *Market) pointOfNewDay(code byte) {
-	c := m.instead(SystemEvent)
+	c := m.copyCommandAs(SystemEvent)
 	c.ClientID, c.Flags, c.Code = ClientID{}, 0, code
 	m.systemEvent()
 }
@@ -103,7 +103,7 @@ func (m *Market) changeDay(from int) {
 				continue
 			}
 			m.noteReset(uint16(number))
-			if m.asSpecified(uint16(number)) {
+			if m.isSpecOUCH(uint16(number)) {
 				m.endPeriod(uint16(number), session)
 			} else {
 				m.closeSession(uint16(number), "a new day begins: log on with MsgSeqNum 1", true)
@@ -127,7 +127,7 @@ func (m *Market) changeDay(from int) {
 			m.announce(uint16(number), MakeClientID(in.Symbol))
 		}
 	}
-	m.openOn()
+	m.continueOpening()
 }
 
 // NextDay returns the id of the next feed session, while a NewDay command waits for this day's
@@ -154,7 +154,7 @@ func (m *Market) codeDay(c *state.Codec) {
 	} else if c.Reading {
 		d.bounds = b
 		m.details.renews = m.rules.renewsDetails()
-		m.bound()
+		m.applyBounds()
 	}
 }
 

@@ -120,7 +120,7 @@ type phaseChange struct {
 // step. If so, it stores the change in v.deferred. Before IsolationBehaviour, it finishes the step
 // at once, and returns false.
 func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
-	if !m.rules.bounded() {
+	if !m.rules.hasWorkBudget() {
 		m.finishStep(v)
 	} else if v.step != noStep {
 		v.deferred = phaseChange{true, byOperator, to}

@@ -129,10 +129,10 @@ func (u units) lotsIn(a Amount) int64 {
 		func(n int) bool { return a.Sub(u.quantity(int64(n) + 1)).IsNegative() }))
 }
 
-// cover returns the buying power that an order needs for the given lots at a price. A sell needs
-// its quantity, in the base currency. A buy needs its value plus the fee at rate, in the quote
-// currency.
-func (u units) cover(k levels.Kind, price, lots int64, rate int32) Amount {
+// requiredFunds returns the buying power that an order needs for the given lots at a price. A sell
+// needs its quantity, in the base currency. A buy needs its value plus the fee at rate, in the
+// quote currency.
+func (u units) requiredFunds(k levels.Kind, price, lots int64, rate int32) Amount {
 	switch {
 	case Side(k.Side) == Sell:
 		return u.quantity(lots)

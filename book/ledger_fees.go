@@ -122,8 +122,8 @@ func (u units) cost(sum uint64, rate int32) Amount {
 	return u.value(sum).Add(u.feeAmount(u.fee(sum, rate)))
 }
 
-// within caps a fee at the amount most. The fee and the result are in the units of Decimals.Fee.
-func (u units) within(fee int64, most Amount) int64 {
+// capFee caps a fee at the amount most. The fee and the result are in the units of Decimals.Fee.
+func (u units) capFee(fee int64, most Amount) int64 {
 	if !most.Sub(u.feeAmount(fee)).IsNegative() {
 		return fee
 	}
@@ -177,7 +177,7 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	}
 	fees = p.feesAt(fees, f.price, f.lots)
 	if w := &l.accounts[f.parties[Buy]].wallet; w.funded && fees.Amounts[Buy] > 0 {
-		fees.Amounts[Buy] = p.within(fees.Amounts[Buy], w.roomForFee(p, f))
+		fees.Amounts[Buy] = p.capFee(fees.Amounts[Buy], w.roomForFee(p, f))
 	}
 	switch {
 	case min(fees.Amounts[Buy], fees.Amounts[Sell]) >= 0:
@@ -209,7 +209,7 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	o, sum := f.orders[Buy], f.price*f.lots
 	room := w.available(p.paidWith[Buy]).Sub(p.value(uint64(sum)))
 	if f.auction || f.resting == Buy {
-		room = room.Add(p.cover(o.Kind, o.Price, int64(o.Open), o.FeeBound))
+		room = room.Add(p.requiredFunds(o.Kind, o.Price, int64(o.Open), o.FeeBound))
 	}
 	rest := o.Price * (int64(o.Open) - f.lots)
 	if o.typ() == Budget {
@@ -228,7 +228,7 @@ func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) 
 	}
 	for side, fee := range fees.Amounts {
 		if fee < 0 {
-			fees.Amounts[side] = -p.within(-fee, pot)
+			fees.Amounts[side] = -p.capFee(-fee, pot)
 			pot = pot.Add(p.feeAmount(fees.Amounts[side]))
 		}
 	}
@@ -244,7 +244,7 @@ func (l *ledger) limitRebateOfParty(p *product, f *fill, fees *trades.Fees) {
 		return // The seller gets no rebate, or the payee is the seller and its proceeds exceed any rebate.
 	}
 	spare := l.accounts[payee].roomForFee(p, f).Sub(l.atOnce.costAfter(p, f))
-	fees.Amounts[Sell] = -p.within(-fees.Amounts[Sell], spare)
+	fees.Amounts[Sell] = -p.capFee(-fees.Amounts[Sell], spare)
 }
 
 // purchase describes a buy without a limit price that must trade a quantity at once, such as a

@@ -156,7 +156,7 @@ type product struct {
 // buy whose matching has paused, so that order holds nothing.
 func (w *wallet) hold(p product, o *order, stop, sign int64) {
 	b := w.balance(p.paidWith[o.Side])
-	b.Hold = b.Hold.Add(p.cover(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))
+	b.Hold = b.Hold.Add(p.requiredFunds(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))
 }
 
 // settlement has what the ledger needs to know about a trade. Its arrays are indexed by Side.

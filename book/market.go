@@ -61,23 +61,23 @@ type Market struct {
 	out []Event
 	// keptUpTo is how many events of out keepReports has processed.
 	keptUpTo int
-	// saidUpTo marks how far the order details (optional fields) have been counted against their
-	// sessions' shares. Details numbered from saidUpTo on are not counted yet.
-	saidUpTo uint32
+	// chargedDetails marks how far the order details (optional fields) have been counted against
+	// their sessions' shares. Details numbered from chargedDetails on are not counted yet.
+	chargedDetails uint32
 	// electedFirst and electedLast are the ends of a list of triggered stops, as slots (0 if the
 	// list is empty). These stops enter the book before the command ends. Only versions before
 	// IsolationBehaviour use the list.
 	electedFirst, electedLast uint32
-	// kept is the last trade that self-trade prevention has prevented.
-	kept prevented
+	// lastPrevented is the last trade that self-trade prevention has prevented.
+	lastPrevented prevented
 	// request holds a changed copy of the command, while cmd points to that copy.
 	request Command
 	// revised holds the copy of the command that followRevision has converted to the instrument's
 	// current tick and lot.
 	revised Command
 	limits  Limits
-	// most is the maximum number of open orders under the bounds in effect.
-	most int
+	// maxOpenOrders is the maximum number of open orders under the bounds in effect.
+	maxOpenOrders int
 	// fewNodes is half of the bound on price nodes. When fewer nodes are free, each participant is
 	// limited to its share.
 	fewNodes int
@@ -139,7 +139,7 @@ func makeMarket(l Limits, old *Market) *Market {
 	}
 	m.venue.of = []*tradingDay{{}}
 	m.venue.trades.Older = make([]trades.Prices, 1)
-	m.bound()
+	m.applyBounds()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
 	return m
 }
@@ -166,7 +166,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	m.work.earn()
 	m.cmd, m.out, m.keptUpTo, m.copied = c, out, first, first
 	if m.opening.busy && c.Kind != Tick {
-		m.atOnce(m.openOn)
+		m.atOnce(m.continueOpening)
 	}
 	if m.orders.overdue(m.counters.time) && !m.opening.busy {
 		m.expire()
@@ -177,11 +177,11 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	if m.ref.Revised && c.Kind != CaptureTrades {
 		m.followRevision()
 	}
-	m.saidUpTo = m.details.next
+	m.chargedDetails = m.details.next
 	switch {
 	case len(m.matching.busy) != 0 && m.waitsForTurn():
 	case c.Protocol != OUCH && c.Protocol != Web: // fast path for FIX, which saves the call of dispatch
-		m.answer(c.Kind)
+		m.executeKind(c.Kind)
 	default:
 		m.dispatch()
 	}
@@ -205,21 +205,21 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 func (m *Market) dispatch() {
 	switch c := m.cmd; {
 	case c.Protocol == OUCH:
-		m.answer(m.numbered())
+		m.executeKind(m.dispatchOUCH())
 	case c.Protocol == Web && m.rules.hasWebSessions():
 		m.webRequest()
 	default:
-		m.answer(c.Kind)
+		m.executeKind(c.Kind)
 	}
 }
 
 // chargeDetails counts the order details that the command has added against its session's share.
 func (m *Market) chargeDetails() {
-	added := m.details.next - m.saidUpTo
+	added := m.details.next - m.chargedDetails
 	if added == 0 {
 		return
 	}
-	m.saidUpTo += added
+	m.chargedDetails += added
 	if s := int(m.cmd.Session); s < len(m.sessions.All) {
 		m.sessions.All[s].Said += added
 	}
@@ -249,8 +249,8 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 	return out[:cap(out)]
 }
 
-// answer executes the current command as a command of the given kind.
-func (m *Market) answer(kind CommandKind) {
+// executeKind executes the current command as a command of the given kind.
+func (m *Market) executeKind(kind CommandKind) {
 	switch kind {
 	case ListInstrument:
 		m.list(&m.cmd.ClientID, m.cmd.Price, m.cmd.Qty)
@@ -323,7 +323,7 @@ func (m *Market) answer(kind CommandKind) {
 		// A Tick with a Code has another purpose, and may come before a halt or a cancel that is
 		// due. So from TurnsBehaviour on, it does not continue the matching of a large order.
 		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
-		m.carryOn()
+		m.continueCarrying()
 	}
 }
 

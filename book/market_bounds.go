@@ -50,14 +50,14 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 func (m *Market) setBounds() {
 	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {
 		m.day.bounds = b
-		m.bound()
+		m.applyBounds()
 	}
 }
 
-// bound passes the bounds in effect to the tables that enforce them.
-func (m *Market) bound() {
+// applyBounds passes the bounds in effect to the tables that enforce them.
+func (m *Market) applyBounds() {
 	b, decided := m.Bounds()
-	m.most = b.Orders
+	m.maxOpenOrders = b.Orders
 	m.ids.Limit = b.ClientIDs
 	m.fewNodes = b.PriceNodes / 2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)

@@ -23,9 +23,9 @@ import (
 // An open order is in one of its instrument's ladders, except while it is being matched. A ladder
 // is a list of orders sorted by price and time, such as the bids or the sell stops.
 
-// incoming appends an event about the command's order, for an order that has not been stored. It
-// copies the order's terms from the command.
-func (m *Market) incoming(kind EventKind) *Event {
+// commandOrderEvent appends an event about the command's order, for an order that has not been
+// stored. It copies the order's terms from the command.
+func (m *Market) commandOrderEvent(kind EventKind) *Event {
 	c := m.cmd
 	e := m.event(kind)
 	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty, e.InSeq =
@@ -37,8 +37,8 @@ func (m *Market) incoming(kind EventKind) *Event {
 	return e
 }
 
-// about appends an event that describes the order in the given slot.
-func (m *Market) about(kind EventKind, slot uint32) *Event {
+// orderEvent appends an event that describes the order in the given slot.
+func (m *Market) orderEvent(kind EventKind, slot uint32) *Event {
 	o := m.order(slot)
 	e := m.event(kind)
 	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty =
@@ -69,7 +69,7 @@ func (m *Market) enter() {
 		return
 	}
 	own := m.ids.Look(c.Session, c.ClientID.raw())
-	reason, price := m.refusal(&own), int64(0)
+	reason, price := m.entryReason(&own), int64(0)
 	if m.hasRate(c.Session) {
 		reason = cmp.Or(reason, m.countRate(c.Session))
 	}
@@ -86,16 +86,16 @@ func (m *Market) enter() {
 		limited = true
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
-		m.tell(&c.ClientID)
+		m.sendStatus(&c.ClientID)
 		return
 	}
 	if reason != NoReason {
-		e := m.incoming(Rejected)
+		e := m.commandOrderEvent(Rejected)
 		if m.mayRemember(own) && !c.has(m.rules, reusesRefusedID) {
 			refused := c.refusedOutcome(reason, e.Details())
 			m.ids.AddOver(own, &refused)
 		}
-		m.venue.because(e, reason)
+		m.venue.setEventReason(e, reason)
 		m.send(e, c.Session)
 		return
 	}
@@ -103,7 +103,7 @@ func (m *Market) enter() {
 	if limited {
 		m.keepValuation(slot, stops.has(c.Type))
 	}
-	e := m.about(Accepted, slot)
+	e := m.orderEvent(Accepted, slot)
 	e.InSeq = c.InSeq
 	if own.Numbered {
 		e.OrigID = c.OrigID
@@ -189,9 +189,9 @@ func (c *Command) firstStop(ref *catalog) int64 {
 	return c.StopPrice
 }
 
-// refusal returns the reason to reject the command's order, or NoReason. own is the result of
+// entryReason returns the reason to reject the command's order, or NoReason. own is the result of
 // looking up its client order id. The caller checks the risk limits and the buying power.
-func (m *Market) refusal(own *clientid.Place) Reason {
+func (m *Market) entryReason(own *clientid.Place) Reason {
 	c := m.cmd
 	switch {
 	case own.State != clientid.NeverSeen:
@@ -200,21 +200,21 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return c.Reason
 	case !m.ref.Has(c.Instrument):
 		return UnknownInstrument
-	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() ||
+	case c.ClientID[0] == 0 || own.Numbered && !m.isOUCHRequest() ||
 		c.Side > Sell || c.Type >= orderTypes || !m.rules.knowsTIF(c.TIF):
 		return UnsupportedOrder
-	case !own.Numbered && m.noMoreIDs() != NoReason:
-		return m.noMoreIDs()
+	case !own.Numbered && m.idQuotaReason() != NoReason:
+		return m.idQuotaReason()
 	}
 	b := &m.ref.Instruments[c.Instrument]
 	needsRoom := mayWait(c.Type, c.TIF) || m.queues(c.Instrument)
-	if why := m.terms(b, c.Type, c.Price, c.Qty, needsRoom); why != NoReason {
+	if why := m.termsReason(b, c.Type, c.Price, c.Qty, needsRoom); why != NoReason {
 		return why
 	}
 	switch {
-	case m.barred(c.Session) != NoReason:
-		return m.barred(c.Session)
-	case needsRoom && m.placesUsed(c.Session):
+	case m.barredReason(c.Session) != NoReason:
+		return m.barredReason(c.Session)
+	case needsRoom && m.orderShareUsed(c.Session):
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
 		return ShareOfTrailingFull
@@ -232,9 +232,9 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 	return m.detailsReason()
 }
 
-// terms returns the reject reason if the market or the instrument is not open for trading, if the
-// quantity or the price is out of range, or if the order needs room in a full book.
-func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, needsRoom bool) Reason {
+// termsReason returns the reject reason if the market or the instrument is not open for trading, if
+// the quantity or the price is out of range, or if the order needs room in a full book.
+func (m *Market) termsReason(b *refdata.Listed, typ OrderType, price, qty int64, needsRoom bool) Reason {
 	switch {
 	case m.phase != StartOfMarketHours:
 		return MarketClosed
@@ -246,7 +246,7 @@ func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, needs
 		return QuantityOutOfRange
 	case (price < 1 || price > b.MaxPrice) && !(unpriced | 1<<MarketToLimit).has(typ):
 		return PriceOutOfRange
-	case needsRoom && (int(m.counters.resting) >= m.most || !m.orders.HasRoom()):
+	case needsRoom && (int(m.counters.resting) >= m.maxOpenOrders || !m.orders.HasRoom()):
 		return BookFull
 	}
 	return NoReason
@@ -303,7 +303,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	for mayPause := o.Open - atOnce; o.Open > 0; {
 		if allOrNone != 0 {
 			var decided bool
-			allOrNone, decided = m.passOver(allOrNone, o, o.Open, reach, o.Open <= mayPause)
+			allOrNone, decided = m.nextAllOrNone(allOrNone, o, o.Open, reach, o.Open <= mayPause)
 			if !decided {
 				return m.pause(slot, 0, reach)
 			}
@@ -336,10 +336,10 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			m.packEvents()
 		}
 		if void {
-			m.end(met, m.ending(met), nil)
+			m.end(met, m.endingReason(met), nil)
 			continue
 		}
-		if m.own(o, met) {
+		if m.preventsSelfTrade(o, met) {
 			if why := m.prevent(slot, met, price); why != NoReason {
 				return why
 			}
@@ -402,7 +402,7 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 		m.lowerOpen(resting, qty, ofPart)
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
-		e := m.about(Filled, slot)
+		e := m.orderEvent(Filled, slot)
 		e.addTrade(m.counters.match, price, qty, fees, slot == resting)
 		if e.Resting {
 			if rest.Marks&levels.Unseen == 0 && ofPart {
@@ -432,7 +432,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 	case o.Open == 0:
 		m.forget(slot, NoReason)
 	case why == paused:
-	case why == CallBegan && stops.has(o.typ()) && livesOn(o.tif()) && m.rules.stopsJoinCalls():
+	case why == CallBegan && stops.has(o.typ()) && tifMayRest(o.tif()) && m.rules.stopsJoinCalls():
 		m.joinCall(slot)
 	case why != NoReason:
 		m.drop(slot, why)
@@ -450,8 +450,9 @@ func (m *Market) settle(slot uint32, why Reason) {
 	}
 }
 
-// trades reports whether an instrument is in continuous trading, so that its orders can trade now.
-func (m *Market) trades(instrument uint16) bool {
+// tradesContinuously reports whether an instrument is in continuous trading, so that its orders can
+// trade now.
+func (m *Market) tradesContinuously(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()
 }

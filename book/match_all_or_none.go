@@ -46,10 +46,11 @@ func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 		!planted.Bug("all-or-none orders are all tried")
 }
 
-// passOver skips the all-or-none orders that the incoming order o cannot fill with the given lots,
-// or whose prices are outside r. It starts at the slot allOrNone, and returns the first order that
-// o can fill, or 0. decided is false if the search stopped early because the work budget ran out.
-func (m *Market) passOver(allOrNone uint32, o *order, lots uint32, r *reach,
+// nextAllOrNone skips the all-or-none orders that the incoming order o cannot fill with the given
+// lots, or whose prices are outside r. It starts at the slot allOrNone, and returns the first order
+// that o can fill, or 0. decided is false if the search stopped early because the work budget ran
+// out.
+func (m *Market) nextAllOrNone(allOrNone uint32, o *order, lots uint32, r *reach,
 	mayPause bool) (_ uint32, decided bool) {
 	for ; allOrNone != 0; allOrNone = m.orders.After(allOrNone) {
 		switch w := m.order(allOrNone); {
@@ -71,7 +72,7 @@ func (m *Market) passOver(allOrNone uint32, o *order, lots uint32, r *reach,
 // retry tries again to fill the waiting all-or-none orders of one side. From IsolationBehaviour on,
 // it only adds that work to the instrument's backlog.
 func (m *Market) retry(instrument uint16, side Side) {
-	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.trades(instrument) {
+	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.tradesContinuously(instrument) {
 		m.retryFrom(m.orders.First(l))
 	}
 }
@@ -94,7 +95,7 @@ func (m *Market) retryFrom(slot uint32) {
 			m.work.workSizes = sizes
 		}
 	case !m.orders.crossesAny(o):
-	case m.rules.bounded():
+	case m.rules.hasWorkBudget():
 		m.backlogOf(o.Instrument).retry[o.Side] = true
 	default:
 		m.retryEachOnce(slot)
@@ -128,7 +129,7 @@ func (m *Market) tryAgain(slot uint32) Reason {
 // costly to try delays only its own orders.
 func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 	t, total := &m.matching, 0
-	tried := m.matching.leftOut(m.NumParticipants(), m.work.retry, m.counters.time, instrument, side)
+	tried := m.matching.initialRetrySteps(m.NumParticipants(), m.work.retry, m.counters.time, instrument, side)
 	slot := m.orders.First(&m.orders.Of(instrument)[levels.AllOrNones+side])
 	mostSteps := retryingFirms * m.work.retry
 	for ; slot != 0 && m.orders.crossesAny(m.order(slot)) && total < mostSteps; slot = m.orders.After(slot) {
@@ -161,10 +162,10 @@ type costlyFirm struct {
 	side                    Side
 }
 
-// leftOut returns the steps that count as used at the start of a search, indexed by participant. A
-// participant that the search must skip has retry steps, and all others have 0. leftOut also drops
-// the expired and the excess entries from t.costly.
-func (t *matching) leftOut(participants int, retry int, now int64, instrument uint16, side Side) []int {
+// initialRetrySteps returns the steps that count as used at the start of a search, indexed by
+// participant. A participant that the search must skip has retry steps, and all others have 0.
+// initialRetrySteps also drops the expired and the excess entries from t.costly.
+func (t *matching) initialRetrySteps(participants int, retry int, now int64, instrument uint16, side Side) []int {
 	if len(t.tried) <= participants {
 		t.tried = make([]int, participants+1)
 	}

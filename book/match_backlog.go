@@ -173,7 +173,7 @@ func (t *matching) keep(id uint64, a arrival) {
 // if no more orders may be open. That can happen only to an order that needed no room in the book
 // when it was accepted.
 func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
-	if m.Resting() >= m.most {
+	if m.Resting() >= m.maxOpenOrders {
 		return BookFull
 	}
 	b := m.backlogOf(m.order(slot).Instrument)
@@ -226,11 +226,11 @@ func (m *Market) beginBacklog() {
 	}
 }
 
-// matchingOn does one piece of the backlog of the next busy instrument. All busy instruments with
-// the same owner then move to the back of the list, so a firm gains no extra pieces by keeping many
-// instruments busy. Steps that the piece does not use are saved for later commands. If mayTrade is
-// false, matchingOn skips the instruments in continuous trading.
-func (m *Market) matchingOn(mayTrade bool) {
+// continueBacklog does one piece of the backlog of the next busy instrument. All busy instruments
+// with the same owner then move to the back of the list, so a firm gains no extra pieces by keeping
+// many instruments busy. Steps that the piece does not use are saved for later commands. If
+// mayTrade is false, continueBacklog skips the instruments in continuous trading.
+func (m *Market) continueBacklog(mayTrade bool) {
 	t, at := &m.matching, m.nextBusy(mayTrade)
 	if at < 0 {
 		return
@@ -261,7 +261,7 @@ func (m *Market) matchingOn(mayTrade bool) {
 // nextBusy returns the position in matching.busy of the instrument that gets the next piece of
 // work. It returns -1 if there is no such instrument.
 func (m *Market) nextBusy(mayTrade bool) int {
-	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.trades(m.ref.Current(n)) })
+	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.tradesContinuously(m.ref.Current(n)) })
 }
 
 // endBacklog removes an instrument from the busy list, and makes a change of phase that has waited
@@ -342,7 +342,7 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 // ran out during the search.
 func (m *Market) retrySide(number uint16, side Side) bool {
 	why := NotFillable
-	if m.trades(number) {
+	if m.tradesContinuously(number) {
 		why = m.retryFirst(number, side)
 	}
 	if why == NotFillable {
@@ -375,11 +375,11 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	o := m.order(slot)
 	b := &m.venue.of[o.Instrument].backlog
-	why := m.ending(slot)
+	why := m.endingReason(slot)
 	if why == NoReason && !a.untriggered {
 		why = m.turnReason(o, queue, a.minimum)
 	}
-	switch trades := m.trades(o.Instrument); {
+	switch trades := m.tradesContinuously(o.Instrument); {
 	case why != NoReason:
 		m.settle(slot, why)
 	case a.untriggered && trades && (queue == levels.Elected || m.venue.reached(&m.ref, &m.orders, slot)),
@@ -403,7 +403,7 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 // example, the instrument may have closed since the order was accepted.
 func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	phase, postOnly := m.venue.of[o.Instrument].phase, o.conditions()&(PostOnly|PostOnlySlide) != 0
-	canWait := livesOn(o.tif()) && minimum == 0
+	canWait := tifMayRest(o.tif()) && minimum == 0
 	best := m.orders.Of(o.Instrument)[1-o.Side].Best
 	crosses := best != 0 && o.crosses(m.orders.Level(best).Price)
 	switch {
@@ -411,7 +411,7 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	case phase == PhaseClosed && (!canWait || postOnly || o.Price == 0):
 		return InstrumentClosed
 	case phase.IsCall() && (!canWait || postOnly ||
-		o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutCover(o))):
+		o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutHold(o))):
 		return CallBegan
 	case phase != PhaseContinuous:
 	case m.live(o.Instrument) && postOnly && crosses:
@@ -455,7 +455,7 @@ func (m *Market) codeMatching(c *state.Codec) {
 		m.codeBacklog(c, m.ref.Current(*number))
 	}
 	for number := 1; number < len(m.venue.of); number++ {
-		d, still := &m.venue.of[number].deferred, &m.trails[number].still
+		d, still := &m.venue.of[number].deferred, &m.trails[number].threshold
 		has := d.due || *still != [2]int64{}
 		c.Values(&has)
 		if has {

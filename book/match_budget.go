@@ -57,7 +57,7 @@ func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps
 	for i := range m.trails {
 		// older snapshots lack this value, so replicas may differ in it
-		m.trails[i].still = [2]int64{-endless, -endless}
+		m.trails[i].threshold = [2]int64{-endless, -endless}
 	}
 }
 

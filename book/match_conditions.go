@@ -21,7 +21,7 @@ package book
 //  2. rules_version.go and rules_names.go: add a cluster version and a rule for it. Accept the
 //     value under that rule in knowsTIF (auction_call.go).
 //  3. This file: say what it combines with in conditionsReason, and whether it can rest in rests.
-//     livesOn (order_replace.go) must agree with rests.
+//     tifMayRest (order_replace.go) must agree with rests.
 //  4. match.go: arrive decides what must trade at once, and settle what happens to the remainder.
 //  5. auction_call.go: phaseReason says which phases accept it. forAuction, collects and onlyFor
 //     describe auction orders. bindsToAuction treats every value from OnOpen up as an auction

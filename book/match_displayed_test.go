@@ -110,7 +110,7 @@ func compareHiddenStates(saw map[string]int) error {
 			// One exception is allowed. A hidden order outside the price band starts a call phase
 			// if the incoming order could rest, or could trade with a displayed order.
 			shown, has := h.m.Best(1, side)
-			mayCall := rests(probe.Type, probe.TIF) || has && h.m.venue.corridor(&h.m.ref, 1).Has(shown)
+			mayCall := rests(probe.Type, probe.TIF) || has && h.m.venue.priceBand(&h.m.ref, 1).Has(shown)
 			excepted = excepted || h.m.Trades() > 0 || mayCall && h.m.PhaseStatus(1).Phase.IsCall()
 		}
 		if excepted {

@@ -42,7 +42,7 @@ func (m *Market) endVoids() {
 		return
 	}
 	for _, slot := range m.matching.voids {
-		m.end(slot, m.ending(slot), nil)
+		m.end(slot, m.endingReason(slot), nil)
 	}
 	m.work.complete(steps)
 }
@@ -57,7 +57,7 @@ func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool)
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
-	case m.rules.checksCoverAtOnce() && m.buysWithoutCover(o) && !m.canPayAtOnce(t):
+	case m.rules.checksBuyingPowerAtOnce() && m.buysWithoutHold(o) && !m.canPayAtOnce(t):
 		return InsufficientFunds
 	case limit != NoReason:
 		return limit
@@ -97,7 +97,7 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 	index, allOrNone := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
 	for t.goesOn() {
 		var decided bool
-		allOrNone, decided = m.passOver(allOrNone, o, o.Open-t.qty, &reach, true)
+		allOrNone, decided = m.nextAllOrNone(allOrNone, o, o.Open-t.qty, &reach, true)
 		if !decided {
 			t.stopped = paused
 			break
@@ -125,7 +125,7 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 // the two orders would trade.
 func (m *Market) meet(t *trial, slot, qty uint32) bool {
 	void := m.mayHaveVoid() && m.isVoid(slot)
-	own := void || m.own(t.o, slot)
+	own := void || m.preventsSelfTrade(t.o, slot)
 	switch {
 	case own && !void && t.o.selfTrade() != CancelOldest:
 		t.stopped = SelfTradePrevented
@@ -151,7 +151,7 @@ type reserve struct{ slot, open uint32 }
 // dryRunAt simulates matching at one price level. The displayed quantities trade first, then the
 // further parts of the icebergs in rotation, and then the hidden orders.
 func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
-	if !m.rules.bounded() && t.o.selfTrade() == SelfTradeAllowed {
+	if !m.rules.hasWorkBudget() && t.o.selfTrade() == SelfTradeAllowed {
 		t.fill(lv.Price, lv.Qty) // these older rules do not limit the number of fills, so the total is enough
 		return
 	}
@@ -165,7 +165,7 @@ func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
 		left := reserves[:0]
 		for _, r := range reserves {
 			part := r.open
-			if m.rules.bounded() {
+			if m.rules.hasWorkBudget() {
 				part = min(part, m.orders.Terms(r.slot).Display)
 			}
 			if t.goesOn() && m.meet(t, r.slot, part) && part < r.open {

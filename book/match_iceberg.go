@@ -12,7 +12,7 @@ func (m *Market) refresh(slot uint32) {
 	m.counters.ref++
 	old := o.Ref
 	o.Ref = m.counters.ref
-	e := m.about(Refreshed, slot)
+	e := m.orderEvent(Refreshed, slot)
 	e.OldRef = old
 	m.orders.show(e, slot)
 	m.onFeed(e, feedAdd)
@@ -26,7 +26,7 @@ func (m *Market) refresh(slot uint32) {
 func (m *Market) shrink(slot, off uint32) *Event {
 	seen := m.lowerOpen(slot, off, false)
 	m.order(slot).Qty -= off
-	e := m.about(Reduced, slot)
+	e := m.orderEvent(Reduced, slot)
 	e.LastQty = int64(off)
 	if seen > 0 && m.orders.visible(slot) {
 		if seen != off {

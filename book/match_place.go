@@ -15,7 +15,7 @@ func (m *Market) restAndShow(slot uint32) {
 	m.rest(slot)
 	e := m.justAccepted(o)
 	if e == nil {
-		e = m.about(Rested, slot)
+		e = m.orderEvent(Rested, slot)
 		if m.has(o.Session, reportsRested) {
 			m.send(e, o.Session)
 		}
@@ -85,7 +85,7 @@ func (m *Market) withdraw(slot uint32) {
 // open orders would visit this order next, dequeue first moves the scan to the following order.
 func (m *Market) dequeue(slot uint32) {
 	if len(m.sweeps.asked)|m.ids.Uncarried() != 0 {
-		m.passBy(slot)
+		m.skipInPasses(slot)
 	}
 	m.expose(m.order(slot), -1)
 	m.orders.Dequeue(slot, m.counters.index)
@@ -94,12 +94,12 @@ func (m *Market) dequeue(slot uint32) {
 // drop cancels an order that is not in any ladder, such as the remainder of an incoming order.
 func (m *Market) drop(slot uint32, why Reason) {
 	o := m.order(slot)
-	e := m.about(Cancelled, slot)
-	m.venue.because(e, why)
+	e := m.orderEvent(Cancelled, slot)
+	m.venue.setEventReason(e, why)
 	e.Leaves = 0
 	m.send(e, o.Session)
-	if why == SelfTradePrevented && m.kept.price != 0 {
-		m.tellPrevented(e, false)
+	if why == SelfTradePrevented && m.lastPrevented.price != 0 {
+		m.addPrevented(e, false)
 	}
 	m.forget(slot, why)
 }
@@ -110,8 +110,8 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
 	m.withdraw(slot)
-	e := m.about(Cancelled, slot)
-	m.venue.because(e, why)
+	e := m.orderEvent(Cancelled, slot)
+	m.venue.setEventReason(e, why)
 	e.Leaves = 0
 	if request != nil {
 		e.InSeq = m.cmd.InSeq

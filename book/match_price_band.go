@@ -30,12 +30,12 @@ type Bands struct {
 
 // Bands returns an instrument's current price ranges.
 func (m *Market) Bands(instrument uint16) Bands {
-	corridor, collar := m.venue.corridor(&m.ref, instrument), m.venue.collar(&m.ref, instrument)
+	corridor, collar := m.venue.priceBand(&m.ref, instrument), m.venue.collar(&m.ref, instrument)
 	return Bands{m.ref.referencePrice(instrument), corridor.Low, corridor.High, collar.Low, collar.High}
 }
 
-// corridor returns the range of prices that are inside both the dynamic and the static price band.
-func (ve *venue) corridor(ref *catalog, number uint16) risk.Band {
+// priceBand returns the range of prices that are inside both the dynamic and the static price band.
+func (ve *venue) priceBand(ref *catalog, number uint16) risk.Band {
 	v := ve.of[number]
 	band := risk.Around(ref.referencePrice(number), v.DynamicCorridor, 0)
 	if v.StaticCorridor != 0 {
@@ -61,18 +61,18 @@ func (ve *venue) collarOf(ref *catalog, number uint16, side Side) risk.Band {
 // reach is the range of prices at which an incoming order may trade: inside the price bands and the
 // collar. It is fixed before the order's first trade.
 type reach struct {
-	corridor, collar risk.Band
-	reference        int64
+	priceBand, collar risk.Band
+	reference         int64
 }
 
-func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar.Has(price) }
+func (r *reach) has(price int64) bool { return r.priceBand.Has(price) && r.collar.Has(price) }
 
 // reachOf returns the range of prices at which an order may trade. The collar is included only for
 // orders without a limit price, because a limit price was checked against the collar on entry.
 func (ve *venue) reachOf(ref *catalog, o *order) reach {
-	r := reach{corridor: risk.Any, collar: risk.Any}
+	r := reach{priceBand: risk.Any, collar: risk.Any}
 	if ve.of[o.Instrument].limited && !(planted.Bug("sells pass the corridor") && o.side() == Sell) {
-		r.corridor, r.reference = ve.corridor(ref, o.Instrument), ref.referencePrice(o.Instrument)
+		r.priceBand, r.reference = ve.priceBand(ref, o.Instrument), ref.referencePrice(o.Instrument)
 		if unpriced.has(o.typ()) {
 			r.collar = ve.collarOf(ref, o.Instrument, o.side())
 		}
@@ -100,7 +100,7 @@ func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 		return m.venue.outsideCollar(&m.ref, number, o.side(), r.collar)
 	}
 	m.beginCall(number, PhaseVolatilityCall, m.counters.time+m.venue.of[number].callLength())
-	m.showCorridor(number, r.reference, r.corridor)
+	m.publishPriceBand(number, r.reference, r.priceBand)
 	if rests(o.typ(), o.tif()) &&
 		o.conditions()&(PostOnly|PostOnlySlide) == 0 {
 		return NoReason
@@ -134,7 +134,7 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 	switch {
 	case v.extended&forOperator != 0:
 		return true
-	case v.extended&forPrice == 0 && r.Price != 0 && !m.venue.corridor(&m.ref, number).Has(r.Price):
+	case v.extended&forPrice == 0 && r.Price != 0 && !m.venue.priceBand(&m.ref, number).Has(r.Price):
 		v.extended |= forPrice
 	case v.extended&forMarketOrders == 0 &&
 		max(m.orders.marketQty(number, Buy), m.orders.marketQty(number, Sell)) > r.Volume:
@@ -146,7 +146,7 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 		return false
 	}
 	v.endsAt = endsAt
-	m.showCorridor(number, m.ref.referencePrice(number), m.venue.corridor(&m.ref, number))
+	m.publishPriceBand(number, m.ref.referencePrice(number), m.venue.priceBand(&m.ref, number))
 	return true
 }
 
@@ -155,9 +155,9 @@ func (ve *venue) needsOperator(ref *catalog, number uint16, r auction.Result) bo
 	return r.Price != 0 && !risk.Around(ref.referencePrice(number), ve.of[number].WideCorridor, 0).Has(r.Price)
 }
 
-// showCorridor publishes the price band and the end time of a call phase. It is called when a
+// publishPriceBand publishes the price band and the end time of a call phase. It is called when a
 // volatility call phase begins, and when any call phase is extended.
-func (m *Market) showCorridor(number uint16, reference int64, band risk.Band) {
+func (m *Market) publishPriceBand(number uint16, reference int64, band risk.Band) {
 	v, e := m.venue.of[number], m.event(CallTimed)
 	e.Instrument, e.Code = number, v.cross()
 	e.setCallTiming(CallTiming{Reference: reference, Low: band.Low,

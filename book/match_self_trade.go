@@ -1,8 +1,8 @@
 package book
 
-// own reports whether self-trade prevention applies: the incoming order has a prevention mode, and
-// the owners of both orders are in the same group.
-func (m *Market) own(in *order, resting uint32) bool {
+// preventsSelfTrade reports whether self-trade prevention applies: the incoming order has a
+// prevention mode, and the owners of both orders are in the same group.
+func (m *Market) preventsSelfTrade(in *order, resting uint32) bool {
 	return in.Marks >= 1<<selfTradeShift && m.sameGroup(in.Session, m.order(resting).Session)
 }
 
@@ -20,12 +20,12 @@ type prevented struct {
 	price int64 // 0 if another mode prevented the last self-trade
 }
 
-// tellPrevented adds the quantity and price of the prevented trade to a report, if the session's
+// addPrevented adds the quantity and price of the prevented trade to a report, if the session's
 // protocol reports them. resting says whether the report is about the resting order. send must
 // already have set the event's Session.
-func (m *Market) tellPrevented(e *Event, resting bool) {
+func (m *Market) addPrevented(e *Event, resting bool) {
 	if m.has(e.Session, reportsDecrement) {
-		e.LastQty, e.LastPrice, e.Resting = int64(m.kept.qty), m.kept.price, resting
+		e.LastQty, e.LastPrice, e.Resting = int64(m.lastPrevented.qty), m.lastPrevented.price, resting
 	}
 }
 
@@ -34,7 +34,7 @@ func (m *Market) tellPrevented(e *Event, resting bool) {
 // match.
 func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 	in := m.order(incoming)
-	m.kept = prevented{}
+	m.lastPrevented = prevented{}
 	switch in.selfTrade() {
 	case CancelNewest:
 		return SelfTradePrevented
@@ -66,7 +66,7 @@ func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	in, rest := m.order(incoming), m.order(resting)
 	off := min(in.Open, rest.Open)
-	m.kept = prevented{off, price}
+	m.lastPrevented = prevented{off, price}
 	for _, slot := range [2]uint32{incoming, resting} {
 		if m.has(m.order(slot).Session, countsPrevented) {
 			m.orders.termsOf(slot).Prevented += off
@@ -77,19 +77,19 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	} else {
 		e := m.shrink(resting, off)
 		e.Reason = SelfTradePrevented
-		m.orders.unasked(m.rules, e, resting)
+		m.orders.flagIfAmended(m.rules, e, resting)
 		m.send(e, rest.Session)
 	}
-	m.tellPrevented(&m.out[len(m.out)-1], true)
+	m.addPrevented(&m.out[len(m.out)-1], true)
 	if off == in.Open {
 		return SelfTradePrevented
 	}
 	in.Qty -= off
 	in.Open -= off
-	e := m.about(Reduced, incoming)
+	e := m.orderEvent(Reduced, incoming)
 	e.LastQty, e.Reason = int64(off), SelfTradePrevented
-	m.orders.unasked(m.rules, e, incoming)
+	m.orders.flagIfAmended(m.rules, e, incoming)
 	m.send(e, in.Session)
-	m.tellPrevented(e, false)
+	m.addPrevented(e, false)
 	return NoReason
 }

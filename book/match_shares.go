@@ -61,9 +61,9 @@ func (b *backlog) findCharge(participant uint16) (at int, found bool) {
 	})
 }
 
-// isAwaited reports whether requests or triggered stops are waiting in a busy instrument. It is
+// hasWaiters reports whether requests or triggered stops are waiting in a busy instrument. It is
 // always false before TurnsBehaviour.
-func (m *Market) isAwaited(instrument uint16) bool {
+func (m *Market) hasWaiters(instrument uint16) bool {
 	b := &m.venue.of[instrument].backlog
 	return b.busy && m.rules.sharesWork() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
 }
@@ -71,7 +71,7 @@ func (m *Market) isAwaited(instrument uint16) bool {
 // charge charges steps to an order's participant, if requests or triggered stops are waiting in the
 // order's instrument.
 func (m *Market) charge(o *order, steps int) {
-	if steps == 0 || !m.isAwaited(o.Instrument) {
+	if steps == 0 || !m.hasWaiters(o.Instrument) {
 		return
 	}
 	b, participant := &m.venue.of[o.Instrument].backlog, m.sessions.All[o.Session].Participant
@@ -110,7 +110,7 @@ func (m *Market) isCharged(o *order) bool { return len(m.venue.of[o.Instrument].
 func (m *Market) mustGiveWay(o *order) bool {
 	b := &m.venue.of[o.Instrument].backlog
 	at, found := b.findCharge(m.sessions.All[o.Session].Participant)
-	return found && b.charges[at].steps >= int64(m.shares.charged) && m.isAwaited(o.Instrument) &&
+	return found && b.charges[at].steps >= int64(m.shares.charged) && m.hasWaiters(o.Instrument) &&
 		!planted.Bug("no firm gives way")
 }
 
@@ -118,7 +118,7 @@ func (m *Market) mustGiveWay(o *order) bool {
 // order's remainder is later matched like a new order. giveWay returns BookFull if no more orders
 // may be open.
 func (m *Market) giveWay(slot, minimum uint32) Reason {
-	if m.Resting() >= m.most {
+	if m.Resting() >= m.maxOpenOrders {
 		return BookFull
 	}
 	b := &m.venue.of[m.order(slot).Instrument].backlog

@@ -64,7 +64,7 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
 	b.Traded(price, qty)
-	if m.rules.bounded() {
+	if m.rules.hasWorkBudget() {
 		m.notePrice(instrument, price*b.Tick, price != last)
 	} else {
 		m.followTradeAtOnce(instrument, price, last)
@@ -76,8 +76,8 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 func (m *Market) trigger(slot uint32) {
 	m.counters.ref++
 	m.order(slot).Ref = m.counters.ref
-	e := m.about(Triggered, slot)
-	m.orders.unasked(m.rules, e, slot)
+	e := m.orderEvent(Triggered, slot)
+	m.orders.flagIfAmended(m.rules, e, slot)
 	m.send(e, m.order(slot).Session)
 	if o := m.order(slot); o.Price != 0 && m.venue.of[o.Instrument].limited {
 		if collar := m.venue.collarOf(&m.ref, o.Instrument, o.side()); !collar.Has(o.Price) {
@@ -85,7 +85,7 @@ func (m *Market) trigger(slot uint32) {
 			return
 		}
 	}
-	if o := m.order(slot); m.buysWithoutCover(o) && !m.canPay(o, m.costNow(o), 1) {
+	if o := m.order(slot); m.buysWithoutHold(o) && !m.canPay(o, m.costNow(o), 1) {
 		m.drop(slot, InsufficientFunds)
 		return
 	}
@@ -100,8 +100,8 @@ func (m *Market) trigger(slot uint32) {
 // phase. A pre-funded buy without a limit price cannot join, because the auction price, and so its
 // cost, has no upper bound.
 func (m *Market) takesStop(o *order) bool {
-	return m.venue.of[o.Instrument].phase.IsCall() && m.live(o.Instrument) && livesOn(o.tif()) &&
-		o.conditions()&AllOrNone == 0 && !m.buysWithoutCover(o)
+	return m.venue.of[o.Instrument].phase.IsCall() && m.live(o.Instrument) && tifMayRest(o.tif()) &&
+		o.conditions()&AllOrNone == 0 && !m.buysWithoutHold(o)
 }
 
 // joinCall handles a triggered stop without a limit price whose matching a call phase has
@@ -109,7 +109,7 @@ func (m *Market) takesStop(o *order) bool {
 // its stop price again, or is cancelled if its owner lacks the buying power.
 func (m *Market) joinCall(slot uint32) {
 	switch o := m.order(slot); {
-	case !m.buysWithoutCover(o):
+	case !m.buysWithoutHold(o):
 		m.collect(slot)
 	case m.canPay(o, m.orders.Terms(slot).Stop*int64(o.Open), 1):
 		m.waitAnew(slot)

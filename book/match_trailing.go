@@ -22,11 +22,11 @@ type trails struct {
 	oldest, newest [2]uint32
 	all            int
 	of             []uint32 // the counts, indexed by participant; grown on demand
-	// still is a threshold for each side, on the scale of the function away. A trade price up to
-	// the threshold moves no stop. The threshold is not raised when a stop leaves, and it decides
-	// how much of the work budget a trade uses. So it is part of the replicated state from
+	// threshold is a threshold for each side, on the scale of the function away. A trade price up
+	// to the threshold moves no stop. The threshold is not raised when a stop leaves, and it
+	// decides how much of the work budget a trade uses. So it is part of the replicated state from
 	// IsolationBehaviour on.
-	still [2]int64
+	threshold [2]int64
 }
 
 func (t *trails) count(participant uint16, more int) {
@@ -62,15 +62,15 @@ func (m *Market) startTrailing(slot uint32) {
 	o := m.order(slot)
 	b := &m.trails[o.Instrument]
 	b.count(m.sessions.All[o.Session].Participant, 1)
-	b.noteStill(o.Side, m.orders.Terms(slot))
+	b.lowerThreshold(o.Side, m.orders.Terms(slot))
 	b.link(&m.orders, o.Side, b.newest[o.Side], slot)
 	b.link(&m.orders, o.Side, slot, 0)
 }
 
-// noteStill lowers a side's threshold if necessary, so that any trade price that would move this
-// stop is beyond the threshold.
-func (t *trails) noteStill(side uint8, stop *levels.Terms) {
-	t.still[side] = min(t.still[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
+// lowerThreshold lowers a side's threshold if necessary, so that any trade price that would move
+// this stop is beyond the threshold.
+func (t *trails) lowerThreshold(side uint8, stop *levels.Terms) {
+	t.threshold[side] = min(t.threshold[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
 }
 
 // away maps a price to a value that rises as the price moves away from a side's stops. It negates
@@ -84,7 +84,7 @@ func away(side uint8, price int64) int64 {
 
 // mayMove reports whether a trade at this price may move any trailing stop of a side.
 func (t *trails) mayMove(side uint8, price int64) bool {
-	return t.oldest[side] != 0 && away(side, price) > t.still[side]
+	return t.oldest[side] != 0 && away(side, price) > t.threshold[side]
 }
 
 // stopTrailing removes an order from its instrument's list of trailing stops.
@@ -118,14 +118,14 @@ func (m *Market) trail(instrument uint16, price int64) {
 			continue
 		}
 		moving := m.matching.moving[:0]
-		b.still[side] = math.MaxInt64
+		b.threshold[side] = math.MaxInt64
 		for slot := b.oldest[side]; slot != 0; slot = m.orders.Terms(slot).Newer {
 			t := m.orders.Terms(slot)
 			m.work.looked++
 			if away(side, trailFrom(Side(side), price, t.Trail)) > away(side, t.Stop) && m.sweepOf(slot, 0) == nil {
 				moving = append(moving, slot)
 			} else {
-				b.noteStill(side, t)
+				b.lowerThreshold(side, t)
 			}
 		}
 		slices.SortFunc(moving, m.orders.OlderFirst)
@@ -147,7 +147,7 @@ func (m *Market) moveStop(slot uint32, price int64) {
 		o.Price = trailedLimit(&m.ref, o, stop-t.Stop)
 	}
 	t.Stop = stop
-	m.trails[o.Instrument].noteStill(o.Side, t)
+	m.trails[o.Instrument].lowerThreshold(o.Side, t)
 	m.orders.Enqueue(slot, levels.Stopped+o.Side, stop, m.counters.index)
 	m.expose(o, 1)
 	switch {

@@ -74,7 +74,7 @@ func (m *Market) waitsForTurn() bool {
 	if !m.findPlace(&r) {
 		return false
 	}
-	if m.waiting.hasShare(m.sessionOf().Participant, &m.shares) {
+	if m.waiting.shareUsed(m.sessionOf().Participant, &m.shares) {
 		return m.refuseToWait(&r)
 	}
 	m.consumeNumber()
@@ -211,7 +211,7 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 		c.Reason != NoReason && c.Protocol != OUCH {
 		return false
 	}
-	slot, _ := m.named()
+	slot, _ := m.findRequestedOrder()
 	if slot == 0 {
 		return false
 	}
@@ -243,8 +243,8 @@ func (m *Market) reduces(c *Command, slot uint32) bool {
 	command, copied := m.cmd, m.request
 	defer func() { m.cmd, m.request = command, copied }()
 	m.cmd = c
-	m.complete(slot, nil)
-	is := m.orders.present(slot)
+	m.completeRequest(slot, nil)
+	is := m.orders.currentTerms(slot)
 	w, why := m.wanted(slot, is)
 	w.tif, w.expire = is.tif, is.expire
 	o, total := m.order(slot), m.cmd.Qty
@@ -257,7 +257,7 @@ func (m *Market) reduces(c *Command, slot uint32) bool {
 // order before its turn.
 func (m *Market) mayCancel(named *waitingRequest) bool {
 	c, first := m.cmd, firstOf(m.waiting.byChain[named.chain])
-	if !c.cancelsWhole() || c.Reason != NoReason || !m.hasNewID() || c.ClientID[0] == NumberedID && !m.numbers() {
+	if !c.cancelsWhole() || c.Reason != NoReason || !m.hasNewID() || c.ClientID[0] == NumberedID && !m.isOUCHRequest() {
 		return false
 	}
 	kind := first.kind()
@@ -275,7 +275,7 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	if first.Kind == Enter {
 		m.execute(first, true)
 	}
-	c := m.instead(Cancel)
+	c := m.copyCommandAs(Cancel)
 	switch {
 	case first.Kind == Enter:
 		c.OrigID = first.ClientID

@@ -335,7 +335,7 @@ func (p *promises) sent(m *Market, c *Command) {
 		p.unanswered[key], p.entered[key] = true, *c
 	case c.cancelsWhole():
 		key := keyOf(c.Session, &c.OrigID)
-		if slot, _ := m.leadsTo(c.Session, &c.OrigID); slot != 0 && !m.venue.allocated(&m.orders, slot) || p.unanswered[key] {
+		if slot, _ := m.lookUpClientID(c.Session, &c.OrigID); slot != 0 && !m.venue.allocated(&m.orders, slot) || p.unanswered[key] {
 			p.withdrawn[key] = true
 		}
 	case c.Kind == MassCancel && !m.refusesMassCancel(c.Session) && len(m.venue.working) == 0:

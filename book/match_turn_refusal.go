@@ -28,7 +28,7 @@ func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
 		m.refuseNumber(m.sessionOf(), ShareOfWaitingFull)
 		return true
 	default:
-		m.instead(c.Kind).Reason = ShareOfWaitingFull
+		m.copyCommandAs(c.Kind).Reason = ShareOfWaitingFull
 	}
 	return false
 }
@@ -77,7 +77,7 @@ func (m *Market) acceptSwept(s *sweep) {
 	for i := range firms {
 		for r := firms[i].first; r != nil; r = r.links[ofFirm].behind {
 			m.work.looked++
-			if r.givesID() && m.meansWaiting(s, r) {
+			if r.givesID() && m.selectsWaiting(s, r) {
 				meant = append(meant, r)
 			}
 		}
@@ -93,9 +93,9 @@ func (m *Market) acceptSwept(s *sweep) {
 	}
 }
 
-// meansWaiting reports whether a sweep selects the order of a waiting Enter. It is also true for a
-// waiting Replace that would move its order into the account whose orders the sweep cancels.
-func (m *Market) meansWaiting(s *sweep, r *waitingRequest) bool {
+// selectsWaiting reports whether a sweep selects the order of a waiting Enter. It is also true for
+// a waiting Replace that would move its order into the account whose orders the sweep cancels.
+func (m *Market) selectsWaiting(s *sweep, r *waitingRequest) bool {
 	var o order
 	o.Kind, o.Name = r.kind(), *r.ClientID.raw()
 	o.Instrument = m.ref.Current(r.instrument)

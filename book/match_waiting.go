@@ -117,8 +117,8 @@ func newWaitingRequests(l *Limits) waitingRequests {
 	}
 }
 
-// hasShare reports whether a participant already has as many waiting requests as it may have.
-func (all *waitingRequests) hasShare(participant uint16, shares *shareSizes) bool {
+// shareUsed reports whether a participant already has as many waiting requests as it may have.
+func (all *waitingRequests) shareUsed(participant uint16, shares *shareSizes) bool {
 	return all.ofFirm[participant].len >= min(shares.waitingPerFirm, shares.waiting-all.len)
 }
 

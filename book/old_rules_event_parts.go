@@ -42,7 +42,7 @@ type eventPart struct {
 // these calls, the market is already in its state after the command. The two fills of a trade are
 // always in the same part. Only cluster versions before IsolationBehaviour have such commands.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
-	if !m.rules.bounded() {
+	if !m.rules.hasWorkBudget() {
 		m.parts.from = partEvents
 		defer func() { m.parts = eventParts{from: math.MaxInt} }()
 	}

@@ -50,7 +50,7 @@ func (m *Market) runElected() {
 			m.electedLast = 0
 		}
 		m.holdElected(slot, -1)
-		switch why := m.ending(slot); {
+		switch why := m.endingReason(slot); {
 		case why != NoReason:
 			m.drop(slot, why)
 		case m.venue.of[m.order(slot).Instrument].phase == PhaseContinuous:

@@ -12,7 +12,7 @@ func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	if why := m.replacementReason(slot); why != NoReason {
 		return why
 	}
-	m.orders.retime(slot, c.TIF, c.Expire)
+	m.orders.setTimeInForce(slot, c.TIF, c.Expire)
 	*m.cmd.nextNumber(s) = c.InSeq
 	m.replace()
 	// If the replaced order found nothing to trade with, it is resting. An immediate-or-cancel
@@ -48,7 +48,7 @@ func (m *Market) replacementReason(slot uint32) Reason {
 	case c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
 	}
-	w, why := m.wanted(slot, m.orders.present(slot))
+	w, why := m.wanted(slot, m.orders.currentTerms(slot))
 	if why == NoReason {
 		_, why = m.replaceable(slot, &w)
 	}

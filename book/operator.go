@@ -85,12 +85,12 @@ func (m *Market) operate() {
 		m.sweep(s)
 		return
 	}
-	m.acted(o.count, 0)
+	m.finishAction(o.count, 0)
 }
 
-// acted marks an action as done, stores how many orders it cancelled, and emits the Operated event.
-// It does nothing if the audit log has already dropped the action.
-func (m *Market) acted(number uint64, orders int64) {
+// finishAction marks an action as done, stores how many orders it cancelled, and emits the Operated
+// event. It does nothing if the audit log has already dropped the action.
+func (m *Market) finishAction(number uint64, orders int64) {
 	a := m.operations.byNumber(number)
 	if a == nil {
 		return

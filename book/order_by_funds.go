@@ -82,10 +82,10 @@ func (m *Market) tradesAtOnce() bool {
 	o.Kind, o.Open = c.kind(), 1
 	o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
-	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
+	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.preventsSelfTrade(&o, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
 	}
-	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
+	if first == 0 || m.preventsSelfTrade(&o, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
@@ -105,7 +105,7 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
 			slot = m.orders.After(slot)
 			continue
-		case c.SelfTrade != CancelOldest && m.rules.bounded():
+		case c.SelfTrade != CancelOldest && m.rules.hasWorkBudget():
 			l := m.orders.Level(o.Level)
 			qty, slot = l.Qty, l.Tail
 		}

@@ -5,37 +5,37 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// target does the first steps of a Cancel, Replace or Reduce. It consumes the sequence number, and
-// finds the open order that the request refers to, by any of the order's ids. It returns the
+// findTarget does the first steps of a Cancel, Replace or Reduce. It consumes the sequence number,
+// and finds the open order that the request refers to, by any of the order's ids. It returns the
 // order's slot, and the position of the request's own client order id in the table of ids.
 //
 // If there is no such order, or the request is rejected, it sends the answer and returns slot 0. It
 // may replace m.cmd with a completed copy, so callers must read m.cmd again.
-func (m *Market) target() (slot uint32, request clientid.Place) {
+func (m *Market) findTarget() (slot uint32, request clientid.Place) {
 	if !m.accept() {
 		return 0, request
 	}
-	slot, over := m.named() // This must come before Look, because it may store an id and so change what Look returns.
-	m.complete(slot, over)
+	slot, over := m.findRequestedOrder() // This must come before Look, because it may store an id and so change what Look returns.
+	m.completeRequest(slot, over)
 	c := m.cmd
 	request = m.ids.Look(c.Session, c.ClientID.raw())
 	reason, o := c.Reason, m.order(slot)
 	switch {
 	case reason != NoReason:
-	case request.Numbered && !m.numbers():
+	case request.Numbered && !m.isOUCHRequest():
 		reason = UnsupportedOrder
 	case request.State != clientid.NeverSeen:
 		reason = DuplicateClientID
-	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.noMoreIDs() != NoReason:
+	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.idQuotaReason() != NoReason:
 		// A Cancel is exempt, so that an order can be cancelled even when the table of ids is full.
-		reason = m.noMoreIDs()
+		reason = m.idQuotaReason()
 	case slot != 0 && c.differs(&m.ref, o.Kind, o.ID),
 		over != nil && c.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		reason = OrderDiffers
 	case over != nil:
 		reason = TooLateToCancel
 	case slot == 0:
-		reason = m.unknown(&c.OrigID)
+		reason = m.unknownOrderReason(&c.OrigID)
 	case m.venue.allocated(&m.orders, slot):
 		reason = AuctionUnderWay
 	}
@@ -44,20 +44,20 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 		return slot, request
 	// The request may already have been executed, so answer with the order's status.
 	case reason == DuplicateClientID && c.Flags&PossResend != 0:
-		m.tell(&c.ClientID)
+		m.sendStatus(&c.ClientID)
 		return 0, clientid.Place{}
 	}
 	m.refuseRequest(request, slot, over, reason)
 	return 0, clientid.Place{}
 }
 
-// unknown returns the reject reason for a request whose order was not found. The reason is
-// UnknownOrder, except in two cases in which the order has probably ended:
+// unknownOrderReason returns the reject reason for a request whose order was not found. The reason
+// is UnknownOrder, except in two cases in which the order has probably ended:
 //   - The client order id belongs to an order that ended before a snapshot in an old format was
 //     taken. Such a snapshot keeps only the id.
 //   - The request has an order id that was already assigned, and the search by order id does not
 //     reach all of the day's ended orders.
-func (m *Market) unknown(id *ClientID) Reason {
+func (m *Market) unknownOrderReason(id *ClientID) Reason {
 	c := m.cmd
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules.findsByOrderID() &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
@@ -89,7 +89,7 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	default:
 		m.remember(request, 0)
 	}
-	m.venue.because(e, why)
+	m.venue.setEventReason(e, why)
 	e.InSeq, e.Code = c.InSeq, RefusedCancel
 	e.ClientID = c.ClientID
 	e.OrigID = c.OrigID
@@ -111,14 +111,14 @@ func amendedFlag(number uint32) uint8 {
 
 // cancel executes a Cancel command.
 func (m *Market) cancel() {
-	slot, request := m.target()
+	slot, request := m.findTarget()
 	if slot == 0 {
 		return
 	}
 	m.remember(request, m.order(slot).Number)
 	if m.requestDetails() != 0 && m.detailsReason() == NoReason &&
-		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.said()) {
-		m.redescribe(slot)
+		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.describedFields()) {
+		m.updateDetails(slot)
 	}
 	m.end(slot, UserRequest, &m.cmd.ClientID)
 }
@@ -126,7 +126,7 @@ func (m *Market) cancel() {
 // mayRemember reports whether the command's client order id can be stored. The id must be new, must
 // not be empty or an OUCH UserRefNum, and the table of ids must have room for it.
 func (m *Market) mayRemember(p clientid.Place) bool {
-	return m.cmd.ClientID[0] > NumberedID && p.State == clientid.NeverSeen && m.noMoreIDs() == NoReason
+	return m.cmd.ClientID[0] > NumberedID && p.State == clientid.NeverSeen && m.idQuotaReason() == NoReason
 }
 
 // remember stores the client order id of a request, if mayRemember allows that, and reports whether
@@ -144,7 +144,7 @@ func (m *Market) remember(p clientid.Place, number uint32) (kept bool) {
 // is at least the open quantity, it cancels the order.
 func (m *Market) reduce() {
 	c := m.cmd
-	slot, request := m.target()
+	slot, request := m.findTarget()
 	if slot == 0 {
 		return
 	}
@@ -169,8 +169,8 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 		before = o.Name
 		if p.Numbered {
 			clear(before[NumberedLen:])
-			if m.keepsNumber(o.Session) {
-				m.ids.AddNumber(o.Session, &o.Entry, slot, m.most)
+			if m.keepsUserRefNum(o.Session) {
+				m.ids.AddNumber(o.Session, &o.Entry, slot, m.maxOpenOrders)
 			}
 		} else {
 			m.ids.AddName(p, o.Number)
@@ -196,9 +196,9 @@ func (m *Market) lower(slot, off uint32, before ClientID) {
 		return
 	}
 	instrument, side := o.Instrument, o.side()
-	if m.rules.bounded() {
+	if m.rules.hasWorkBudget() {
 		m.retry(instrument, side)
-	} else if m.trades(instrument) {
+	} else if m.tradesContinuously(instrument) {
 		m.tryAgain(slot)
 	}
 	m.retry(instrument, 1-side)

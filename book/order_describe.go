@@ -79,9 +79,9 @@ func (m *Market) describe() {
 	}
 }
 
-// said returns the fields that Describe commands have sent for the current command. It returns nil
-// if the command does not have the condition Described.
-func (m *Market) said() []byte {
+// describedFields returns the fields that Describe commands have sent for the current command. It
+// returns nil if the command does not have the condition Described.
+func (m *Market) describedFields() []byte {
 	if m.cmd.Conditions&Described == 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (m *Market) detailsOf(c *Command) uint32 {
 		return said
 	}
 	d := c.details()
-	return t.number(&d, m.said())
+	return t.number(&d, m.describedFields())
 }
 
 // describeIncoming sets the details number in the event of a rejected order, if the table has room.
@@ -142,11 +142,11 @@ func (t *DetailsTable) ofOrder(orders *openOrders, slot uint32) (d Details) {
 	return d
 }
 
-// redescribe updates an order's details after a Replace or a Cancel. Expire, Trail and Display get
-// the order's current values. Each field that was sent with the request replaces the old field of
-// the same name.
-func (m *Market) redescribe(slot uint32) {
-	said := m.said()
+// updateDetails updates an order's details after a Replace or a Cancel. Expire, Trail and Display
+// get the order's current values. Each field that was sent with the request replaces the old field
+// of the same name.
+func (m *Market) updateDetails(slot uint32) {
+	said := m.describedFields()
 	if m.order(slot).Marks&levels.HasTerms == 0 && len(said) == 0 {
 		return
 	}

@@ -156,7 +156,7 @@ func (d *Details) appendTo(dst, more []byte) []byte {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(w))
 	}
 	dst = append(append(append(dst, byte(d.SelfTrade)), d.Fields...), more...)
-	if wordsSet(d.added()) > 0 {
+	if usedWords(d.added()) > 0 {
 		dst = appendAdded(append(dst, 0), d.added())
 	}
 	return dst

@@ -59,11 +59,11 @@ func (m *Market) fundsReason(p *proposal) Reason {
 	var need Amount
 	switch o := m.order(p.replaces); {
 	case p.replaces != 0:
-		held := m.ref.units(o.Instrument).cover(o.Kind, cmp.Or(o.Price, m.orders.present(p.replaces).stop),
+		held := m.ref.units(o.Instrument).requiredFunds(o.Kind, cmp.Or(o.Price, m.orders.currentTerms(p.replaces).stop),
 			int64(o.Open), o.FeeBound)
-		need = product.cover(p.Kind, price, p.open, m.feeBoundAfter(o, p.price, p.total)).Sub(held)
+		need = product.requiredFunds(p.Kind, price, p.open, m.feeBoundAfter(o, p.price, p.total)).Sub(held)
 	case side == Sell || price != 0:
-		need = product.cover(p.Kind, price, p.open, m.feeBoundOf(p.Session, p.Instrument))
+		need = product.requiredFunds(p.Kind, price, p.open, m.feeBoundOf(p.Session, p.Instrument))
 	case m.venue.collects(p.Instrument, TimeInForce(p.TIF)):
 		return FundsNeedLimit // The auction price has no upper bound, so the cost is unknown.
 	default:
@@ -101,7 +101,7 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 		qty = uint32(min(int64(qty), lots))
 	}
 	switch {
-	case !m.buysWithoutCover(o) || m.canPay(o, price*int64(qty), 1):
+	case !m.buysWithoutHold(o) || m.canPay(o, price*int64(qty), 1):
 		return qty
 	case !m.rules.fillsWhatBalancePays():
 		return 0
@@ -122,10 +122,10 @@ func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	return InsufficientFunds
 }
 
-// buysWithoutCover reports whether an order is a pre-funded participant's buy without a limit
+// buysWithoutHold reports whether an order is a pre-funded participant's buy without a limit
 // price. Such an order has no hold while it matches, so each fill must be checked against the
 // balance.
-func (m *Market) buysWithoutCover(o *order) bool {
+func (m *Market) buysWithoutHold(o *order) bool {
 	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
 }
 

@@ -73,7 +73,7 @@ func (m *Market) checkFunds() error {
 		if !m.HasFunds(n) {
 			continue
 		}
-		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.present(slot).stop)
+		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.currentTerms(slot).stop)
 		lots := int64(o.Open)
 		if o.Price == 0 && o.side() == Buy && m.orders.queued(o) && !m.matching.untriggered(&m.orders, slot) {
 			continue // A queued market buy has no hold, because each of its fills is checked.

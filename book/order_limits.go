@@ -292,7 +292,7 @@ func (m *Market) hasLimits(session, instrument uint16) bool {
 func (m *Market) changeReason(slot uint32, price, stop, total int64) Reason {
 	o := m.order(slot)
 	if !m.hasLimits(o.Session, o.Instrument) ||
-		price == o.Price && total <= int64(o.Qty) && stop == m.orders.present(slot).stop {
+		price == o.Price && total <= int64(o.Qty) && stop == m.orders.currentTerms(slot).stop {
 		return NoReason
 	}
 	return m.limitReason(&proposal{o.Kind, price, stop, total, total - int64(o.cum()), slot})
@@ -414,9 +414,9 @@ func (r Reason) IsLimit() bool {
 	return r >= OutsideCollar && r <= AboveMaxOrderRate || r == BelowMinValue
 }
 
-// because sets an event's reason. If the reason is a limit, it also sets the limit's value, which
-// breach has stored.
-func (ve *venue) because(e *Event, why Reason) { e.setReason(why, ve.breached) }
+// setEventReason sets an event's reason. If the reason is a limit, it also sets the limit's value,
+// which breach has stored.
+func (ve *venue) setEventReason(e *Event, why Reason) { e.setReason(why, ve.breached) }
 
 // LimitDecimals returns the number of decimals of Event.Limit for this reason. d has the decimals
 // of the event's instrument.

@@ -36,8 +36,8 @@ func (orders *openOrders) visible(slot uint32) bool {
 	return o.Marks&levels.Unseen == 0 && orders.Level(o.Level).Ladder < levels.Stopped
 }
 
-// present returns an order's current prices, display size, time in force and expiry time.
-func (orders *openOrders) present(slot uint32) wanted {
+// currentTerms returns an order's current prices, display size, time in force and expiry time.
+func (orders *openOrders) currentTerms(slot uint32) wanted {
 	o := orders.order(slot)
 	w := wanted{price: o.Price, tif: o.tif()}
 	if o.Marks&levels.HasTerms != 0 {
@@ -75,8 +75,8 @@ func (orders *openOrders) preventedOf(slot uint32) int64 {
 	return int64(orders.Terms(slot).Prevented)
 }
 
-// retime changes an order's time in force and expiry time.
-func (orders *openOrders) retime(slot uint32, tif TimeInForce, expire int64) {
+// setTimeInForce changes an order's time in force and expiry time.
+func (orders *openOrders) setTimeInForce(slot uint32, tif TimeInForce, expire int64) {
 	o := orders.order(slot)
 	o.TIF = uint8(tif)
 	if tif == GoodTillDate {
@@ -103,9 +103,9 @@ func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// unasked sets the flag Amended in an event if the order was ever replaced or reduced. It is for
-// events that do not answer a request, such as Triggered.
-func (orders *openOrders) unasked(rules rulesVersion, e *Event, slot uint32) {
+// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced. It is
+// for events that do not answer a request, such as Triggered.
+func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
 	}

@@ -43,24 +43,24 @@ func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 	return r
 }
 
-// known looks up a client order id of the command's session. It returns the slot if the order is
-// open, the outcome if the order has ended, and neither if the id is unknown.
+// findOrder looks up a client order id of the command's session. It returns the slot if the order
+// is open, the outcome if the order has ended, and neither if the id is unknown.
 //
 // If the order has expired or a sweep has selected it, the lookup ends the order now and returns
 // its outcome. So a request cannot change such an order.
-func (m *Market) known(id *ClientID) (slot uint32, over *clientid.Outcome) {
-	return m.knownIn(m.cmd.Session, id)
+func (m *Market) findOrder(id *ClientID) (slot uint32, over *clientid.Outcome) {
+	return m.findSessionOrder(m.cmd.Session, id)
 }
 
-// knownIn looks up a client order id of the given session. It returns the slot of the open order,
-// or the outcome of the ended order. An order that has expired, or that a sweep has selected, ends
-// first.
-func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
-	slot, over = m.leadsTo(session, id)
+// findSessionOrder looks up a client order id of the given session. It returns the slot of the open
+// order, or the outcome of the ended order. An order that has expired, or that a sweep has
+// selected, ends first.
+func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
+	slot, over = m.lookUpClientID(session, id)
 	if slot != 0 {
 		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)
-			return m.leadsTo(session, id)
+			return m.lookUpClientID(session, id)
 		}
 		if m.ids.Uncarried() > 0 {
 			m.carry(slot)
@@ -76,12 +76,12 @@ func (m *Market) endingNow(slot uint32) Reason {
 	if !m.sweeps.mayEnd(m.order(slot)) || m.venue.allocated(&m.orders, slot) {
 		return NoReason
 	}
-	return m.ending(slot)
+	return m.endingReason(slot)
 }
 
-// leadsTo looks up a session's client order id, and returns the slot of the open order or the
-// outcome of the ended order. Unlike knownIn, it never ends an order.
-func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
+// lookUpClientID looks up a session's client order id, and returns the slot of the open order or
+// the outcome of the ended order. Unlike findSessionOrder, it never ends an order.
+func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	slot = m.orders.Find(session, id.raw())
 	if slot != 0 || id[0] == 0 {
 		return slot, nil
@@ -106,8 +106,8 @@ func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *cl
 	return over
 }
 
-// aboutOver fills an event with the outcome of an order that has ended.
-func (e *Event) aboutOver(r *clientid.Outcome) {
+// setOutcome fills an event with the outcome of an order that has ended.
+func (e *Event) setOutcome(r *clientid.Outcome) {
 	k, why := levels.KindOf(r.Kind), Reason(r.Why)
 	if why == NoReason && r.Open != 0 {
 		why = UserRequest

@@ -39,7 +39,7 @@ func (m *Market) isVoid(slot uint32) bool {
 	for i := range m.sweeps.asked {
 		s := &m.sweeps.asked[i]
 		voids := s.why != UserRequest || m.rules.voidsOnMassCancel() && !planted.Bug("orders trade after their mass cancel")
-		if voids && m.means(s, slot) {
+		if voids && m.isSweptBy(s, slot) {
 			return true
 		}
 	}
@@ -98,7 +98,7 @@ func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 	}
 	v.next, v.endsAt = next, m.outage.heldUntil
 	v.extended |= forOutage
-	m.showCorridor(number, m.ref.referencePrice(number), m.venue.corridor(&m.ref, number))
+	m.publishPriceBand(number, m.ref.referencePrice(number), m.venue.priceBand(&m.ref, number))
 	return true
 }
 

@@ -8,11 +8,11 @@ import "exchange/internal/planted"
 // table, and two that grow together get a third each. A participant with few orders is not affected
 // until the table is nearly full.
 
-// placesUsed reports whether a session's participant has used up its share of the table of open
+// orderShareUsed reports whether a session's participant has used up its share of the table of open
 // orders.
-func (m *Market) placesUsed(session uint16) bool {
+func (m *Market) orderShareUsed(session uint16) bool {
 	resting := int(m.counters.resting)
-	left := m.most - resting
+	left := m.maxOpenOrders - resting
 	return m.rules.sharesOpenOrders() && resting >= left && m.sessions.OpenOrders(session) >= left
 }
 

@@ -15,7 +15,7 @@ import (
 //  2. If the new total is at most the filled quantity, the order ends as filled.
 //  3. If the prices and the display size stay the same and the quantity does not rise, the order
 //     keeps its time priority.
-//  4. Otherwise the order leaves the book and enters again like a new order (comeAgain).
+//  4. Otherwise the order leaves the book and enters again like a new order (reenter).
 //
 // From cluster version 11 on, an OUCH Replace follows the rules in session_ouch_replace.go.
 
@@ -29,12 +29,12 @@ type wanted struct {
 
 // replace executes a Replace command, in the steps that the top of this file lists.
 func (m *Market) replace() {
-	slot, request := m.target()
+	slot, request := m.findTarget()
 	if slot == 0 {
 		return
 	}
 	c, o := m.cmd, m.order(slot)
-	is := m.orders.present(slot)
+	is := m.orders.currentTerms(slot)
 	w, why := m.wanted(slot, is)
 	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // The new total leaves nothing open.
 	if !filled {
@@ -50,8 +50,8 @@ func (m *Market) replace() {
 	}
 	before := m.rename(slot, request)
 	if filled {
-		m.redescribe(slot)
-		m.finish(slot, before)
+		m.updateDetails(slot)
+		m.endAsFilled(slot, before)
 		return
 	}
 	m.setTerms(slot, &w)
@@ -61,7 +61,7 @@ func (m *Market) replace() {
 	case (is == w || planted.Bug("replacement keeps its price")) && c.Qty <= int64(o.Qty) && c.Flags&Requeue == 0:
 		m.lower(slot, o.Qty-uint32(c.Qty), before)
 	default:
-		m.comeAgain(slot, w.price, before, m.leave(slot))
+		m.reenter(slot, w.price, before, m.takeOutForReplace(slot))
 		m.followUp()
 	}
 }
@@ -70,7 +70,7 @@ func (m *Market) replace() {
 // has the order's current terms.
 func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	c, o := m.cmd, m.order(slot)
-	if why := m.restated(slot, is); why != NoReason {
+	if why := m.fixedTermsReason(slot, is); why != NoReason {
 		return is, why
 	}
 	w = is
@@ -117,9 +117,9 @@ func nearer(side Side, a, b int64) int64 {
 	return max(a, b)
 }
 
-// restated returns the reject reason if the Replace tries to change a term that cannot change, or
-// has an invalid time in force or expiry time.
-func (m *Market) restated(slot uint32, is wanted) Reason {
+// fixedTermsReason returns the reject reason if the Replace tries to change a term that cannot
+// change, or has an invalid time in force or expiry time.
+func (m *Market) fixedTermsReason(slot uint32, is wanted) Reason {
 	c, o := m.cmd, m.order(slot)
 	has := o.conditions()
 	switch {
@@ -131,7 +131,7 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 		c.Says(SaidSelfTrade) && c.SelfTrade != o.selfTrade(),
 		c.Says(SaidMinQty) && c.MinQty != m.details.ofOrder(&m.orders, slot).MinQty,
 		c.Says(SaidTIF) && c.TIF != is.tif &&
-			!(livesOn(c.TIF) && livesOn(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
+			!(tifMayRest(c.TIF) && tifMayRest(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
 		c.Says(SaidTIF) && (c.TIF == GoodTillDate) != (c.Expire != 0),
 		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.rules.checksSlideOnReplace():
 		return UnsupportedOrder
@@ -151,8 +151,8 @@ func (c Conditions) instructions() Conditions {
 	return c & (PostOnly | AllOrNone)
 }
 
-// livesOn reports whether a time in force allows an order to rest.
-func livesOn(tif TimeInForce) bool { return tif != ImmediateOrCancel && tif != FillOrKill }
+// tifMayRest reports whether a time in force allows an order to rest.
+func tifMayRest(tif TimeInForce) bool { return tif != ImmediateOrCancel && tif != FillOrKill }
 
 // replaceable checks the new terms of a Replace. It returns the order's new limit price, which
 // differs from the requested price if a post-only order slides, or the reject reason. A full table
@@ -164,14 +164,14 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	if typ == MarketToLimit && (o.Price != 0 || w.price != 0) {
 		typ = Limit // The order has a limit price, so it is checked as a limit order.
 	}
-	why = m.terms(b, typ, w.price, c.Qty, true)
+	why = m.termsReason(b, typ, w.price, c.Qty, true)
 	if why == BookFull && m.orders.HasRoom() {
 		why = NoReason
 	}
 	if why == NoReason {
 		why = m.phaseReason(o.Instrument, Day, o.conditions(), 0)
 	}
-	is := m.orders.present(slot)
+	is := m.orders.currentTerms(slot)
 	switch {
 	case why != NoReason:
 		return 0, why
@@ -197,8 +197,8 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 // setTerms gives an order the terms in w, except the limit price, and updates its details.
 func (m *Market) setTerms(slot uint32, w *wanted) {
 	o, t := m.order(slot), m.orders.Terms(slot)
-	if is := m.orders.present(slot); w.tif != is.tif || w.expire != is.expire {
-		m.orders.retime(slot, w.tif, w.expire)
+	if is := m.orders.currentTerms(slot); w.tif != is.tif || w.expire != is.expire {
+		m.orders.setTimeInForce(slot, w.tif, w.expire)
 	}
 	if o.Marks&levels.HasTerms != 0 {
 		if (w.stop != t.Stop || w.trail != t.Trail) && m.rules.anchorsTrailingStops() {
@@ -206,18 +206,18 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 		}
 		t.Stop, t.Trail, t.Display = w.stop, w.trail, uint32(w.display)
 	}
-	m.redescribe(slot)
+	m.updateDetails(slot)
 }
 
-// finish ends an order whose Replace leaves nothing open. The total quantity becomes the filled
-// quantity, so the order counts as filled. before is the order's previous client order id.
-func (m *Market) finish(slot uint32, before ClientID) {
+// endAsFilled ends an order whose Replace leaves nothing open. The total quantity becomes the
+// filled quantity, so the order counts as filled. before is the order's previous client order id.
+func (m *Market) endAsFilled(slot uint32, before ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
 	m.withdraw(slot)
 	off := o.Open
 	o.Qty, o.Open = o.Qty-off, 0
-	e := m.about(Reduced, slot)
+	e := m.orderEvent(Reduced, slot)
 	e.InSeq, e.OrigID, e.LastQty = m.cmd.InSeq, before, int64(off)
 	if visible {
 		m.onFeed(e, feedDelete)
@@ -236,18 +236,18 @@ type requeued struct {
 	minimum uint32
 }
 
-// leave takes an order out of its ladder, and returns what comeAgain needs to enter the order
-// again.
-func (m *Market) leave(slot uint32) requeued {
+// takeOutForReplace takes an order out of its ladder, and returns what reenter needs to enter the
+// order again.
+func (m *Market) takeOutForReplace(slot uint32) requeued {
 	r := requeued{visible: m.orders.visible(slot), waiting: m.matching.untriggered(&m.orders, slot),
 		asNew: m.orders.held(slot), minimum: m.matching.arrivalOf(m.order(slot)).minimum}
 	m.withdraw(slot)
 	return r
 }
 
-// comeAgain gives an order its new price, quantity and order reference, and sends the Replaced
+// reenter gives an order its new price, quantity and order reference, and sends the Replaced
 // report. The order then enters again like a new order: it loses its time priority, and may trade.
-func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued) {
+func (m *Market) reenter(slot uint32, price int64, before ClientID, r requeued) {
 	c, o := m.cmd, m.order(slot)
 	cum, old := o.cum(), o.Ref
 	m.counters.ref++
@@ -260,7 +260,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 		t.Shown = min(t.Display, o.Open)
 	}
 	m.keepValuation(slot, r.waiting)
-	e := m.about(Replaced, slot)
+	e := m.orderEvent(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
 	busy := m.queues(o.Instrument)
 	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.venue.collects(o.Instrument, o.tif()) && m.meets(o))
@@ -298,6 +298,6 @@ func (m *Market) meets(o *order) bool {
 	if best := ladders[1-o.Side].Best; best != 0 && o.crosses(m.orders.Level(best).Price) {
 		return true
 	}
-	whole, decided := m.passOver(m.orders.First(&ladders[levels.AllOrNones+1-o.Side]), o, o.Open, &r, true)
+	whole, decided := m.nextAllOrNone(m.orders.First(&ladders[levels.AllOrNones+1-o.Side]), o, o.Open, &r, true)
 	return whole != 0 || !decided
 }

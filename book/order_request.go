@@ -48,22 +48,22 @@ func (m *Market) Supports(c *Command) bool {
 // client order id.
 func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID() != 0 }
 
-// named finds the order that the command refers to, by order id or by client order id. It returns
-// the slot if the order is open, or the outcome if the order has ended.
-func (m *Market) named() (slot uint32, over *clientid.Outcome) {
+// findRequestedOrder finds the order that the command refers to, by order id or by client order id.
+// It returns the slot if the order is open, or the outcome if the order has ended.
+func (m *Market) findRequestedOrder() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.rules.findsByOrderID() {
-		return m.knownByOrderID(c.Session, c.OrderID())
+		return m.findByOrderID(c.Session, c.OrderID())
 	}
-	return m.known(&m.cmd.OrigID)
+	return m.findOrder(&m.cmd.OrigID)
 }
 
-// knownByOrderID is like knownIn, but finds a session's order by its order id. It also finds orders
-// that ended on earlier days.
-func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *clientid.Outcome) {
+// findByOrderID is like findSessionOrder, but finds a session's order by its order id. It also
+// finds orders that ended on earlier days.
+func (m *Market) findByOrderID(session uint16, id uint64) (slot uint32, over *clientid.Outcome) {
 	slot = m.orders.FindID(session, id)
 	if slot != 0 {
 		name := ClientID(m.order(slot).Name)
-		return m.knownIn(session, &name)
+		return m.findSessionOrder(session, &name)
 	}
 	over = m.ids.OfOrder(id)
 	if over == nil {
@@ -75,16 +75,17 @@ func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *c
 	return 0, over
 }
 
-// complete fills in the terms that a request has left out, from the open order in slot or from the
-// outcome over. It does not change the original command, but replaces m.cmd with a completed copy.
-func (m *Market) complete(slot uint32, over *clientid.Outcome) {
+// completeRequest fills in the terms that a request has left out, from the open order in slot or
+// from the outcome over. It does not change the original command, but replaces m.cmd with a
+// completed copy.
+func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
 	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || !m.rules.completesRequests() ||
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
-	c = m.instead(c.Kind)
+	c = m.copyCommandAs(c.Kind)
 	if slot == 0 {
 		if c.Says(AnyInstrument) {
 			c.Instrument = levels.KindOf(over.Kind).Instrument
@@ -112,7 +113,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 		}
 	}
 	if keepsExpiry {
-		c.Expire = m.orders.present(slot).expire
+		c.Expire = m.orders.currentTerms(slot).expire
 	}
 }
 

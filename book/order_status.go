@@ -35,13 +35,13 @@ func (m *Market) status() {
 			m.cmd.selectsAccount(m.rules) && !hasAccount(m.details.fieldsOfOrder(&m.orders, slot), &c.OrigID)
 	})
 	if len(m.statusSlots) == 0 {
-		m.tellOfNone(max(c.Reason, UnknownOrder))
+		m.sendNoSuchOrder(max(c.Reason, UnknownOrder))
 		return
 	}
 	m.out = slices.Grow(m.out, len(m.statusSlots)) // Grow the slice only once, because each growth copies all events.
 	for i, slot := range m.statusSlots {
-		e := m.about(Told, slot)
-		m.tellOf(e, StatusOfAll)
+		e := m.orderEvent(Told, slot)
+		m.sendTold(e, StatusOfAll)
 		e.setStatusCount(StatusCount{Total: int64(len(m.statusSlots)), Following: int64(len(m.statusSlots) - 1 - i)})
 	}
 }
@@ -52,54 +52,54 @@ func (m *Market) statusOfOne() {
 	var over *clientid.Outcome
 	switch c := m.cmd; {
 	case c.Reason != NoReason:
-		m.tellOfNone(c.Reason)
+		m.sendNoSuchOrder(c.Reason)
 		return
 	case m.asksForParticipant(c.Session):
 		slot, over = m.participantsOrder()
 	default:
-		slot, over = m.named()
+		slot, over = m.findRequestedOrder()
 		if slot == 0 && over == nil {
 			over = m.pastOutcome(&c.OrigID)
 		}
 	}
-	m.complete(slot, over)
-	m.tellAbout(&m.cmd.OrigID, slot, over)
+	m.completeRequest(slot, over)
+	m.sendStatusOf(&m.cmd.OrigID, slot, over)
 }
 
-// tell sends the status of the session's order with the given client order id. The order may be
-// open, or may have ended.
-func (m *Market) tell(id *ClientID) {
-	slot, over := m.known(id)
+// sendStatus sends the status of the session's order with the given client order id. The order may
+// be open, or may have ended.
+func (m *Market) sendStatus(id *ClientID) {
+	slot, over := m.findOrder(id)
 	if slot == 0 && over == nil {
 		over = m.pastOutcome(id)
 	}
-	m.tellAbout(id, slot, over)
+	m.sendStatusOf(id, slot, over)
 }
 
-// tellAbout sends the status of an order under the client order id in id. If the order is open,
+// sendStatusOf sends the status of an order under the client order id in id. If the order is open,
 // slot is not 0. If the order has ended, over is its outcome. If neither is set, the answer says
 // that no order was found.
-func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
+func (m *Market) sendStatusOf(id *ClientID, slot uint32, over *clientid.Outcome) {
 	checked := m.cmd.Kind == Status
 	switch {
 	case slot != 0 && checked && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID),
 		over != nil && checked && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
-		m.tellOfNone(OrderDiffers)
+		m.sendNoSuchOrder(OrderDiffers)
 	case slot != 0:
-		e := m.about(Told, slot)
+		e := m.orderEvent(Told, slot)
 		// A drop-copy session gets an OUCH order's own id, because that id also holds the order's
 		// side.
 		if e.ClientID[0] != NumberedID || !m.asksForParticipant(m.cmd.Session) {
 			e.ClientID = *id
 		}
-		m.tellOf(e, StatusOfOrder)
+		m.sendTold(e, StatusOfOrder)
 	case over != nil:
 		e := m.event(Told)
 		m.venue.aboutEnded(e, over)
 		e.ClientID = *id
-		m.tellOf(e, StatusOfOrder)
+		m.sendTold(e, StatusOfOrder)
 	default:
-		m.tellOfNone(m.unknown(id))
+		m.sendNoSuchOrder(m.unknownOrderReason(id))
 	}
 }
 
@@ -137,9 +137,9 @@ func (m *Market) repeatsPastOrder() bool {
 	return amendedFlag(r.Number) != 0 || same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) && samePrice
 }
 
-// tellOf completes a Told event with the request's sequence number and id, and sends it to the
+// sendTold completes a Told event with the request's sequence number and id, and sends it to the
 // session that asked.
-func (m *Market) tellOf(e *Event, code byte) {
+func (m *Market) sendTold(e *Event, code byte) {
 	c := m.cmd
 	e.Code, e.InSeq, e.OrigID = code, c.InSeq, ClientID{}
 	if c.Kind == Status {
@@ -148,8 +148,9 @@ func (m *Market) tellOf(e *Event, code byte) {
 	m.send(e, c.Session)
 }
 
-// tellOfNone sends a Told event without an order, which has the reason why no order is reported.
-func (m *Market) tellOfNone(why Reason) {
+// sendNoSuchOrder sends a Told event without an order, which has the reason why no order is
+// reported.
+func (m *Market) sendNoSuchOrder(why Reason) {
 	c := m.cmd
 	e := m.event(Told)
 	e.Reason, e.Instrument, e.Side = why, c.Instrument, c.Side
@@ -163,5 +164,5 @@ func (m *Market) tellOfNone(why Reason) {
 		e.ClientID = c.OrigID
 	}
 	m.describeAnswer(e)
-	m.tellOf(e, code)
+	m.sendTold(e, code)
 }

@@ -162,7 +162,7 @@ func (m *Market) sweep(s sweep) {
 	m.sweeps.asked = append(m.sweeps.asked, s)
 	k := slices.IndexFunc(m.sweeps.passes[:], func(p pass) bool { return !p.busy })
 	if k >= 0 && m.startPass(k) {
-		m.goOn(k)
+		m.continuePass(k)
 	}
 }
 
@@ -179,18 +179,18 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 	}
 	t.pieces++
 	if m.opening.busy {
-		m.openOn()
+		m.continueOpening()
 		return
 	}
 	for range passes {
 		t.turn = (t.turn + 1) % passes
 		if t.passes[t.turn].busy {
-			m.goOn(int(t.turn))
+			m.continuePass(int(t.turn))
 			break
 		}
 	}
-	m.auctionsOn()
-	m.matchingOn(mayTrade)
+	m.continueAuctions()
+	m.continueBacklog(mayTrade)
 }
 
 // atOnce calls piece without a limit on the size of a piece, so that the work is not spread over
@@ -259,8 +259,8 @@ func (t *sweeps) pieceNow(rules rulesVersion) int {
 	return t.piece
 }
 
-// goOn does one piece of pass k. If the pass reaches its end, its sweeps are answered.
-func (m *Market) goOn(k int) {
+// continuePass does one piece of pass k. If the pass reaches its end, its sweeps are answered.
+func (m *Market) continuePass(k int) {
 	t := &m.sweeps
 	p, bit, mayBeDone := &t.passes[k], uint8(1)<<k, true
 	for left := t.pieceNow(m.rules); left > 0; {
@@ -287,7 +287,7 @@ func (m *Market) goOn(k int) {
 				}
 				s.count++
 				left -= t.end - t.look
-				m.end(slot, s.why, nil) // This also moves the pass to the next order (passBy).
+				m.end(slot, s.why, nil) // This also moves the pass to the next order (skipInPasses).
 				mayBeDone = true
 				continue
 			}
@@ -357,7 +357,7 @@ func (m *Market) finishSweep(s *sweep) {
 // returns the MassCancelled event, or nil if no session gets an answer.
 func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
-		m.acted(s.action, s.count)
+		m.finishAction(s.action, s.count)
 	}
 	m.closeRetired(s)
 	if s.session == 0 {
@@ -396,9 +396,9 @@ func (t *sweeps) countOf(session uint16) (n int) {
 	return n
 }
 
-// passBy must be called before an order leaves its ladder. It moves each pass that would visit this
-// order next to the following order.
-func (m *Market) passBy(slot uint32) {
+// skipInPasses must be called before an order leaves its ladder. It moves each pass that would
+// visit this order next to the following order.
+func (m *Market) skipInPasses(slot uint32) {
 	for k := range m.sweeps.passes {
 		if p := &m.sweeps.passes[k]; p.next == slot {
 			p.next = m.orders.After(slot)
@@ -420,10 +420,10 @@ func (t *sweeps) moved(slot, behind uint32) {
 	}
 }
 
-// ending returns the reason why an open order must end now: it has expired, or a sweep has selected
-// it. Otherwise it returns NoReason. It counts the order for that sweep, so the caller must end the
-// order.
-func (m *Market) ending(slot uint32) Reason {
+// endingReason returns the reason why an open order must end now: it has expired, or a sweep has
+// selected it. Otherwise it returns NoReason. It counts the order for that sweep, so the caller
+// must end the order.
+func (m *Market) endingReason(slot uint32) Reason {
 	o := m.order(slot)
 	if o.Marks&levels.HasTerms != 0 {
 		if at := m.orders.Terms(slot).Expire; at != 0 && at <= m.counters.time {

@@ -5,8 +5,8 @@ import "exchange/book/internal/levels"
 // This file decides which orders a sweep selects, and which parts of the market its pass can skip.
 // order_sweep.go explains sweeps and passes.
 
-// means reports whether a sweep has to end the open order in slot.
-func (m *Market) means(s *sweep, slot uint32) bool {
+// isSweptBy reports whether a sweep has to end the open order in slot.
+func (m *Market) isSweptBy(s *sweep, slot uint32) bool {
 	o := m.order(slot)
 	if o.ID > s.last || !m.selects(s, o) {
 		return false
@@ -27,7 +27,7 @@ func (m *Market) selects(s *sweep, o *order) bool {
 	switch s.whose {
 	case ofSession:
 		return o.Session == s.of &&
-			(s.pattern == ClientID{} || s.only == onlyAccount || alike(&o.Name, &s.pattern)) &&
+			(s.pattern == ClientID{} || s.only == onlyAccount || matchesPattern(&o.Name, &s.pattern)) &&
 			(s.flags&oneGroup == 0 || groupOf(&o.Name) == groupOf(s.pattern.raw()))
 	case ofParticipant:
 		return m.sessions.All[o.Session].Participant == s.of
@@ -98,7 +98,7 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 // only the sweeps of that pass.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
 	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.means(s, slot) {
+		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.isSweptBy(s, slot) {
 			return s
 		}
 	}

@@ -47,7 +47,7 @@ func (m *Market) keepValuation(slot uint32, waits bool) {
 	a := m.accountOf(o.Session)
 	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.valuesAtLikelyPrice() &&
 		(waits || m.venue.collects(o.Instrument, o.tif())) {
-		p := proposal{Kind: o.Kind, price: o.Price, stop: m.orders.present(slot).stop}
+		p := proposal{Kind: o.Kind, price: o.Price, stop: m.orders.currentTerms(slot).stop}
 		own := p.ownPrice(&m.ref)
 		if price := m.valuedAt(&p, own, waits); price > own {
 			valued = price * m.ref.Instruments[o.Instrument].Tick

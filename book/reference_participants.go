@@ -360,7 +360,7 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		if was.IsOUCH() && old != number {
 			s.TakeNumbers(&m.sessions.All[old])
 		}
-		m.tellDaySoFar(number)
+		m.resendSystemEvents(number)
 	}
 	return number
 }
@@ -444,9 +444,9 @@ func (m *Market) closeRetired(s *sweep) {
 	}
 }
 
-// barred returns the reject reason if a session may not enter orders, because it is retired or its
-// participant is blocked.
-func (m *Market) barred(session uint16) Reason {
+// barredReason returns the reject reason if a session may not enter orders, because it is retired
+// or its participant is blocked.
+func (m *Market) barredReason(session uint16) Reason {
 	why := m.reference.sessions[session].retired
 	if why == NoReason && len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {
 		return ParticipantBlocked

@@ -9,10 +9,10 @@ package book
 // Version 14: no firm can delay other firms or find their hidden orders. Change records add fees
 // and required buying power.
 
-// bounded reports whether matching has a work budget, and continues in later commands when the
-// budget runs out (match_budget.go). In earlier versions, a command does all the work that it
+// hasWorkBudget reports whether matching has a work budget, and continues in later commands when
+// the budget runs out (match_budget.go). In earlier versions, a command does all the work that it
 // causes.
-func (rules rulesVersion) bounded() bool { return rules >= IsolationBehaviour }
+func (rules rulesVersion) hasWorkBudget() bool { return rules >= IsolationBehaviour }
 
 // sharesAllOrNone reports whether a participant may use only a share of an instrument's limit on
 // all-or-none orders.
@@ -71,9 +71,9 @@ func (rules rulesVersion) countsOpenValueForDay() bool { return rules >= Isolati
 // are checked. In earlier versions, it counts only if it passes those limits.
 func (rules rulesVersion) countsRateFirst() bool { return rules >= IsolationBehaviour }
 
-// checksCoverAtOnce reports whether a buy without a limit price needs buying power for the whole
-// quantity that it must trade at once, as a fill-or-kill order does.
-func (rules rulesVersion) checksCoverAtOnce() bool { return rules >= IsolationBehaviour }
+// checksBuyingPowerAtOnce reports whether a buy without a limit price needs buying power for the
+// whole quantity that it must trade at once, as a fill-or-kill order does.
+func (rules rulesVersion) checksBuyingPowerAtOnce() bool { return rules >= IsolationBehaviour }
 
 // fillsWhatBalancePays reports whether a buy without a limit price gets a smaller fill if its owner
 // cannot pay for the whole fill. In earlier versions, it gets the whole fill or nothing.

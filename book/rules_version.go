@@ -95,7 +95,7 @@ func (m *Market) raiseBehaviour() {
 		}
 		m.rules = to
 		m.details.renews = to.renewsDetails()
-		m.bound()
+		m.applyBounds()
 		if m.day.session == (ClientID{}) && len(m.cmd.ClientID.Text()) <= maxFeedSession {
 			m.day.session = textOnly(&m.cmd.ClientID)
 		}

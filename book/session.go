@@ -146,15 +146,15 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 	return ResetNumbers
 }
 
-// openPeriod accepts the login of an OUCH session. After a reset, it first repeats the undelivered
-// reports. In OUCH only reports have sequence numbers, so the answer has none. The answer repeats
-// the command's InSeq, by which the connection recognizes it.
-func (m *Market) openPeriod(s *session.State) {
+// acceptOUCHLogin accepts the login of an OUCH session. After a reset, it first repeats the
+// undelivered reports. In OUCH only reports have sequence numbers, so the answer has none. The
+// answer repeats the command's InSeq, by which the connection recognizes it.
+func (m *Market) acceptOUCHLogin(s *session.State) {
 	p, carried := &m.delivery.periods[m.cmd.Session], 0
 	if p.waiting && p.len() > 0 {
 		m.delivery.beginPeriod(m.cmd, s, p)
 		carried = m.carryOver(m.cmd.Session)
-		m.tellDaySoFar(m.cmd.Session)
+		m.resendSystemEvents(m.cmd.Session)
 	}
 	p.waiting = false
 	s.Connected = true
@@ -180,7 +180,7 @@ func (m *Market) takeLogon(s *session.State) {
 		if m.rules.keepsOUCHProof() {
 			s.Proof = c.ClientID
 		}
-		m.openPeriod(s)
+		m.acceptOUCHLogin(s)
 		return
 	}
 	flags := m.resetNumbers(s)
@@ -189,7 +189,7 @@ func (m *Market) takeLogon(s *session.State) {
 		m.refuseLogon([]byte(NumbersWereReset))
 		return
 	}
-	begins := p.waiting || p.mayPassReports(m.cmd, s)
+	begins := p.waiting || p.maySkipReports(m.cmd, s)
 	if begins {
 		m.delivery.beginPeriod(m.cmd, s, p)
 	}
@@ -233,7 +233,7 @@ func (m *Market) answerLogon(s *session.State, p *period, flags uint8) {
 	e.setFIXLogon(FIXLogon{Heartbeat: terms.Heartbeat, ResetAt: p.began, TradeRequests: len(requests)})
 	m.send(e, c.Session)
 	for i := range requests {
-		m.giveBack(&requests[i])
+		m.returnTradeRequest(&requests[i])
 	}
 	if gap && c.Flags&FillsGap == 0 {
 		e := m.event(SessionMessageSent)

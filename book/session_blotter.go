@@ -146,7 +146,7 @@ func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T
 }
 
 // changesBlotter reports whether a report of the given kind changes a blotter.
-func changesBlotter(k EventKind) bool { return copied(k) && k != Rejected }
+func changesBlotter(k EventKind) bool { return isDropCopied(k) && k != Rejected }
 
 // note updates a web session's blotter with the report e. c is the command that caused the report,
 // and u has the units of the report's instrument.
@@ -175,7 +175,7 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	}
 	o := b.find(e.OrderID)
 	if all.watcher != nil && fill.Qty != 0 {
-		all.tellFill(e.Session, fill, o)
+		all.notifyFill(e.Session, fill, o)
 	}
 	if o == nil {
 		return // the event cancels or corrects a trade of an order that the blotter has already dropped
@@ -197,9 +197,9 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	}
 }
 
-// tellFill passes a fill to the watcher. It takes the fill by value, so that the fill escapes to
+// notifyFill passes a fill to the watcher. It takes the fill by value, so that the fill escapes to
 // the heap only in a market that has a watcher.
-func (all *blotters) tellFill(session uint16, f WebFill, o *WebOrder) {
+func (all *blotters) notifyFill(session uint16, f WebFill, o *WebOrder) {
 	all.watcher.Filled(session, &f, o == nil || o.Ended != 0)
 }
 

@@ -67,7 +67,7 @@ const (
 // need not be, because the client knows that it is waiting for an answer, and can ask for the
 // order's status.
 func outlivesReset(e *Event) bool {
-	return e.Flags&DropCopy != 0 && copied(e.Kind) || carriedKinds[e.Kind] ||
+	return e.Flags&DropCopy != 0 && isDropCopied(e.Kind) || carriedKinds[e.Kind] ||
 		e.Kind == Reduced && e.Reason == SelfTradePrevented
 }
 
@@ -175,13 +175,13 @@ func (d *delivery) drop(session uint16) {
 	}
 }
 
-// setAside moves the pending reports to the queue missed when a new sequence period begins.
+// markMissed moves the pending reports to the queue missed when a new sequence period begins.
 //
 // If the reset happens within a connection, follows is the lowest sequence number that was sent on
 // that connection. Otherwise it is 0. Reports from follows on reach the client before the new
 // period's first message. So they stay pending under the sequence number 1, and a receipt for that
 // message confirms them.
-func (d *delivery) setAside(p *period, follows uint64) {
+func (d *delivery) markMissed(p *period, follows uint64) {
 	for range p.pending.len {
 		if r := *p.pending.first(); follows != 0 && r.number >= follows {
 			r.number, r.made = 1, madeConnected

@@ -35,10 +35,10 @@ const NumberTooLow Reason = 2
 
 const (
 	second = int64(1_000_000_000)
-	// doubtAfter is how long the market refuses Logons that seem to have old sequence numbers, in
-	// ns. It cannot refuse them for ever, because a client that did reset, and has used many
-	// sequence numbers since, sends the same kind of Logon.
-	doubtAfter = 60 * second
+	// refuseOldLogonsFor is how long the market refuses Logons that seem to have old sequence
+	// numbers, in ns. It cannot refuse them for ever, because a client that did reset, and has used
+	// many sequence numbers since, sends the same kind of Logon.
+	refuseOldLogonsFor = 60 * second
 )
 
 // period is the state of a session's sequence period. The sequence numbers themselves are in
@@ -123,7 +123,7 @@ func (p *period) continuesOldNumbers(c *Command, now int64) bool {
 		return false
 	case p.refusedAt == 0:
 		p.refusedAt = now
-	case now-p.refusedAt >= doubtAfter:
+	case now-p.refusedAt >= refuseOldLogonsFor:
 		return false
 	}
 	p.expectOld(c.InSeq + 1)
@@ -139,7 +139,7 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	}
 	p.waiting, p.refusal, p.oldestDetails = false, 0, math.MaxUint32
 	s.NextOut = 1
-	d.setAside(p, follows)
+	d.markMissed(p, follows)
 	// Compute when the period began by the client's clock. If the Logon has MsgSeqNum 1, the period
 	// begins at the Logon's SendingTime. If the Logon has a gap, the client has sent earlier
 	// messages in this period. So go back from SendingTime by the time between the reset and the
@@ -167,11 +167,11 @@ func (p *period) noteDoubt(c *Command, s *session.State) {
 // mayBeOld reports whether a client that missed the reset could send the given sequence number.
 func (p *period) mayBeOld(number uint64) bool { return p.oldFirst > 0 && number >= p.oldFirst }
 
-// mayPassReports reports whether the period must begin again to protect undelivered reports. That
+// maySkipReports reports whether the period must begin again to protect undelivered reports. That
 // is the case if this Logon follows a doubted Logon, and it is still unclear whether the client has
 // reset. A client with old sequence numbers would skip all reports below the sequence number that
 // it expects.
-func (p *period) mayPassReports(c *Command, s *session.State) bool {
+func (p *period) maySkipReports(c *Command, s *session.State) bool {
 	return p.doubted != 0 && s.NextIn == 1 && c.InSeq > p.doubted && c.LogonTerms().NextExpected == 0 && p.len() > 0 &&
 		!planted.Bug("a lost Logout lets old numbers in")
 }

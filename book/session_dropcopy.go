@@ -14,7 +14,7 @@ const DropCopy = session.DropCopy
 func (m *Market) copyReports(first int) {
 	for i, events := first, m.out; i < len(events); i++ {
 		report := &events[i] // the pointer stays valid even if m.out is reallocated
-		if report.OutSeq == 0 || !copied(report.Kind) || report.precedesCorrection() {
+		if report.OutSeq == 0 || !isDropCopied(report.Kind) || report.precedesCorrection() {
 			continue
 		}
 		for _, session := range m.sessions.DropCopies(report.Session) {
@@ -30,5 +30,5 @@ func (m *Market) copyReports(first int) {
 var copiedKinds = [256]bool{Accepted: true, Rejected: true, Filled: true, Cancelled: true, Reduced: true,
 	Replaced: true, Triggered: true, TradeCancelled: true}
 
-// copied reports whether drop-copy sessions get reports of the given kind.
-func copied(k EventKind) bool { return copiedKinds[k] }
+// isDropCopied reports whether drop-copy sessions get reports of the given kind.
+func isDropCopied(k EventKind) bool { return copiedKinds[k] }

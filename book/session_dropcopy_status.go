@@ -63,11 +63,11 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, outcome *clientid.
 	case s.Flags&DropCopy != 0:
 		return 0, nil
 	case c.OrderID() != 0:
-		return m.knownByOrderID(session, c.OrderID())
+		return m.findByOrderID(session, c.OrderID())
 	case s.IsOUCH():
 		id = parseChannelID(id.Text())
 	}
-	slot, outcome = m.knownIn(session, &id)
+	slot, outcome = m.findSessionOrder(session, &id)
 	if slot == 0 && outcome == nil && id[0] > NumberedID {
 		outcome = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	}

@@ -17,9 +17,9 @@ import "exchange/book/internal/session"
 // and REST ids that SealIDs has not moved out of the table.
 func (m *Market) ClientIDs() int { return m.ids.Limit - m.ids.Left() }
 
-// noMoreIDs returns the reject reason if the command's session may not use another client order id.
-// Otherwise it returns NoReason.
-func (m *Market) noMoreIDs() Reason {
+// idQuotaReason returns the reject reason if the command's session may not use another client order
+// id. Otherwise it returns NoReason.
+func (m *Market) idQuotaReason() Reason {
 	left := m.ids.Left()
 	if left <= 0 {
 		return ClientIDsFull
@@ -35,15 +35,15 @@ func (m *Market) noMoreIDs() Reason {
 	return NoReason
 }
 
-// keepsNumber reports whether the market should remember the old UserRefNum of an OUCH order that
-// the session replaces. If so, it counts the UserRefNum against the participant's share of the room
-// for them.
-func (m *Market) keepsNumber(session uint16) bool {
+// keepsUserRefNum reports whether the market should remember the old UserRefNum of an OUCH order
+// that the session replaces. If so, it counts the UserRefNum against the participant's share of the
+// room for them.
+func (m *Market) keepsUserRefNum(session uint16) bool {
 	if !m.rules.sharesOUCHNumbers() {
 		return true
 	}
-	left := m.most - m.ids.Numbers()
-	if 2*left <= m.most && m.sessions.Used(session).Numbers >= uint64(max(left, 0)) {
+	left := m.maxOpenOrders - m.ids.Numbers()
+	if 2*left <= m.maxOpenOrders && m.sessions.Used(session).Numbers >= uint64(max(left, 0)) {
 		return false
 	}
 	m.sessions.All[session].Numbers++

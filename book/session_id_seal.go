@@ -81,13 +81,13 @@ func (m *Market) sealIDs() {
 		m.ids.CarryRequest(m.sweeps.asked[i].session, m.sweeps.asked[i].id.raw())
 	}
 	m.sessions.RenewShares(false) // the shares count only the ids in the new table
-	m.carryOn()
+	m.continueCarrying()
 }
 
-// carryOn carries over the next batch of open orders (step 2). It walks through all books. An order
-// may move to a place that the walk has already passed, so the walk restarts until no order is
-// left.
-func (m *Market) carryOn() {
+// continueCarrying carries over the next batch of open orders (step 2). It walks through all books.
+// An order may move to a place that the walk has already passed, so the walk restarts until no
+// order is left.
+func (m *Market) continueCarrying() {
 	p, t := &m.carrying, &m.sweeps
 	for steps := t.piece; m.ids.Uncarried() > 0 && steps > 0; steps -= t.look {
 		switch slot := p.next; {

@@ -92,9 +92,9 @@ func (id *ClientID) Number() uint32 {
 	return binary.BigEndian.Uint32(id[1:])
 }
 
-// numbered applies the rules at the top of this file to an OUCH command. It returns the kind of
+// dispatchOUCH applies the rules at the top of this file to an OUCH command. It returns the kind of
 // command that the caller must still execute, or Tick if the command needs nothing more.
-func (m *Market) numbered() CommandKind {
+func (m *Market) dispatchOUCH() CommandKind {
 	c, s := m.cmd, m.connection()
 	if s == nil && m.comesAfterClose() {
 		return Tick
@@ -103,13 +103,13 @@ func (m *Market) numbered() CommandKind {
 	}
 	switch {
 	case c.Kind == Cancel:
-		return m.cancelTo()
+		return m.convertOUCHCancel()
 	case c.Kind == Reduce:
 		m.modify()
 	case c.Kind == SessionMessage && c.Code == OUCHQuery && c.ClientID.Channel() == 0:
 		return SessionMessage
 	case c.Kind == SessionMessage && c.Code == OUCHQuery:
-		m.tellNext()
+		m.answerAccountQuery()
 	case c.Kind != Enter && c.Kind != Replace && c.Kind != SessionMessage:
 		return c.Kind
 	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // the command only carries a Receipt
@@ -117,20 +117,20 @@ func (m *Market) numbered() CommandKind {
 		// Ignore a duplicate, and the invalid UserRefNum 0.
 	case c.InSeq != uint64(c.ClientID.Number()): // ignore it: its id could belong to another order
 	case c.Kind == Replace:
-		m.replaceNumbered(s)
+		m.replaceOUCH(s)
 	case c.ClientID.Channel() != 0 && !m.sessions.OpenChannels(s):
 		m.refuse(ClientIDsFull)
 	case c.Kind == Enter:
-		return m.enterNumbered(s)
+		return m.enterOUCH(s)
 	default:
 		m.entryControl(s)
 	}
 	return Tick
 }
 
-// asSpecified reports whether a session uses OUCH, and the cluster version in effect follows
+// isSpecOUCH reports whether a session uses OUCH, and the cluster version in effect follows
 // revision 1.04 of the OUCH specification.
-func (m *Market) asSpecified(session uint16) bool {
+func (m *Market) isSpecOUCH(session uint16) bool {
 	return m.rules.followsOUCHSpec() && m.sessions.All[session].IsOUCH()
 }
 
@@ -141,21 +141,21 @@ func (m *Market) comesAfterClose() bool {
 	c, s := m.cmd, m.sessionOf()
 	switch c.Kind {
 	case Enter, Replace, Cancel, Reduce, SessionMessage:
-		return s != nil && m.asSpecified(c.Session) && s.Epoch == c.Epoch
+		return s != nil && m.isSpecOUCH(c.Session) && s.Epoch == c.Epoch
 	}
 	return false
 }
 
-// numbers reports whether the command is an OUCH request of an OUCH session. Only such a command
-// may have an id that begins with NumberedID, because only then has the market checked that the
-// UserRefNum is new. Without that check, two orders could get the same id.
-func (m *Market) numbers() bool {
+// isOUCHRequest reports whether the command is an OUCH request of an OUCH session. Only such a
+// command may have an id that begins with NumberedID, because only then has the market checked that
+// the UserRefNum is new. Without that check, two orders could get the same id.
+func (m *Market) isOUCHRequest() bool {
 	return m.cmd.Protocol == OUCH && m.sessions.All[m.cmd.Session].IsOUCH()
 }
 
-// instead replaces m.cmd with a copy of the given kind, and returns the copy. The caller may change
-// the copy, but must never change the original command.
-func (m *Market) instead(kind CommandKind) *Command {
+// copyCommandAs replaces m.cmd with a copy of the given kind, and returns the copy. The caller may
+// change the copy, but must never change the original command.
+func (m *Market) copyCommandAs(kind CommandKind) *Command {
 	m.request = *m.cmd
 	m.request.Kind = kind
 	m.cmd = &m.request
@@ -165,14 +165,14 @@ func (m *Market) instead(kind CommandKind) *Command {
 // open returns the slot of the open order that a client order id names in the command's session. It
 // returns 0 if there is no such order.
 func (m *Market) open(id *ClientID) uint32 {
-	slot, _ := m.known(id)
+	slot, _ := m.findOrder(id)
 	return slot
 }
 
-// enterNumbered checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it
+// enterOUCH checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it
 // has rejected the order. In the first case it also skips any gap in the UserRefNums, so that
 // accept finds the expected value.
-func (m *Market) enterNumbered(s *session.State) CommandKind {
+func (m *Market) enterOUCH(s *session.State) CommandKind {
 	c := m.cmd
 	switch {
 	case c.Reason != NoReason:
@@ -186,8 +186,9 @@ func (m *Market) enterNumbered(s *session.State) CommandKind {
 	return Enter
 }
 
-// tellNext answers an Account Query with the lowest UserRefNum that the command's channel may use.
-func (m *Market) tellNext() {
+// answerAccountQuery answers an Account Query with the lowest UserRefNum that the command's channel
+// may use.
+func (m *Market) answerAccountQuery() {
 	c := m.cmd
 	e := m.event(SessionMessageSent)
 	e.Code, e.ClientID = c.Code, c.ClientID
@@ -195,17 +196,17 @@ func (m *Market) tellNext() {
 	e.setNextInbound(m.NextNumber(c.Session, c.ClientID.Channel()))
 }
 
-// toTrim returns the slot of the open order that an OUCH Cancel or Modify names, or 0 if there is
-// none. The request may use a UserRefNum that the order had before a Replace.
+// orderToReduce returns the slot of the open order that an OUCH Cancel or Modify names, or 0 if
+// there is none. The request may use a UserRefNum that the order had before a Replace.
 //
 // There is one exception, which makes resending safe. Once such a request has named the order by
 // its current UserRefNum, a request with a former UserRefNum is ignored, unless its Qty is 0. It
 // may be a resend from before the Replace, and would reduce the replacement to the old order's
 // quantity.
-func (m *Market) toTrim() uint32 {
+func (m *Market) orderToReduce() uint32 {
 	c := m.cmd
 	slot := m.open(&c.OrigID)
-	if slot == 0 || c.Qty == 0 || !m.asSpecified(c.Session) {
+	if slot == 0 || c.Qty == 0 || !m.isSpecOUCH(c.Session) {
 		return slot
 	}
 	if name := &m.order(slot).Name; clientid.Same(name, c.OrigID.raw()) {
@@ -216,12 +217,12 @@ func (m *Market) toTrim() uint32 {
 	return slot
 }
 
-// cancelTo converts an OUCH Cancel, whose Qty is the order's new total quantity, into a general
-// command. It returns Cancel if nothing would stay open, Reduce if the quantity falls, and Tick if
-// nothing changes.
-func (m *Market) cancelTo() CommandKind {
+// convertOUCHCancel converts an OUCH Cancel, whose Qty is the order's new total quantity, into a
+// general command. It returns Cancel if nothing would stay open, Reduce if the quantity falls, and
+// Tick if nothing changes.
+func (m *Market) convertOUCHCancel() CommandKind {
 	c := m.cmd
-	slot := m.toTrim()
+	slot := m.orderToReduce()
 	if slot == 0 || c.Qty < 0 {
 		return Tick
 	}
@@ -233,7 +234,7 @@ func (m *Market) cancelTo() CommandKind {
 	case left >= int64(o.Qty):
 		return Tick
 	}
-	m.instead(Reduce).Qty = int64(o.Qty) - left
+	m.copyCommandAs(Reduce).Qty = int64(o.Qty) - left
 	return Reduce
 }
 
@@ -243,15 +244,15 @@ func (m *Market) cancelTo() CommandKind {
 func (m *Market) modify() {
 	c := m.cmd
 	letter := c.Code
-	if !isLetterOf(letter, Sell) && (letter != 'B' || !m.asSpecified(c.Session)) {
+	if !isLetterOf(letter, Sell) && (letter != 'B' || !m.isSpecOUCH(c.Session)) {
 		return
 	}
-	slot := m.toTrim()
+	slot := m.orderToReduce()
 	if slot == 0 {
 		return
 	}
 	if m.venue.allocated(&m.orders, slot) {
-		m.instead(Cancel)
+		m.copyCommandAs(Cancel)
 		m.cancel() // answers with a reject, because an auction may be about to fill the order
 		return
 	}
@@ -263,28 +264,28 @@ func (m *Market) modify() {
 	o.Name[SideLetter] = letter
 	switch first := len(m.out); {
 	case left <= int64(o.cum()):
-		m.instead(Cancel)
+		m.copyCommandAs(Cancel)
 		m.cancel()
 	case left >= int64(o.Qty):
-		e := m.about(Reduced, slot)
+		e := m.orderEvent(Reduced, slot)
 		e.Code = letter
 		m.send(e, c.Session)
 	default:
-		m.instead(Reduce).Qty = int64(o.Qty) - left
+		m.copyCommandAs(Reduce).Qty = int64(o.Qty) - left
 		m.reduce()
 		m.out[first].Code = letter
 	}
 }
 
-// replaceNumbered applies an OUCH Replace. If the replacement fails for a reason that may pass,
+// replaceOUCH applies an OUCH Replace. If the replacement fails for a reason that may pass,
 // such as a halt or a limit, the request is rejected and the order stays. For any other reason, the
 // order is cancelled.
-func (m *Market) replaceNumbered(s *session.State) {
+func (m *Market) replaceOUCH(s *session.State) {
 	slot := m.open(&m.cmd.OrigID)
 	if slot == 0 || m.cmd.OrigID.Channel() != m.cmd.ClientID.Channel() {
 		return
 	}
-	c, o := m.instead(Replace), m.order(slot)
+	c, o := m.copyCommandAs(Replace), m.order(slot)
 	for i := NumberedLen; i < ClientIDLen; i++ {
 		if c.ClientID[i] == 0 {
 			c.ClientID[i] = o.Name[i]
@@ -301,7 +302,7 @@ func (m *Market) replaceNumbered(s *session.State) {
 		m.refuseNumber(s, AuctionUnderWay)
 		return
 	}
-	specified, why := m.asSpecified(c.Session), NoReason
+	specified, why := m.isSpecOUCH(c.Session), NoReason
 	if specified {
 		why = m.replaceChain(slot)
 	} else {
@@ -327,8 +328,8 @@ func (m *Market) refuseNumber(s *session.State, why Reason) {
 
 // refuse answers an OUCH request with a Rejected event.
 func (m *Market) refuse(why Reason) {
-	e := m.incoming(Rejected)
-	m.venue.because(e, why)
+	e := m.commandOrderEvent(Rejected)
+	m.venue.setEventReason(e, why)
 	e.repeatRejectCode(m.cmd)
 	m.send(e, m.cmd.Session)
 }
@@ -357,7 +358,7 @@ func (m *Market) entryControl(s *session.State) {
 	switch c.Code {
 	case OUCHMassCancel:
 		w := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, pattern: c.OrigID}
-		if c.saysOverOUCH(SaidGroup) && m.asSpecified(c.Session) {
+		if c.saysOverOUCH(SaidGroup) && m.isSpecOUCH(c.Session) {
 			w.flags = oneGroup
 		}
 		if m.hasOrdersOrRequests(c.Session) {
@@ -368,8 +369,9 @@ func (m *Market) entryControl(s *session.State) {
 	}
 }
 
-// alike reports whether an id matches a pattern. A zero byte in the pattern matches any byte.
-func alike(id *clientid.ID, pattern *ClientID) bool {
+// matchesPattern reports whether an id matches a pattern. A zero byte in the pattern matches any
+// byte.
+func matchesPattern(id *clientid.ID, pattern *ClientID) bool {
 	for i, b := range pattern {
 		if b != 0 && id[i] != b {
 			return false
@@ -386,38 +388,38 @@ func (o *order) endsWithDay() bool {
 	return o.tif() != GoodTillCancel && o.tif() != GoodTillDate || o.Name[0] == NumberedID
 }
 
-// tellOfDay sends all OUCH sessions a System Event for the start and for the end of system hours,
-// if the day has just passed that point. before and after are the old and the new result of
+// sendSystemEvents sends all OUCH sessions a System Event for the start and for the end of system
+// hours, if the day has just passed that point. before and after are the old and the new result of
 // pointOfDay.
-func (m *Market) tellOfDay(before, after int) {
+func (m *Market) sendSystemEvents(before, after int) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if point := pointOfDay(code); point <= before || point > after {
 			continue
 		}
 		for i := 1; i < len(m.sessions.All); i++ {
 			if m.sessions.All[i].IsOUCH() {
-				m.tellPoint(uint16(i), code)
+				m.sendSystemEvent(uint16(i), code)
 			}
 		}
 	}
 }
 
-// tellDaySoFar sends an OUCH session the System Events that the day has had so far. The session
-// needs them again when its sequence numbers restart during the day.
-func (m *Market) tellDaySoFar(session uint16) {
+// resendSystemEvents sends an OUCH session the System Events that the day has had so far. The
+// session needs them again when its sequence numbers restart during the day.
+func (m *Market) resendSystemEvents(session uint16) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if pointOfDay(code) <= pointOfDay(m.phase) {
-			m.tellPoint(session, code)
+			m.sendSystemEvent(session, code)
 		}
 	}
 }
 
-// tellPoint sends an OUCH session the System Event with the given code.
-func (m *Market) tellPoint(session uint16, code byte) {
+// sendSystemEvent sends an OUCH session the System Event with the given code.
+func (m *Market) sendSystemEvent(session uint16, code byte) {
 	e := m.event(SystemEventOccurred)
 	e.Code = code
 	m.send(e, session)
-	if code == StartOfSystemHours && m.asSpecified(session) {
+	if code == StartOfSystemHours && m.isSpecOUCH(session) {
 		m.delivery.periods[session].dayStart = e.OutSeq
 	}
 }

@@ -35,7 +35,7 @@ const (
 	hasOptions      = 1 << 0
 	enteredPostOnly = 1 << 1
 	// trimmed is set once a partial Cancel or a Modify has named the order by its current
-	// UserRefNum. See toTrim.
+	// UserRefNum. See orderToReduce.
 	trimmed = 1 << 2
 )
 
@@ -55,7 +55,7 @@ func (id *ClientID) SetOptions(o Options) {
 func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
 	o := orders.order(slot)
 	if o.Name[marksAt]&hasOptions == 0 {
-		floor := orders.present(slot).display * ref.Instruments[o.Instrument].Lot
+		floor := orders.currentTerms(slot).display * ref.Instruments[o.Instrument].Lot
 		return Options{MaxFloor: uint32(floor), PostOnly: o.conditions()&PostOnly != 0}
 	}
 	at := func(i int) uint32 { return uint32(o.Name[i])<<16 | uint32(o.Name[i+1])<<8 | uint32(o.Name[i+2]) }
@@ -73,7 +73,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	}
 	total := c.Qty - m.orders.preventedOf(slot)
 	if total > int64(o.cum()) {
-		sameTerms := c.Price == o.Price && c.Display == m.orders.present(slot).display && c.Conditions == o.conditions()
+		sameTerms := c.Price == o.Price && c.Display == m.orders.currentTerms(slot).display && c.Conditions == o.conditions()
 		if why := m.changeRateReason(o, total, sameTerms); why != NoReason {
 			return why
 		}
@@ -88,7 +88,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		m.out[len(m.out)-1].LastPrice = c.Price
 		return NoReason
 	}
-	again := m.leave(slot)
+	again := m.takeOutForReplace(slot)
 	again.minimum = 0
 	if c.MinQty > int64(o.cum()) {
 		again.minimum = uint32(c.MinQty)
@@ -100,7 +100,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		(c.Conditions^o.conditions())&Hidden != 0 || c.ClientID[DisplayLetter] != o.Name[DisplayLetter]
 	before := m.rename(slot, m.ids.Look(c.Session, c.ClientID.raw()))
 	m.setChainTerms(slot)
-	m.comeAgain(slot, c.Price, before, again)
+	m.reenter(slot, c.Price, before, again)
 	m.followUp()
 	return NoReason
 }
@@ -122,7 +122,7 @@ func (c *Command) inheritOptions(ref *catalog, orders *openOrders, now int64, sl
 	case entered.Lifetime != 0:
 		c.Expire = now + int64(entered.Lifetime)*second
 	default:
-		c.Expire = orders.present(slot).expire
+		c.Expire = orders.currentTerms(slot).expire
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openO
 // terms. Otherwise it returns NoReason.
 func (m *Market) chainReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
-	why := m.terms(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
+	why := m.termsReason(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
 	if why == NoReason {
 		why = m.phaseReason(o.Instrument, c.TIF, c.Conditions, c.MinQty)
 	}
@@ -183,7 +183,7 @@ func (m *Market) chainReason(slot uint32) Reason {
 	if why != NoReason {
 		return why
 	}
-	return m.changeReason(slot, c.Price, m.orders.present(slot).stop, c.Qty-m.orders.preventedOf(slot))
+	return m.changeReason(slot, c.Price, m.orders.currentTerms(slot).stop, c.Qty-m.orders.preventedOf(slot))
 }
 
 // setChainTerms gives an order the conditions, time in force, display size and minimum quantity of
@@ -191,7 +191,7 @@ func (m *Market) chainReason(slot uint32) Reason {
 func (m *Market) setChainTerms(slot uint32) {
 	c, o := m.cmd, m.order(slot)
 	o.Marks = o.Marks&^levels.Marks(Hidden|PostOnly) | levels.Marks(c.Conditions)
-	m.orders.retime(slot, c.TIF, c.Expire)
+	m.orders.setTimeInForce(slot, c.TIF, c.Expire)
 	if o.Marks&levels.HasTerms == 0 && c.Display|c.MinQty == 0 {
 		return
 	}

@@ -82,18 +82,18 @@ func (m *Market) repeatsWebOrder() bool {
 	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {
 		e := m.event(Told)
 		e.OrderID, e.ClientID = o.ID, c.ClientID
-		m.tellOf(e, StatusOfOrder)
+		m.sendTold(e, StatusOfOrder)
 		return true
 	}
 	if c.Flags&PossResend == 0 {
 		return false
 	}
-	_, outcome := m.leadsTo(c.Session, &c.ClientID)
+	_, outcome := m.lookUpClientID(c.Session, &c.ClientID)
 	if outcome == nil {
 		outcome = m.pastOutcome(&c.ClientID)
 	}
 	if outcome != nil {
-		m.tellAbout(&c.ClientID, 0, outcome)
+		m.sendStatusOf(&c.ClientID, 0, outcome)
 	}
 	return outcome != nil
 }
@@ -101,7 +101,7 @@ func (m *Market) repeatsWebOrder() bool {
 // cancelWeb applies the Cancel of a web session. It looks the order up in the blotter, which has
 // all open orders of the session.
 func (m *Market) cancelWeb() {
-	c := m.instead(Cancel)
+	c := m.copyCommandAs(Cancel)
 	switch o := m.WebOrder(c.Session, c.OrderID(), &c.OrigID); {
 	case o == nil:
 		m.refuseRequest(clientid.Place{}, 0, nil, UnknownOrder)
@@ -119,7 +119,7 @@ func (m *Market) cancelWeb() {
 // funds can pay for (order_by_funds.go).
 func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
-		c = m.instead(Enter)
+		c = m.copyCommandAs(Enter)
 		switch {
 		case c.Type == Stop && m.rules.hasStopsWithFunds() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:

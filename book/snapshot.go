@@ -108,7 +108,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.apiKeys.code},
 		m.ledger.fundsSection(m.NumParticipants()),
 		m.blotters.section(sessions, m.NumInstruments()),
-		state.Section{Name: "matching", Empty: !m.rules.bounded(), Code: m.codeMatching},
+		state.Section{Name: "matching", Empty: !m.rules.hasWorkBudget(), Code: m.codeMatching},
 		m.termsSection(),
 		m.feesSection(),
 		m.ref.MinValuesSection(),

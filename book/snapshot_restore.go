@@ -102,7 +102,7 @@ func (m *Market) relink(c *state.Codec) {
 		o, isStop := m.order(slot), m.orders.waiting(slot)
 		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.rules.knowsTIF(o.tif()) ||
 			isStop && !stops.has(o.typ()) || !isStop && !m.orders.held(slot) && unpriced.has(o.typ()) ||
-			o.tif() == GoodTillDate && m.orders.present(slot).expire == 0 {
+			o.tif() == GoodTillDate && m.orders.currentTerms(slot).expire == 0 {
 			c.Fail("order %d", o.ID)
 			return
 		}

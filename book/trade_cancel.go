@@ -307,7 +307,7 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 // of the trade cancels and corrections that came after the order ended.
 func (ve *venue) aboutEnded(e *Event, over *clientid.Outcome) {
 	a := ve.trades.AdjustmentOf(over.ID)
-	e.aboutOver(over)
+	e.setOutcome(over)
 	e.Qty += a.Qty
 	e.Cum += a.Qty
 	e.Notional += a.Notional
@@ -322,7 +322,7 @@ func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *
 		o := m.order(slot)
 		o.Qty = uint32(int64(o.Qty) + qty)
 		o.Notional += qty * t.Price
-		return m.about(kind, slot)
+		return m.orderEvent(kind, slot)
 	}
 	e := m.event(kind)
 	if over := m.ids.OfOrder(id); over != nil && levels.KindOf(over.Kind).Session == session {

@@ -28,15 +28,15 @@ func (m *Market) captureTrades() {
 				r.Options |= BeforeLog
 			}
 			r.begin(m.tradeLog(), m.day.began)
-			m.giveBack(&r)
+			m.returnTradeRequest(&r)
 		}
 	}
 	m.capture.keep(c.Session, r)
 }
 
-// giveBack passes a trade capture request back to the session's gateway, which then reads the
-// trades. The event has no sequence number, and is not sent to the client.
-func (m *Market) giveBack(r *TradeRequest) {
+// returnTradeRequest passes a trade capture request back to the session's gateway, which then reads
+// the trades. The event has no sequence number, and is not sent to the client.
+func (m *Market) returnTradeRequest(r *TradeRequest) {
 	c := Command{Code: CaptureBegins}
 	c.SetTradeRequest(r)
 	e := m.event(SessionMessageSent)

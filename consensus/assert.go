@@ -19,16 +19,17 @@ func (n *Node) halt(format string, args ...any) {
 	n.empty = true
 	n.reason = n.err.Error()
 	n.publish()
-	n.tell(Event{Kind: Stopped, Reason: n.reason})
+	n.emit(Event{Kind: Stopped, Reason: n.reason})
 }
 
 // Err returns the reason why the node stopped, or nil. A stopped node does nothing. End the
 // process, and start it again as a learner.
 func (n *Node) Err() error { return n.err }
 
-// inspect checks the invariants in each Poll, and stops the node if one is violated. It checks that
-// applied <= handed <= FUO <= end, and the rules for the proposal number in this log's header.
-func (n *Node) inspect() {
+// checkInvariants checks the invariants in each Poll, and stops the node if one is violated. It
+// checks that applied <= handed <= FUO <= end, and the rules for the proposal number in this log's
+// header.
+func (n *Node) checkInvariants() {
 	end := n.fuo.Offset
 	if n.role == Leader {
 		end = n.lead.end.Offset

@@ -40,7 +40,7 @@ func (n *Node) SetStored(index uint64) {
 	}
 	n.stored = index
 	store(n.background, storedAt(n.cfg.Local), index)
-	n.tellDisks()
+	n.exchangeDiskIndexes()
 }
 
 // SetDiskCopies replaces Config.DiskCopies, for an application that sets the number through its
@@ -58,9 +58,9 @@ func (n *Node) Stored(member rdmaio.NodeID) uint64 { return load(n.background, s
 // falls, and may be above the last entry that this node has.
 func (n *Node) Durable() uint64 { return n.durable }
 
-// tellDisks updates the durable index. Then a follower sends its stored index to the leader, and
-// the leader sends the durable index to its peers, if these have changed.
-func (n *Node) tellDisks() {
+// exchangeDiskIndexes updates the durable index. Then a follower sends its stored index to the
+// leader, and the leader sends the durable index to its peers, if these have changed.
+func (n *Node) exchangeDiskIndexes() {
 	if n.cfg.DiskCopies == 0 {
 		return
 	}
@@ -87,10 +87,10 @@ func (n *Node) tellDisks() {
 // writeDisk posts a WRITE of an index to the peer. It returns false if the previous such WRITE is
 // still in flight, or if it could not post this one.
 func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
-	if p.telling || !n.writeBackgroundWord(p, at, index, op{kind: opDisk}) {
+	if p.indexInFlight || !n.writeBackgroundWord(p, at, index, op{kind: opDisk}) {
 		return false
 	}
-	p.telling = true
+	p.indexInFlight = true
 	return true
 }
 
@@ -120,8 +120,8 @@ func (n *Node) storedBy(copies int) uint64 {
 // repeatDisks makes this node write the stored, durable and released indexes to its peers again.
 func (n *Node) repeatDisks() {
 	for _, p := range n.peers {
-		p.tellAnew()
+		p.resendIndexes()
 	}
 }
 
-func (p *peer) tellAnew() { p.toldStored, p.toldDurable, p.toldReleased = 0, 0, 0 }
+func (p *peer) resendIndexes() { p.toldStored, p.toldDurable, p.toldReleased = 0, 0, 0 }

@@ -30,20 +30,20 @@ func (n *Node) heartbeat() {
 		// The peer is scored when the READ completes. A READ that is still in flight costs no
 		// point, so a slow network does not look like a failure.
 		p.due = true
-		if !p.reading && !n.look(p) {
+		if !p.reading && !n.readRecord(p) {
 			n.score(p) // the READ could not even be posted
 		}
 	}
 }
 
-// learn decodes a peer's record after a successful READ, and reacts to what it shows.
-func (n *Node) learn(p *peer) {
-	old, oldFlags := p.fresh.counter, p.fresh.flags
+// handleRecord decodes a peer's record after a successful READ, and reacts to what it shows.
+func (n *Node) handleRecord(p *peer) {
+	old, oldFlags := p.published.counter, p.published.flags
 	p.seenAt = p.readAt
 	if trip := max(n.now-p.readAt, 1); p.roundTrip == 0 || trip < p.roundTrip {
 		p.roundTrip = trip
 	}
-	p.fresh = record{
+	p.published = record{
 		counter:     load(p.record, wordCounter),
 		incarnation: load(p.record, wordIncarnation),
 		flags:       load(p.record, wordFlags),
@@ -55,31 +55,31 @@ func (n *Node) learn(p *peer) {
 	}
 	if n.otherSeats(p) {
 		n.refuseSeats(p)
-		p.fresh.flags &^= flagVoter | flagLeading | flagEstablished
+		p.published.flags &^= flagVoter | flagLeading | flagEstablished
 	}
-	p.seen = max(p.seen, p.fresh.incarnation)
-	p.moved = p.moved || p.fresh.counter != old
-	if p.fresh.counter != old {
+	p.seen = max(p.seen, p.published.incarnation)
+	p.moved = p.moved || p.published.counter != old
+	if p.published.counter != old {
 		n.signOfLife(p, p.readAt)
 	}
 	if old == 0 {
 		p.still = 0 // the peer was starting, which is no scheduling delay
 	}
 	if p.id == n.holder && p.readAt <= n.grantedAt {
-		p.fresh.flags |= flagLeading // the record predates the grant, which shows that the peer wants to lead
+		p.published.flags |= flagLeading // the record predates the grant, which shows that the peer wants to lead
 	}
 	if p.yieldedAt > 0 && p.readAt <= p.yieldedAt {
-		p.fresh.flags &^= flagLeading | flagEstablished
+		p.published.flags &^= flagLeading | flagEstablished
 	}
-	if p.id == n.holder && p.readAt > n.grantedAt && p.fresh.flags&flagEstablished != 0 && n.cause != causeNone {
-		n.succeeded()
+	if p.id == n.holder && p.readAt > n.grantedAt && p.published.flags&flagEstablished != 0 && n.cause != causeNone {
+		n.countLeaderChange()
 	}
-	if p.id == n.holder && p.fresh.flags&^oldFlags&flagHandedOver != 0 {
+	if p.id == n.holder && p.published.flags&^oldFlags&flagHandedOver != 0 {
 		n.awaited = awaited{from: p.id, until: n.now + n.handOverTime()}
 	}
 	n.watchHolder(p)
-	if p.id == n.holder && p.fresh.flags&flagEstablished == 0 {
-		n.compare(p) // the holder is not the leader yet, so it may not have written its commit offset here
+	if p.id == n.holder && p.published.flags&flagEstablished == 0 {
+		n.verifyPeerCommit(p) // the holder is not the leader yet, so it may not have written its commit offset here
 	}
 }
 
@@ -98,9 +98,9 @@ func (n *Node) score(p *peer) {
 	}
 	p.moved, p.due = false, false
 	switch {
-	case p.alive && p.score < scoreDead && n.now-p.movedAt >= n.patience():
+	case p.alive && p.score < scoreDead && n.now-p.movedAt >= n.extendedTimeout():
 		p.alive, p.died = false, false
-		n.tell(Event{Kind: PeerSilent, Peer: p.id})
+		n.emit(Event{Kind: PeerSilent, Peer: p.id})
 	case !p.alive && p.score > scoreAlive:
 		p.alive = true
 	}
@@ -113,11 +113,11 @@ func (n *Node) score(p *peer) {
 //  2. Any replica that publishes that it is the leader.
 //  3. The voter with the lowest id that is admitted, has a state and can reach a majority.
 func (n *Node) preferred() rdmaio.NodeID {
-	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.fresh.flags&flagLeading != 0 || h.fresh.counter == 0) {
+	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
 	}
 	for _, p := range n.peers {
-		if p.eligible() && p.fresh.flags&flagEstablished != 0 {
+		if p.eligible() && p.published.flags&flagEstablished != 0 {
 			return p.id
 		}
 	}
@@ -126,8 +126,8 @@ func (n *Node) preferred() rdmaio.NodeID {
 			return id
 		}
 		p := n.byID[id]
-		knows := p.fresh.seats() == 0 || p.fresh.seats().Has(int(id)) // the peer knows that it is a voter
-		if p.eligible() && knows && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
+		knows := p.published.seats() == 0 || p.published.seats().Has(int(id)) // the peer knows that it is a voter
+		if p.eligible() && knows && (p.published.counter == 0 || p.published.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
 			return id
 		}
 	}
@@ -164,7 +164,7 @@ func (n *Node) countVoters() {
 		if noQuorum {
 			kind = MajorityLost
 		}
-		n.tell(Event{Kind: kind, Reason: n.census(voters, learners)})
+		n.emit(Event{Kind: kind, Reason: n.census(voters, learners)})
 	}
 }
 
@@ -181,9 +181,9 @@ func (n *Node) living() (voters, learners int, sure bool) {
 	for _, p := range n.peers {
 		switch {
 		case !p.alive || !n.seated(p.id) || n.otherSeats(p):
-		case p.fresh.counter == 0:
+		case p.published.counter == 0:
 			sure = false
-		case p.fresh.flags&flagVoter != 0:
+		case p.published.flags&flagVoter != 0:
 			voters++
 		default:
 			learners++

@@ -45,9 +45,9 @@ func (n *Node) follow() {
 // has the same earlier entries as the writer's log.
 func (n *Node) examine(lowest uint64) {
 	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
-		n.commit = max(n.commit, h.fresh.fuo)
+		n.commit = max(n.commit, h.published.fuo)
 	}
-	n.believe()
+	n.advanceFUO()
 	if n.scan.Offset < n.fuo.Offset {
 		n.scan = n.fuo
 	}
@@ -63,18 +63,18 @@ func (n *Node) examine(lowest uint64) {
 			n.commit = n.scan.Offset
 		}
 	}
-	n.confirm(load(n.log.region, wordCommit), uint32(load(n.log.region, wordCommitChain)))
-	n.believe()
+	n.verifyCommit(load(n.log.region, wordCommit), uint32(load(n.log.region, wordCommitChain)))
+	n.advanceFUO()
 }
 
-// confirm handles a commit offset that came without an entry. It accepts the offset only if this
-// log has complete entries up to it that end with the given chain.
+// verifyCommit handles a commit offset that came without an entry. It accepts the offset only if
+// this log has complete entries up to it that end with the given chain.
 //
 // The check is needed because the offset may arrive before its entries. A network card may reorder
 // separate WRITEs, and the offset may come from a peer that has written no entry here. Another
 // leader's old entries may then still be in that place, and they are complete too. A long check
 // continues over several Polls.
-func (n *Node) confirm(offset uint64, chain uint32) {
+func (n *Node) verifyCommit(offset uint64, chain uint32) {
 	if offset <= n.commit {
 		return
 	}
@@ -90,16 +90,16 @@ func (n *Node) confirm(offset uint64, chain uint32) {
 	}
 	// The entries that an earlier call checked may have been overwritten since. So after a failure,
 	// check once more from the FUO.
-	if from := n.ahead.Offset; !n.reach(offset, chain) && from > n.fuo.Offset {
+	if from := n.ahead.Offset; !n.walkToCommit(offset, chain) && from > n.fuo.Offset {
 		n.ahead = n.fuo
-		n.reach(offset, chain)
+		n.walkToCommit(offset, chain)
 	}
 }
 
-// reach walks through the entries from n.ahead towards the offset, and accepts the offset as
+// walkToCommit walks through the entries from n.ahead towards the offset, and accepts the offset as
 // committed if it arrives there with the given chain. It returns false if an entry is missing or
 // the log does not match. It also returns true if it has to continue in a later call.
-func (n *Node) reach(offset uint64, chain uint32) bool {
+func (n *Node) walkToCommit(offset uint64, chain uint32) bool {
 	for range entriesPerPoll {
 		if n.ahead.Offset >= offset {
 			break
@@ -126,13 +126,14 @@ func (n *Node) reach(offset uint64, chain uint32) bool {
 	return true
 }
 
-// compare checks this log against the FUO that a peer has published. This node may already have the
-// entries without knowing that they are committed. It then needs no other replica to write them
-// again. That matters because the others may not have them: a log begins at its owner's snapshot.
-func (n *Node) compare(p *peer) {
-	if !n.empty && p.fresh.flags&flagEmpty == 0 {
-		n.confirm(p.fresh.fuo, uint32(p.fresh.chain))
-		n.believe()
+// verifyPeerCommit checks this log against the FUO that a peer has published. This node may already
+// have the entries without knowing that they are committed. It then needs no other replica to write
+// them again. That matters because the others may not have them: a log begins at its owner's
+// snapshot.
+func (n *Node) verifyPeerCommit(p *peer) {
+	if !n.empty && p.published.flags&flagEmpty == 0 {
+		n.verifyCommit(p.published.fuo, uint32(p.published.chain))
+		n.advanceFUO()
 	}
 }
 
@@ -150,11 +151,12 @@ func (n *Node) settle() {
 			break
 		}
 	}
-	n.publishDecided()
+	n.publishFUO()
 }
 
-// believe moves a follower's FUO towards the commit offset, as far as its log has complete entries.
-func (n *Node) believe() {
+// advanceFUO moves a follower's FUO towards the commit offset, as far as its log has complete
+// entries.
+func (n *Node) advanceFUO() {
 	for range entriesPerPoll {
 		if n.fuo.Offset >= n.commit {
 			return
@@ -175,22 +177,22 @@ func (n *Node) believe() {
 // entry before n.scan has already been found complete, so its checksums are not verified again.
 func (n *Node) next() (after Position, ok bool) {
 	if n.fuo.Offset < n.scan.Offset {
-		after, _, _, ok = n.log.past(n.fuo)
+		after, _, _, ok = n.log.parseTrusted(n.fuo)
 		return after, ok
 	}
 	h, _, ok := n.log.parse(n.fuo)
 	return h.after(), ok
 }
 
-// decideTo moves the FUO of a leader or candidate up to the offset. Invariant: the FUO never falls,
+// commitTo moves the FUO of a leader or candidate up to the offset. Invariant: the FUO never falls,
 // and is always at the boundary of an entry in this log.
-func (n *Node) decideTo(offset uint64) {
+func (n *Node) commitTo(offset uint64) {
 	if offset == n.lead.end.Offset && !n.lead.changing { // fast path: every entry is committed
 		n.fuo = n.lead.end
 		return
 	}
 	for n.fuo.Offset < offset {
-		after, _, _, ok := n.log.past(n.fuo)
+		after, _, _, ok := n.log.parseTrusted(n.fuo)
 		if !ok || after.Offset > offset {
 			n.halt("no entry ends at the committed offset %d: the entry after %+v ends at %d", offset, n.fuo, after.Offset)
 			return
@@ -214,7 +216,7 @@ func (n *Node) seeAdmission() {
 	}
 	n.role = Follower
 	n.reason = "caught up with the committed state"
-	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})
+	n.emit(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})
 }
 
 // InstallSnapshot notifies the node that the application has loaded the state at the position. Next

@@ -87,7 +87,7 @@ func (n *Node) handOver() {
 }
 
 func (n *Node) giveUpHandOver(why string) {
-	n.tell(Event{Kind: HandOverGivenUp, Peer: n.lead.successor.id, Reason: why})
+	n.emit(Event{Kind: HandOverGivenUp, Peer: n.lead.successor.id, Reason: why})
 	n.lead.successor = nil
 }
 
@@ -107,10 +107,10 @@ func (n *Node) answerSummons() {
 	// The summons proves that the holder had become the leader, although no READ has shown that
 	// yet. So count that change of leader first.
 	if n.cause != causeNone {
-		n.succeeded()
+		n.countLeaderChange()
 	}
 	h.yieldedAt = n.now
-	h.fresh.flags &^= flagLeading | flagEstablished
+	h.published.flags &^= flagLeading | flagEstablished
 	n.standFor(causeHandedOver, fmt.Sprintf("replica %d handed over", h.id))
 	n.lead.summonedUntil = n.now + n.handOverTime()
 }

@@ -274,9 +274,9 @@ func parse(b []byte, at Position) (h header, payload []byte, ok bool) {
 	return h, payload, planted.Bug("canary ignored") || crc32.Update(at.Chain, castagnoli, payload) == h.chain
 }
 
-// tellsWhat reports whether b, which has the log's bytes from at.Offset on, is long enough for
+// longEnough reports whether b, which has the log's bytes from at.Offset on, is long enough for
 // parse to give a final answer. If it is not, the caller must read more of the log.
-func tellsWhat(b []byte, at Position) bool {
+func longEnough(b []byte, at Position) bool {
 	if len(b) < headerBytes {
 		return false
 	}

@@ -50,8 +50,8 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 			n.send(p)
 		}
 	}
-	n.complete()
-	n.decide()
+	n.pollCompletions()
+	n.advanceCommit()
 	return l.end, n.err
 }
 
@@ -76,27 +76,28 @@ func (n *Node) replicate() {
 			n.send(p)
 		}
 	}
-	n.complete()
-	n.decide()
+	n.pollCompletions()
+	n.advanceCommit()
 	if n.role != Leader {
 		return
 	}
-	n.shed()
+	n.dropLaggingNonVoters()
 	n.recycle()
 	n.tellReleased()
 	n.pushCommit()
 	n.handOver()
 }
 
-// decide moves the leader's FUO to the highest offset that a majority of the voters has in memory,
-// counting the leader. The leader steps down if its confirmed followers no longer make a majority.
-func (n *Node) decide() {
+// advanceCommit moves the leader's FUO to the highest offset that a majority of the voters has in
+// memory, counting the leader. The leader steps down if its confirmed followers no longer make a
+// majority.
+func (n *Node) advanceCommit() {
 	if n.role != Leader {
 		return
 	}
 	// Fast path: if a majority has every proposed entry, the offsets need no sorting.
 	if n.quorum(func(p *peer) bool { return p.acked == n.lead.end.Offset }) && n.lead.end.Offset > n.fuo.Offset {
-		n.decideTo(n.lead.end.Offset)
+		n.commitTo(n.lead.end.Offset)
 		return
 	}
 	var acked [rdmaio.MaxNodes]uint64
@@ -123,7 +124,7 @@ func (n *Node) decide() {
 		d = acked[0]
 	}
 	if d > n.fuo.Offset {
-		n.decideTo(d)
+		n.commitTo(d)
 	}
 }
 
@@ -156,7 +157,7 @@ func (n *Node) pushCommit() {
 // accepts the offset as soon as its own log has the same chain there. writeCommit returns false if
 // it could not post the WRITE.
 func (n *Node) writeCommit(p *peer) bool {
-	if !n.postLog(p, op{kind: opSmall}, rdmaio.Write, wordCommit, n.small(n.fuo.Offset, uint64(n.fuo.Chain))) {
+	if !n.postLog(p, op{kind: opSmall}, rdmaio.Write, wordCommit, n.inlineWords(n.fuo.Offset, uint64(n.fuo.Chain))) {
 		return false
 	}
 	p.pushed = n.fuo.Offset
@@ -171,21 +172,21 @@ func (n *Node) drop(p *peer, why string) {
 	}
 	p.forget()
 	p.asked = 0 // the leader must ask for permission again before it writes to the peer
-	p.recall()
+	p.cancelLogOps()
 	if was != lacksState {
 		n.stats.Dropped++
-		n.tell(Event{Kind: FollowerDropped, Peer: p.id, Reason: why})
+		n.emit(Event{Kind: FollowerDropped, Peer: p.id, Reason: why})
 	}
 	if n.role == Candidate {
 		n.goOnWithout(p, why)
 		return
 	}
-	n.decide()
+	n.advanceCommit()
 }
 
-// recall cancels the operations in flight on a peer's log, because this node no longer waits for
-// them. The peer's next grant would not allow those WRITEs anyway.
-func (p *peer) recall() {
+// cancelLogOps cancels the operations in flight on a peer's log, because this node no longer waits
+// for them. The peer's next grant would not allow those WRITEs anyway.
+func (p *peer) cancelLogOps() {
 	if !p.logOps.empty() {
 		_ = p.log.Reset()
 	}

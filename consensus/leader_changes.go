@@ -26,16 +26,17 @@ const (
 	causes
 )
 
-// blame records why the last leadership ended. It keeps the first cause until there is a new
+// recordCause records why the last leadership ended. It keeps the first cause until there is a new
 // leader, because failed attempts are no changes of leader.
-func (n *Node) blame(c cause) {
+func (n *Node) recordCause(c cause) {
 	if n.cause == causeNone {
 		n.cause = c
 	}
 }
 
-// succeeded counts a change of leader under the recorded cause. Call it when there is a new leader.
-func (n *Node) succeeded() {
+// countLeaderChange counts a change of leader under the recorded cause. Call it when there is a new
+// leader.
+func (n *Node) countLeaderChange() {
 	n.changes[n.cause]++
 	n.cause = causeNone
 }
@@ -68,7 +69,7 @@ func (n *Node) whyNotHolder() (cause, string) {
 		return causeSilent, fmt.Sprintf("replica %d is silent", h.id)
 	case h.stalled:
 		return causeSilent, fmt.Sprintf("replica %d stalled", h.id)
-	case h.fresh.flags&flagHandedOver != 0:
+	case h.published.flags&flagHandedOver != 0:
 		return causeHandedOver, fmt.Sprintf("replica %d does not lead", h.id)
 	default:
 		return causeGaveUp, fmt.Sprintf("replica %d does not lead", h.id)

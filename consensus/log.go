@@ -73,10 +73,10 @@ func (c *circle) changeAt(offset uint64) bool {
 	return binary.LittleEndian.Uint32(c.at(offset)[24:])&changeBit != 0
 }
 
-// past is a faster parse for an entry that this node has written, or has already found complete. It
-// skips the checksums, the proposal number and the commit offset. ok is false if the entry there
-// does not follow the position.
-func (c *circle) past(at Position) (after Position, payload []byte, skip, ok bool) {
+// parseTrusted is a faster parse for an entry that this node has written, or has already found
+// complete. It skips the checksums, the proposal number and the commit offset. ok is false if the
+// entry there does not follow the position.
+func (c *circle) parseTrusted(at Position) (after Position, payload []byte, skip, ok bool) {
 	b := c.at(at.Offset)[:headerBytes]
 	index := binary.LittleEndian.Uint64(b)
 	chains := binary.LittleEndian.Uint64(b[16:])

@@ -74,7 +74,7 @@ func (n *Node) CheckChange(next Seats) error {
 		following = following.With(int(n.cfg.Local))
 	}
 	for _, p := range n.peers {
-		if p.fresh.earlierProgram() && (p.alive || p.state != unknown) {
+		if p.published.earlierProgram() && (p.alive || p.state != unknown) {
 			return fmt.Errorf("the program of replica %d does not know changes of members: upgrade it first", p.id)
 		}
 		if next.Has(int(p.id)) && n.counted(p) && p.alive && n.hasDisk(p.id, 1) {
@@ -106,14 +106,14 @@ func (n *Node) gains(next Seats) *peer {
 // notReady returns the reason why a member cannot become a voter now, or "" if it can.
 func (n *Node) notReady(p *peer) string {
 	switch {
-	case p == nil || !p.alive || p.fresh.counter == 0:
+	case p == nil || !p.alive || p.published.counter == 0:
 		return "is not reachable"
 	case p == n.lead.nominee && p.state != unknown && p.state != lacksState && !p.counts:
 		return "" // the peer is being admitted
-	case p.fresh.flags&flagEmpty != 0:
+	case p.published.flags&flagEmpty != 0:
 		return "has no state yet"
-	case p.state != confirmed || p.fresh.version() != n.voters.Version ||
-		n.lead.end.Offset-min(p.fresh.head, n.lead.end.Offset) > uint64(n.cfg.LogBytes/readyPart):
+	case p.state != confirmed || p.published.version() != n.voters.Version ||
+		n.lead.end.Offset-min(p.published.head, n.lead.end.Offset) > uint64(n.cfg.LogBytes/readyPart):
 		// The version check also refuses the old process of a member that was moved or removed.
 		// That process never publishes the version of the change.
 		return "lacks entries"
@@ -160,7 +160,7 @@ func (n *Node) Settled() bool {
 	have := 0
 	for _, id := range n.order {
 		p := n.byID[id]
-		if (p == nil || p.fresh.version() == n.voters.Version) &&
+		if (p == nil || p.published.version() == n.voters.Version) &&
 			(n.hasDisk(id, n.voters.Index) || planted.Bug("a change follows one that no disk has")) {
 			have++
 		}
@@ -172,7 +172,7 @@ func (n *Node) Settled() bool {
 // members, pass keeps a copy for DecidedChange.
 func (n *Node) pass(after Position) {
 	if n.log.changeAt(n.fuo.Offset) {
-		_, payload, _, _ := n.log.past(n.fuo)
+		_, payload, _, _ := n.log.parseTrusted(n.fuo)
 		n.change = Entry{Index: after.Index, Payload: slices.Clone(payload), after: after}
 		n.changed = true
 		n.lead.changing = false
@@ -203,15 +203,15 @@ func (n *Node) SetVoters(v Voters) {
 		if n.seated(p.id) && !was.Has(int(p.id)) && !planted.Bug("a seat without admission") {
 			p.rejoin()
 		}
-		if p.id == v.Promoted && !p.fresh.earlierProgram() {
-			p.fresh.flags |= flagVoter // the peer was admitted for this change, even if its record is older
+		if p.id == v.Promoted && !p.published.earlierProgram() {
+			p.published.flags |= flagVoter // the peer was admitted for this change, even if its record is older
 		}
 	}
 	if n.role == Leader && !n.seated(n.cfg.Local) {
 		n.stepDown("this replica is now a non-voter")
 	}
 	n.standAgain()
-	n.decide()
+	n.advanceCommit()
 }
 
 // standAgain ends a candidate's attempt, because the attempt may have counted the previous voters.
@@ -275,7 +275,7 @@ func (n *Node) addPeer(id rdmaio.NodeID) error {
 		n.met[id] = p
 	}
 	p := n.met[id]
-	n.renounce(p) // another member may have had this id before
+	n.forgetIncarnation(p) // another member may have had this id before
 	n.forgetDisk(p)
 	p.score, p.alive, p.died = scoreMax, true, false
 	p.still, p.movedAt = 0, n.now

@@ -80,9 +80,9 @@ type Node struct {
 	copiesUntil uint64 // see SetDiskCopies
 	released    uint64 // see SetReleased
 
-	summons uint64 // wordSummons, as this node last saw it
-	told    uint64 // wordNeedsState, as this node last saw it
-	toldAt  int64  // when this node first saw that value
+	summons        uint64 // wordSummons, as this node last saw it
+	needsStateWord uint64 // wordNeedsState, as this node last saw it
+	needsStateAt   int64  // when this node first saw that value
 
 	cause      cause // why the last leadership ended; reset when there is a new leader
 	changes    [causes]uint64
@@ -113,25 +113,25 @@ type peer struct {
 	bgOps      opQueue
 	logOps     opQueue
 
-	record   []byte // buffer for the READ of the peer's record, its published status
-	fresh    record // the last record that was read, decoded
-	header   []byte // buffer for the READ of the peer's log header
-	tail     []byte // buffer for the READs of the peer's uncommitted entries
-	tailRead int    // bytes of tail for which READs have been posted
-	reading  bool   // a READ of the record is in flight
-	readAt   int64  // when the last READ of the record was posted
-	seenAt   int64  // when the last successful READ of the record was posted
-	seen     uint64 // the highest incarnation that a record has shown
-	score    int
-	moved    bool  // the heartbeat counter has changed since the peer was last scored
-	due      bool  // the current heartbeat interval has not been scored yet
-	movedAt  int64 // when the counter was last seen to have changed
-	still    int64 // number of intervals scored since movedAt
-	alive    bool
-	died     bool // the transport has reported the peer's death
-	refused  bool // a LayoutRefused event has been emitted for this incarnation
-	parts    int  // pending READs of the record and the log header, in state knowing
-	waiting  int  // pending READs of log entries during an attempt to lead
+	record    []byte // buffer for the READ of the peer's record, its published status
+	published record // the last record that was read, decoded
+	header    []byte // buffer for the READ of the peer's log header
+	tail      []byte // buffer for the READs of the peer's uncommitted entries
+	tailRead  int    // bytes of tail for which READs have been posted
+	reading   bool   // a READ of the record is in flight
+	readAt    int64  // when the last READ of the record was posted
+	seenAt    int64  // when the last successful READ of the record was posted
+	seen      uint64 // the highest incarnation that a record has shown
+	score     int
+	moved     bool  // the heartbeat counter has changed since the peer was last scored
+	due       bool  // the current heartbeat interval has not been scored yet
+	movedAt   int64 // when the counter was last seen to have changed
+	still     int64 // number of intervals scored since movedAt
+	alive     bool
+	died      bool // the transport has reported the peer's death
+	refused   bool // a LayoutRefused event has been emitted for this incarnation
+	parts     int  // pending READs of the record and the log header, in state knowing
+	waiting   int  // pending READs of log entries during an attempt to lead
 
 	suspected bool // this node suspects the peer as the leader, and has seen no progress since
 	stalled   bool // a majority suspects the peer, so the election skips it
@@ -154,15 +154,15 @@ type peer struct {
 	pinnedSince int64
 	// tellAgain is the earliest time to notify the peer again that it needs a snapshot. The delay
 	// gives its record time to show the reaction.
-	tellAgain    int64
-	admitting    bool
-	roundTrip    int64 // duration of the fastest READ of this incarnation's record, or 0
-	lap          lap
-	telling      bool   // a WRITE of a stored, durable or released index is in flight
-	toldStored   uint64 // the last stored index that was sent to the peer
-	toldDurable  uint64 // the last durable index that was sent to the peer
-	toldReleased uint64
-	yieldedAt    int64 // when the peer handed over to this node; earlier READs are out of date
+	tellAgain     int64
+	admitting     bool
+	roundTrip     int64 // duration of the fastest READ of this incarnation's record, or 0
+	lap           lap
+	indexInFlight bool   // a WRITE of a stored, durable or released index is in flight
+	toldStored    uint64 // the last stored index that was sent to the peer
+	toldDurable   uint64 // the last durable index that was sent to the peer
+	toldReleased  uint64
+	yieldedAt     int64 // when the peer handed over to this node; earlier READs are out of date
 }
 
 // record is the status that a peer publishes in its background region (layout.go).
@@ -244,8 +244,8 @@ func (n *Node) Poll(now int64) {
 		return
 	}
 	n.now = max(n.now, now)
-	n.hear()
-	n.complete()
+	n.pollTransport()
+	n.pollCompletions()
 	n.tendPairs()
 	n.watchLeader()
 	n.servePermissions()
@@ -258,13 +258,13 @@ func (n *Node) Poll(now int64) {
 		n.needsState()
 		n.follow()
 	}
-	n.inspect()
+	n.checkInvariants()
 	if n.err != nil {
 		return
 	}
 	n.publish()
 	n.heartbeat()
-	n.tellDisks()
+	n.exchangeDiskIndexes()
 	n.answerSummons()
 	n.elect()
 }
@@ -297,14 +297,14 @@ func (n *Node) publish() {
 	update(b, wordLayout, n.cfg.layout())
 	update(b, wordFlags, flags)
 	update(b, wordHead, n.applied.Offset)
-	n.publishDecided()
+	n.publishFUO()
 	update(b, wordHolder, uint64(n.holder))
 	store(b, wordCounter, load(b, wordCounter)+1)
 }
 
-// publishDecided publishes the FUO and its chain checksum. A peer may READ the two words while they
+// publishFUO publishes the FUO and its chain checksum. A peer may READ the two words while they
 // change. The chain then matches no log at that offset, so the peer ignores the pair.
-func (n *Node) publishDecided() {
+func (n *Node) publishFUO() {
 	update(n.background, wordFUO, n.fuo.Offset)
 	update(n.background, wordFUOChain, uint64(n.fuo.Chain))
 }
@@ -322,7 +322,7 @@ func (n *Node) Beat() {
 func (n *Node) Next() (Entry, bool) {
 	n.applied = n.handed
 	for n.err == nil && n.handed.Offset < n.fuo.Offset {
-		after, payload, skip, ok := n.log.past(n.handed)
+		after, payload, skip, ok := n.log.parseTrusted(n.handed)
 		if !ok {
 			n.halt("committed entry %d at offset %d is not in the log", n.handed.Index+1, n.handed.Offset)
 			return Entry{}, false
@@ -361,7 +361,7 @@ func (n *Node) stepDown(reason string) {
 	n.reason = reason
 	for _, p := range n.peers {
 		p.forget()
-		p.recall()
+		p.cancelLogOps()
 	}
 	n.withdraw()
 	// The entries that this node wrote and did not see committed may be overwritten by the next
@@ -370,5 +370,5 @@ func (n *Node) stepDown(reason string) {
 	if was == Leader {
 		n.stats.StepDowns++
 	}
-	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: reason})
+	n.emit(Event{Kind: RoleChanged, Role: n.role, Reason: reason})
 }

@@ -21,7 +21,7 @@ func (n *Node) Led() (led, behind bool) {
 	if h == nil {
 		return n.role == Leader, false
 	}
-	return h.alive && h.fresh.flags&flagEstablished != 0, h.fresh.fuo > n.fuo.Offset
+	return h.alive && h.published.flags&flagEstablished != 0, h.published.fuo > n.fuo.Offset
 }
 
 // Alive reports whether another member counts as alive. died reports whether the transport has
@@ -45,6 +45,6 @@ func (n *Node) PushCommit(id rdmaio.NodeID) bool {
 	if p.pushed < n.fuo.Offset && !n.writeCommit(p) {
 		return false
 	}
-	n.complete() // a transport may hold requests back until it is polled
+	n.pollCompletions() // a transport may hold requests back until it is polled
 	return true
 }

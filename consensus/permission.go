@@ -62,15 +62,15 @@ func (n *Node) servePermissions() {
 		}
 		if n.holder != p.id {
 			n.grantedAt = n.now
-			n.blame(ended)
-			n.tell(Event{Kind: WriterChanged, Peer: p.id, Reason: why})
+			n.recordCause(ended)
+			n.emit(Event{Kind: WriterChanged, Peer: p.id, Reason: why})
 			if n.role == Follower && why != gaveWay {
 				n.reason = fmt.Sprintf("granted write permission to replica %d: %s", p.id, why)
 			}
 		}
 		n.holder = p.id
-		n.acquit(p)
-		p.fresh.flags |= flagLeading // the peer wants to lead, even if its last record does not say so
+		n.clearSuspicion(p)
+		p.published.flags |= flagLeading // the peer wants to lead, even if its last record does not say so
 		// Publish the holder before answering, because the requester READs it after the answer.
 		store(n.background, wordHolder, uint64(p.id))
 		// The new holder may overwrite the entries after the FUO, so they must be scanned again.
@@ -95,21 +95,21 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 		if n.challenged[asker.id] != request {
 			n.challenged[asker.id] = request
 			for _, p := range n.peers {
-				n.look(p)
+				n.readRecord(p)
 			}
 		}
 		return true
 	}
-	if n.role == Candidate && n.cfg.Local < asker.id && asker.fresh.flags&flagEstablished == 0 {
+	if n.role == Candidate && n.cfg.Local < asker.id && asker.published.flags&flagEstablished == 0 {
 		return true // two candidates ask each other, and the one with the lower id wins
 	}
 	h := n.byID[n.holder]
 	if h == nil || h == asker || !h.eligible() {
 		return false
 	}
-	if h.fresh.flags&flagEstablished != 0 && n.challenged[asker.id] != request {
+	if h.published.flags&flagEstablished != 0 && n.challenged[asker.id] != request {
 		n.challenged[asker.id] = request
-		n.look(h) // the holder may have handed over since the last READ
+		n.readRecord(h) // the holder may have handed over since the last READ
 	}
 	// A new holder gets one heartbeat interval for its attempt before another request may end it.
 	// The result is judged by a READ that was posted after that interval. The request waits at most
@@ -118,13 +118,13 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 	if h.seenAt-n.grantedAt < n.cfg.HeartbeatInterval {
 		since -= n.cfg.HeartbeatInterval
 	}
-	return h.fresh.flags&flagEstablished != 0 || since < n.cfg.HeartbeatInterval
+	return h.published.flags&flagEstablished != 0 || since < n.cfg.HeartbeatInterval
 }
 
 // watchHolder lets a leader notice from a follower's record that it has lost write permission for
 // that log. A busy leader learns the same from a denied WRITE.
 func (n *Node) watchHolder(p *peer) {
-	if n.role == Leader && p.state == confirmed && p.fresh.holder != uint64(n.cfg.Local) {
+	if n.role == Leader && p.state == confirmed && p.published.holder != uint64(n.cfg.Local) {
 		n.denied(p)
 	}
 }
@@ -153,10 +153,10 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 // ask requests write permission from a peer, unless a request is already pending or granted.
 func (n *Node) ask(p *peer) {
 	requested := p.asked != 0 && load(n.background, ackAt(p.id)) != voidOf(p.asked)
-	if requested || p.fresh.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {
+	if requested || p.published.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {
 		return
 	}
-	if p.fresh.counter != 0 && p.fresh.layout != n.cfg.layout() {
+	if p.published.counter != 0 && p.published.layout != n.cfg.layout() {
 		n.refuse(p)
 		return
 	}
@@ -180,7 +180,7 @@ func (n *Node) ask(p *peer) {
 func (n *Node) refuse(p *peer) {
 	if !p.refused {
 		p.refused = true
-		n.tell(Event{Kind: LayoutRefused, Peer: p.id,
+		n.emit(Event{Kind: LayoutRefused, Peer: p.id,
 			Reason: "its LogBytes, WindowBytes or version differs from this replica's: make them equal"})
 	}
 }

@@ -218,7 +218,7 @@ func (w *world) live() int {
 		for id := 1; id <= n; id++ {
 			fmt.Printf("node %d: %+v need=%v\n", id, w.nodes[id].Status(), w.need[id])
 			for _, p := range w.nodes[id].peers {
-				fmt.Printf("   peer %d alive=%v score=%d state=%d asked=%x counts=%v fresh=%+v bg=%v log=%v sent=%d acked=%d\n", p.id, p.alive, p.score, p.state, p.asked, p.counts, p.fresh, p.background.State(), p.log.State(), p.sent, p.acked)
+				fmt.Printf("   peer %d alive=%v score=%d state=%d asked=%x counts=%v fresh=%+v bg=%v log=%v sent=%d acked=%d\n", p.id, p.alive, p.score, p.state, p.asked, p.counts, p.published, p.background.State(), p.log.State(), p.sent, p.acked)
 			}
 			fmt.Printf("   phase %d read %v draining %v end %+v\n", w.nodes[id].lead.phase, w.nodes[id].allRead(), w.nodes[id].lead.draining, w.nodes[id].lead.end)
 		}

@@ -27,10 +27,10 @@ func (n *Node) Reconfirmed(round uint64) bool {
 	for _, p := range n.peers {
 		if p.state == confirmed && p.roundAcked < round && p.roundSent <= p.roundAcked && p.sent >= n.fuo.Offset &&
 			n.postLog(p, op{kind: opReconfirm, arg: n.round}, rdmaio.Write, wordCommit,
-				n.small(n.fuo.Offset, uint64(n.fuo.Chain))) {
+				n.inlineWords(n.fuo.Offset, uint64(n.fuo.Chain))) {
 			p.roundSent, p.pushed = n.round, n.fuo.Offset
 		}
 	}
-	n.complete()
+	n.pollCompletions()
 	return n.role == Leader && n.quorum(func(p *peer) bool { return p.roundAcked >= round })
 }

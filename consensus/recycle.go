@@ -27,17 +27,17 @@ func (n *Node) recycle() {
 		switch p.state {
 		case confirmed:
 			if !planted.Bug("purged too early") {
-				lowest = min(lowest, p.fresh.head)
+				lowest = min(lowest, p.published.head)
 			}
 		case lacksState:
-			n.look(p) // notice its snapshot early, so that the entries after it are kept
+			n.readRecord(p) // notice its snapshot early, so that the entries after it are kept
 		case unknown:
 			if planted.Bug("the dead hold the log") {
-				lowest = min(lowest, p.fresh.head)
+				lowest = min(lowest, p.published.head)
 			}
 		case granted, knowing, known:
-			if n.seated(p.id) && p.fresh.flags&flagEmpty == 0 && p.fresh.head >= n.logStart() && !n.pinsTooLong(p) {
-				lowest = min(lowest, p.fresh.head)
+			if n.seated(p.id) && p.published.flags&flagEmpty == 0 && p.published.head >= n.logStart() && !n.pinsTooLong(p) {
+				lowest = min(lowest, p.published.head)
 			}
 		}
 	}
@@ -50,10 +50,10 @@ func (n *Node) recycle() {
 		if p.state != confirmed {
 			continue
 		}
-		n.look(p)
+		n.readRecord(p)
 		if !n.fillsLog(p) {
 			p.pinnedSince = 0
-		} else if n.pinsTooLong(p) && n.spare(p) {
+		} else if n.pinsTooLong(p) && n.hasMajorityWithout(p) {
 			n.drop(p, "kept the log full for too long")
 		}
 	}
@@ -61,12 +61,12 @@ func (n *Node) recycle() {
 
 // fillsLog reports whether the peer's unapplied entries leave less than one window of the log free.
 func (n *Node) fillsLog(p *peer) bool {
-	return n.lead.end.Offset-p.fresh.head > uint64(n.cfg.LogBytes-n.cfg.WindowBytes)
+	return n.lead.end.Offset-p.published.head > uint64(n.cfg.LogBytes-n.cfg.WindowBytes)
 }
 
-// look posts a READ of a peer's record, unless one is already in flight. It returns false if it
-// could not post the READ.
-func (n *Node) look(p *peer) bool {
+// readRecord posts a READ of a peer's record, unless one is already in flight. It returns false if
+// it could not post the READ.
+func (n *Node) readRecord(p *peer) bool {
 	if !p.reading {
 		p.reading = n.postBackground(p, op{kind: opRecord}, rdmaio.Read, 0, p.record)
 		p.readAt = n.now
@@ -83,7 +83,7 @@ func (n *Node) pinsTooLong(p *peer) bool {
 	return n.now-p.pinnedSince > n.cfg.MaxLogPin
 }
 
-// spare reports whether the leader still has a majority without the peer.
-func (n *Node) spare(without *peer) bool {
+// hasMajorityWithout reports whether the leader still has a majority without the peer.
+func (n *Node) hasMajorityWithout(without *peer) bool {
 	return !n.counted(without) || n.quorum(func(p *peer) bool { return p != without })
 }

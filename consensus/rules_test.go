@@ -214,7 +214,7 @@ func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 		return granted
 	}
 	s.must("3 and 4 have answered 2", 20*time.Millisecond, func() bool { return candidate.role == Candidate && let(3) && let(4) })
-	if candidate.lead.phase != phaseAsk || !candidate.byID[3].reading && !candidate.look(candidate.byID[3]) {
+	if candidate.lead.phase != phaseAsk || !candidate.byID[3].reading && !candidate.readRecord(candidate.byID[3]) {
 		t.Fatal("2 has gone on already")
 	}
 	s.net.CrashUnnoticed(3) // replica 3 dies while a heartbeat READ of its record is in flight

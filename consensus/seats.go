@@ -85,11 +85,11 @@ func (r *record) earlierProgram() bool { return r.counter != 0 && r.flags&flagCh
 // program publishes no voters, and treats all its members as voters. After a change of members,
 // otherSeats is true only for programs that do not support such changes.
 func (n *Node) otherSeats(p *peer) bool {
-	if n.changed || p.fresh.version() > 0 {
-		return p.fresh.earlierProgram()
+	if n.changed || p.published.version() > 0 {
+		return p.published.earlierProgram()
 	}
-	theirs := p.fresh.seats()
-	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) &&
+	theirs := p.published.seats()
+	return p.published.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) &&
 		!planted.Bug("seats not compared")
 }
 
@@ -99,13 +99,13 @@ func (n *Node) refuseSeats(p *peer) {
 		return
 	}
 	p.refused = true
-	why := fmt.Sprintf("its voters are %v, and this replica's are %v: make them equal", p.fresh.seats(), n.seats)
+	why := fmt.Sprintf("its voters are %v, and this replica's are %v: make them equal", p.published.seats(), n.seats)
 	if n.changed {
 		why = "its program does not know changes of members, and this cluster has had one: upgrade it"
-	} else if p.fresh.seats() == 0 {
+	} else if p.published.seats() == 0 {
 		why = "its program does not support non-voters: upgrade all replicas before you add one"
 	}
-	n.tell(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
+	n.emit(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
 }
 
 // mayLead reports whether this node may grant the asker write permission: the two must agree on the
@@ -114,8 +114,8 @@ func (n *Node) mayLead(asker *peer) bool {
 	if !n.hasNonVoters() && !n.changed {
 		return true
 	}
-	if asker.fresh.counter == 0 {
-		n.look(asker)
+	if asker.published.counter == 0 {
+		n.readRecord(asker)
 		return false
 	}
 	return !n.otherSeats(asker)
@@ -130,10 +130,10 @@ func (n *Node) followsVoters(asker *peer) bool {
 	}
 	granted := 0
 	for _, p := range n.peers {
-		if n.seated(p.id) && p.fresh.holder == uint64(asker.id) {
+		if n.seated(p.id) && p.published.holder == uint64(asker.id) {
 			granted++
 		} else if n.seated(p.id) {
-			n.look(p)
+			n.readRecord(p)
 		}
 	}
 	return granted >= n.majority
@@ -153,14 +153,14 @@ func (n *Node) attach(p *peer) {
 		p.state = granted
 	default:
 		p.state = confirmed
-		n.tell(Event{Kind: FollowerConfirmed, Peer: p.id})
+		n.emit(Event{Kind: FollowerConfirmed, Peer: p.id})
 	}
 }
 
 // continues reports whether the peer's committed entries are a prefix of this node's committed
 // entries. They may not be, if a non-voter kept running while the voters began a new cluster.
 func (n *Node) continues(p *peer) bool {
-	at, chain := p.decidedAt(), uint32(p.fresh.chain)
+	at, chain := p.committedEnd(), uint32(p.published.chain)
 	if at >= n.fuo.Offset {
 		return at == n.fuo.Offset && chain == n.fuo.Chain
 	}
@@ -168,8 +168,9 @@ func (n *Node) continues(p *peer) bool {
 	return h.offset == at && h.prevChain == chain
 }
 
-// shed drops the non-voters that lag so far that the next entry might have to wait for them.
-func (n *Node) shed() {
+// dropLaggingNonVoters drops the non-voters that lag so far that the next entry might have to wait
+// for them.
+func (n *Node) dropLaggingNonVoters() {
 	for _, p := range n.peers {
 		if p.state == confirmed && !n.seated(p.id) && n.fillsLog(p) && !planted.Bug("non-voter pins the log") {
 			n.drop(p, "is a non-voter, and lags too far")

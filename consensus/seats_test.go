@@ -230,7 +230,7 @@ func TestANonVoterFollowsTheVoters(t *testing.T) {
 	})
 	s.startAll()
 	s.must("1 leads", 5*time.Millisecond, func() bool { return s.leads(1, 2) && s.writes(1, 4) })
-	s.nodes[4].look(s.nodes[4].byID[1])
+	s.nodes[4].readRecord(s.nodes[4].byID[1])
 	s.run(100 * time.Microsecond)
 	s.asleep[1] = true
 	s.must("2 writes to 4", 5*time.Millisecond, func() bool { return s.writes(2, 4) })
@@ -280,7 +280,7 @@ func TestANonVoterOfAnEarlierClusterIsNotAttached(t *testing.T) {
 		fuo, chain uint64
 		want       bool
 	}{{0, 0, true}, {at.Offset, uint64(at.Chain), true}, {at.Offset, 1, false}, {align, 1, false}, {at.Offset + align, 0, false}} {
-		p.fresh.fuo, p.fresh.chain = c.fuo, c.chain
+		p.published.fuo, p.published.chain = c.fuo, c.chain
 		if leader.continues(p) != c.want {
 			t.Errorf("%+v", c)
 		}

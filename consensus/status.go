@@ -51,7 +51,7 @@ type Event struct {
 // maxEvents limits the events that wait for AppendEvents. Beyond that, the oldest are dropped.
 const maxEvents = 256
 
-func (n *Node) tell(e Event) {
+func (n *Node) emit(e Event) {
 	if e.Kind != FalseAlarm {
 		n.watch.changedAt = n.now
 	}
@@ -106,13 +106,13 @@ type PeerStatus struct {
 func (n *Node) peerStatus(p *peer) PeerStatus {
 	s := PeerStatus{
 		ID: p.id, Alive: p.alive, Score: p.score,
-		Voter:  p.fresh.flags&flagVoter != 0 && n.seated(p.id),
-		Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo),
+		Voter:  p.published.flags&flagVoter != 0 && n.seated(p.id),
+		Unread: p.published.fuo - min(p.published.head, p.published.fuo),
 	}
-	s.Version = p.fresh.version()
-	s.Heard = p.fresh.counter != 0
+	s.Version = p.published.version()
+	s.Heard = p.published.counter != 0
 	s.State = [...]string{"unknown", "granted", "reading", "known", "confirmed", "needs a state"}[p.state]
-	s.Lag = n.fuo.Offset - min(p.fresh.fuo, n.fuo.Offset)
+	s.Lag = n.fuo.Offset - min(p.published.fuo, n.fuo.Offset)
 	switch {
 	case p.state == confirmed:
 		s.Lag = n.lead.end.Offset - min(p.acked, n.lead.end.Offset)

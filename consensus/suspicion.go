@@ -115,7 +115,7 @@ func (n *Node) watchLeader() {
 	}
 	const watchable = flagEstablished | flagSuspectable
 	w.silence += gap
-	if w.leader != h || !n.votes() || h.fresh.flags&watchable != watchable {
+	if w.leader != h || !n.votes() || h.published.flags&watchable != watchable {
 		w.leader, w.silence = h, 0
 	}
 	if n.scan.Offset > w.scanned {
@@ -128,10 +128,10 @@ func (n *Node) watchLeader() {
 		w.lookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
 		for _, p := range n.peers {
 			if p == h || overdue || challenged {
-				n.look(p)
+				n.readRecord(p)
 			}
 		}
-		n.complete() // with shared memory, the READs have already completed
+		n.pollCompletions() // with shared memory, the READs have already completed
 	}
 	if timeout > 0 && w.silence >= timeout {
 		w.suspect, h.suspected = h, true
@@ -139,7 +139,7 @@ func (n *Node) watchLeader() {
 	if !h.stalled && (w.suspect == h || challenged) && n.suspectedByMajority(h) {
 		w.suspect, h.suspected = h, true
 		h.stalled, h.stalledAt = true, n.now
-		n.tell(Event{Kind: LeaderStalled, Peer: h.id, Reason: "a majority of the voters suspects it"})
+		n.emit(Event{Kind: LeaderStalled, Peer: h.id, Reason: "a majority of the voters suspects it"})
 	}
 }
 
@@ -198,8 +198,8 @@ func (n *Node) suspectedByMajority(leader *peer) bool {
 		votes++
 	}
 	for _, p := range n.peers {
-		suspects := rdmaio.NodeID(p.fresh.flags>>suspectShift&0xff) == leader.id
-		if suspects && p.alive && n.seated(p.id) && p.fresh.flags&flagVoter != 0 && p.seenAt >= n.watch.signAt {
+		suspects := rdmaio.NodeID(p.published.flags>>suspectShift&0xff) == leader.id
+		if suspects && p.alive && n.seated(p.id) && p.published.flags&flagVoter != 0 && p.seenAt >= n.watch.signAt {
 			votes++
 		}
 	}
@@ -222,7 +222,7 @@ func (n *Node) signOfLife(p *peer, lookedAt int64) {
 	}
 	p.suspected = false
 	if !p.stalled || n.now-p.stalledAt >= stalledIntervals*n.cfg.HeartbeatInterval {
-		n.acquit(p)
+		n.clearSuspicion(p)
 	}
 }
 
@@ -236,12 +236,12 @@ func (n *Node) backOff(p *peer) {
 		n.cfg.SuspectAfter<<w.doublings < min(2*timeout, silentIntervals*n.cfg.HeartbeatInterval) {
 		w.doublings++
 	}
-	n.tell(Event{Kind: FalseAlarm, Peer: p.id,
+	n.emit(Event{Kind: FalseAlarm, Peer: p.id,
 		Reason: fmt.Sprintf("it continued; a leader is now suspected after %v", n.leaderTimeout())})
 }
 
-// acquit ends this node's suspicion of the peer, and no longer regards the peer as stalled.
-func (n *Node) acquit(p *peer) {
+// clearSuspicion ends this node's suspicion of the peer, and no longer regards the peer as stalled.
+func (n *Node) clearSuspicion(p *peer) {
 	p.suspected, p.stalled = false, false
 	if n.watch.suspect == p {
 		n.watch.suspect = nil
@@ -252,7 +252,7 @@ func (n *Node) acquit(p *peer) {
 // it.
 func (n *Node) leaderTimeout() time.Duration {
 	h := n.byID[n.holder]
-	if timeout := n.suspectTimeout(); timeout > 0 && (h == nil || h.fresh.flags&flagSuspectable != 0) {
+	if timeout := n.suspectTimeout(); timeout > 0 && (h == nil || h.published.flags&flagSuspectable != 0) {
 		return time.Duration(timeout)
 	}
 	return time.Duration(n.silentAfter())

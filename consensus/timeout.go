@@ -74,9 +74,9 @@ func (d *delays) second() int64 {
 	return max(min(d.present[0], d.last[0]), d.present[1], d.last[1])
 }
 
-// patience returns the extended failure timeout on a busy machine, in ns. It returns 0 on a quiet
-// machine, where the score alone determines when a peer has failed.
-func (n *Node) patience() int64 {
+// extendedTimeout returns the extended failure timeout on a busy machine, in ns. It returns 0 on a
+// quiet machine, where the score alone determines when a peer has failed.
+func (n *Node) extendedTimeout() int64 {
 	n.delays.turn(n.now, delayWindow*n.cfg.HeartbeatInterval)
 	if d := n.delays.second(); d > 0 && !planted.Bug("silence not adapted to delays") {
 		return silentIntervals*n.cfg.HeartbeatInterval + delayFactor*d
@@ -87,5 +87,5 @@ func (n *Node) patience() int64 {
 // silentAfter returns the failure timeout: how long a peer may make no progress before it counts as
 // failed, in ns.
 func (n *Node) silentAfter() int64 {
-	return max(n.patience(), silentIntervals*n.cfg.HeartbeatInterval)
+	return max(n.extendedTimeout(), silentIntervals*n.cfg.HeartbeatInterval)
 }

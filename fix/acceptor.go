@@ -105,20 +105,20 @@ type Acceptor struct {
 	logon   logonSeen
 	gap     gap
 	resend  resendRange
-	// began is the time of the last reset of the sequence numbers, by the client's clock. It is 0
+	// resetAt is the time of the last reset of the sequence numbers, by the client's clock. It is 0
 	// if that time is unknown.
-	began       int64
+	resetAt     int64
 	receipts    receipts
 	clientClock clientClock
-	// asking is the MsgSeqNum of a request whose long answer is still in progress, or 0. The
+	// answering is the MsgSeqNum of a request whose long answer is still in progress, or 0. The
 	// request is for a mass status or for a list of instruments. Input is paused until the answer
 	// is complete, so that a client cannot pile up such expensive requests. For a list, the field
 	// answer has the progress.
-	asking   uint64
-	answer   listAnswer
-	market   marketData
-	captures captures
-	throttle throttle
+	answering uint64
+	answer    listAnswer
+	market    marketData
+	captures  captures
+	throttle  throttle
 	// contested is this connection's Logon, while it waits because the session has another
 	// connection.
 	contested contested
@@ -228,7 +228,7 @@ func (a *Acceptor) Tick(now int64) {
 			a.close("no Logon in time")
 		}
 	case stateContesting:
-		a.contestOn(now)
+		a.continueContest(now)
 	case stateActive:
 		a.tickSession(now)
 		if a.state == stateActive && !a.resend.active {
@@ -249,7 +249,7 @@ func (a *Acceptor) Tick(now int64) {
 
 func (a *Acceptor) tickSession(now int64) {
 	t := &a.timers
-	if a.resend.active || a.asking != 0 {
+	if a.resend.active || a.answering != 0 {
 		// We have paused the input, so this time does not count as the client's silence.
 		t.lastIn, a.gap.since = now, now
 	} else if a.gap.stuck(now, a.expected, t.heartbeat) {

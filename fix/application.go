@@ -102,11 +102,11 @@ func readsOnly(msgType string) bool {
 // sentBeforeReset reports whether a request was first sent before the last reset of the sequence
 // numbers. The original may have been executed, so the copy must be rejected.
 func (a *Acceptor) sentBeforeReset(m *Message) bool {
-	if a.began == 0 || !m.has(tagOrigSendingTime) || planted.Bug("requests from before a reset are carried out") {
+	if a.resetAt == 0 || !m.has(tagOrigSendingTime) || planted.Bug("requests from before a reset are carried out") {
 		return false
 	}
 	first, ok := m.time(tagOrigSendingTime)
-	return !ok || first < a.began
+	return !ok || first < a.resetAt
 }
 
 // The errors that Parse returns.

@@ -188,7 +188,7 @@ func TestDataFieldsAreAnnounced(t *testing.T) {
 			}
 			frame := seal(fmt.Sprintf("8=%s|9=?|35=D|34=2|%d=10|%d=a|10=123|c|10=?|", v.BeginString, length, tag))
 			var m Message
-			if why := m.parse(frame); why != notGarbled || string(m.get(tag)) != "a\x0110=123\x01c" || !m.announces(int(m.first[length])-1) {
+			if why := m.parse(frame); why != notGarbled || string(m.get(tag)) != "a\x0110=123\x01c" || !m.hasItsDataField(int(m.first[length])-1) {
 				t.Errorf("%s: %d: %s, %q", v.Name, tag, why, m.get(tag))
 			}
 		}

@@ -25,13 +25,13 @@ type machine interface {
 // times. Bytes arrive in chunks of random size. Commands are applied after a delay, in one order
 // for all sessions. When a leader dies, its uncommitted commands are lost.
 type world struct {
-	t         *testing.T
-	rng       *rand.Rand
-	now       int64
-	machine   machine
-	undecided []book.Command
-	parties   []*party
-	faults    int
+	t           *testing.T
+	rng         *rand.Rand
+	now         int64
+	machine     machine
+	uncommitted []book.Command
+	parties     []*party
+	faults      int
 }
 
 // party is one client, with its session and its connection.
@@ -87,7 +87,7 @@ func (w *world) run(orders, maxFaults int) {
 		}
 		p.step()
 		if w.rng.Intn(3) == 0 {
-			w.decide(w.portion(len(w.undecided)))
+			w.commit(w.portion(len(w.uncommitted)))
 		}
 		if w.finished(orders) {
 			for _, p := range w.parties {
@@ -106,7 +106,7 @@ func (w *world) run(orders, maxFaults int) {
 }
 
 func (w *world) finished(orders int) bool {
-	if len(w.undecided) > 0 {
+	if len(w.uncommitted) > 0 {
 		return false
 	}
 	for _, p := range w.parties {
@@ -128,8 +128,8 @@ func (w *world) fault() {
 		}
 		return
 	}
-	w.decide(w.rng.Intn(len(w.undecided) + 1))
-	w.undecided = nil
+	w.commit(w.rng.Intn(len(w.uncommitted) + 1))
+	w.uncommitted = nil
 	for _, p := range w.parties {
 		if p.connected {
 			p.client.Hangup(w.now)
@@ -138,11 +138,11 @@ func (w *world) fault() {
 	}
 }
 
-// decide commits and applies the first n waiting commands.
-func (w *world) decide(n int) {
+// commit commits and applies the first n waiting commands.
+func (w *world) commit(n int) {
 	for ; n > 0; n-- {
-		w.machine.apply(&w.undecided[0], w.now)
-		w.undecided = w.undecided[1:]
+		w.machine.apply(&w.uncommitted[0], w.now)
+		w.uncommitted = w.uncommitted[1:]
 	}
 }
 
@@ -207,7 +207,7 @@ func (p *party) step() {
 // collect takes the acceptor's commands and bytes. It ends the connection if either side has closed
 // it.
 func (p *party) collect() {
-	p.undecided = append(p.undecided, p.acceptor.Commands()...)
+	p.uncommitted = append(p.uncommitted, p.acceptor.Commands()...)
 	sent := p.acceptor.Bytes()
 	p.toClient = append(p.toClient, sent...)
 	p.acceptor.Sent(len(sent))
@@ -258,8 +258,8 @@ func (p *party) cut() {
 		if tries == 100 {
 			p.t.Fatal("the old connection is never over")
 		}
-		p.undecided = append(p.undecided, p.acceptor.Commands()...)
-		p.decide(len(p.undecided))
+		p.uncommitted = append(p.uncommitted, p.acceptor.Commands()...)
+		p.commit(len(p.uncommitted))
 		for stream := p.machine.events(p.floor.session.Number); p.cursor < len(stream); p.cursor++ {
 			p.acceptor.Deliver(p.now, &stream[p.cursor])
 		}

@@ -69,10 +69,10 @@ func setOf(tags ...int) *tagSet {
 var ignored = setOf(tagHandlInst, tagExDestination, tagExDestinationIDSource, tagCustomerOrFirm, tagNoTradingSessions,
 	tagTradingSessionID, tagTradingSessionSubID, tagMarketID, tagEncodedTextLen, tagEncodedText)
 
-// usual reports whether a field is harmless: its tag is in ignored, or its value asks only for what
-// the exchange does anyway. Reports return a field of the second kind if the FIX version lets them
-// have it.
-func (a *Acceptor) usual(m *Message, tag int, value []byte) bool {
+// isHarmless reports whether a field is harmless: its tag is in ignored, or its value asks only for
+// what the exchange does anyway. Reports return a field of the second kind if the FIX version lets
+// them have it.
+func (a *Acceptor) isHarmless(m *Message, tag int, value []byte) bool {
 	switch tag {
 	case tagSettlType, tagQtyType:
 		return string(value) == "0"
@@ -105,8 +105,8 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 		if !rule.unread {
 			continue
 		}
-		end := v.behindField(m, i)
-		taken := rule.reported && carried.has(tag) || a.usual(m, tag, m.valueAt(i))
+		end := v.fieldAfter(m, i)
+		taken := rule.reported && carried.has(tag) || a.isHarmless(m, tag, m.valueAt(i))
 		if taken && rule.reported && !ignored.has(tag) {
 			text, taken = m.appendGroup(text, m.fields[i:end])
 		}
@@ -206,9 +206,9 @@ func (a *Acceptor) submitFields(text []byte) (described book.Conditions) {
 	return described
 }
 
-// behindField returns the index of the field after the field at index i. If that field starts a
+// fieldAfter returns the index of the field after the field at index i. If that field starts a
 // repeating group of the body, it skips the whole group. The message must be valid.
-func (v *Version) behindField(m *Message, i int) int {
+func (v *Version) fieldAfter(m *Message, i int) int {
 	if rule := &v.fields[m.fields[i].tag]; rule.format == formatCount && rule.place == inBody {
 		return v.endOfGroup(m, i)
 	}
@@ -258,10 +258,10 @@ type reportDetails struct {
 type detailsKey struct {
 	number     uint32
 	instrument uint16
-	// slides is set for an order with book.PostOnlySlide. tellsTerms is set if the report lists
+	// slides is set for an order with book.PostOnlySlide. describesTerms is set if the report lists
 	// such terms in Text (58), as detailTerms describes. It stays false for orders without such
 	// terms, so that all their reports share one key.
-	slides, tellsTerms bool
+	slides, describesTerms bool
 }
 
 // noLongerKept replaces the details of an order if the book has dropped them. It is better to
@@ -276,7 +276,7 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 	}
 	d, key := ctx.details, detailsKey{number: ev.Details(), instrument: ev.Instrument}
 	key.slides = ev.Conditions&book.PostOnlySlide != 0
-	key.tellsTerms = (key.slides || d.selfTrade) && tellsTerms(ev)
+	key.describesTerms = (key.slides || d.selfTrade) && describesTerms(ev)
 	if key != d.of {
 		d.of, d.fields, d.short, d.routing, d.echoed = detailsKey{}, d.fields[:0], 0, d.routing[:0], d.echoed[:0]
 		if source, ok := ctx.Instruments.(DetailsSource); ok && key.number != 0 {
@@ -285,7 +285,7 @@ func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *rep
 				what.Fields = noLongerKept
 			}
 			d.of, d.selfTrade = key, what.SelfTrade != 0
-			d.of.tellsTerms = (key.slides || d.selfTrade) && tellsTerms(ev)
+			d.of.describesTerms = (key.slides || d.selfTrade) && describesTerms(ev)
 			d.prepare(ev, &what, instrument, ctx)
 		}
 	}
@@ -310,7 +310,7 @@ func (ctx *EncodeContext) answerDetails(ev *book.Event) *reportDetails {
 func (d *reportDetails) value(tag int) []byte {
 	for _, f := range d.fields {
 		if f.tag == tag {
-			return asItCame(d.text[f.start+1:f.end], tag)
+			return valueIfTag(d.text[f.start+1:f.end], tag)
 		}
 	}
 	return nil
@@ -428,9 +428,9 @@ const (
 var selfMatchInstructions = [256]byte{book.CancelNewest: '1', book.CancelOldest: '2', book.CancelBoth: '3',
 	book.DecrementAndCancel: '4'}
 
-// tellsTerms reports whether the event's report describes the order's terms. This is true of an
+// describesTerms reports whether the event's report describes the order's terms. This is true of an
 // acknowledgement, a replace and a status report, but not of a fill or a cancel.
-func tellsTerms(ev *book.Event) bool {
+func describesTerms(ev *book.Event) bool {
 	return ev.Kind == book.Accepted || ev.Kind == book.Replaced || ev.Kind == book.Told
 }
 
@@ -458,7 +458,7 @@ func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instr
 		e.char(tagSelfMatchPreventionInstruction, instruction)
 		return
 	}
-	if !tellsTerms(ev) {
+	if !describesTerms(ev) {
 		return
 	}
 	switch slide := ev.Conditions&book.PostOnlySlide != 0 && ctx.Version.ApplVerID == ""; {

@@ -183,7 +183,7 @@ func TestEndsOfOrders(t *testing.T) {
 func TestCurrency(t *testing.T) {
 	a := &Acceptor{dir: euroFloor{newFloor()}}
 	for currency, want := range map[string]bool{"EUR": true, "USD": false} {
-		if a.usual(&Message{}, tagCurrency, []byte(currency)) != want {
+		if a.isHarmless(&Message{}, tagCurrency, []byte(currency)) != want {
 			t.Errorf("%s: %s", currency, strconv.FormatBool(!want))
 		}
 	}

@@ -128,9 +128,9 @@ type Version struct {
 	// ApplVerID is the DefaultApplVerID (1137) if the version runs over FIXT.1.1. Otherwise it is
 	// empty.
 	ApplVerID string
-	// old is set for FIX.4.2. Its reports have ExecTransType (20), and it lacks the ExecTypes F and
-	// I.
-	old bool
+	// isFIX42 is set for FIX.4.2. Its reports have ExecTransType (20), and it lacks the ExecTypes F
+	// and I.
+	isFIX42 bool
 	// triggered is the ExecType that reports a triggered stop order.
 	triggered byte
 
@@ -192,7 +192,7 @@ type messageSpec struct{ msgType, name, body string }
 // an invalid tag.
 func newVersion(name string, s *versionSpec) *Version {
 	v := &Version{
-		Name: name, BeginString: s.beginString, ApplVerID: s.applVerID, old: s.beginString == "FIX.4.2", triggered: 'D',
+		Name: name, BeginString: s.beginString, ApplVerID: s.applVerID, isFIX42: s.beginString == "FIX.4.2", triggered: 'D',
 		known: map[string]bool{}, longer: map[string]*messageRule{}, values: make([]valueSet, 1),
 	}
 	for _, f := range s.fields {
@@ -231,7 +231,7 @@ func newVersion(name string, s *versionSpec) *Version {
 		}
 	}
 	if v.ApplVerID != "" {
-		v.bound("012345A")
+		v.limitTags("012345A")
 	}
 	// Fields with the same format and the same allowed values share one table.
 	goodBytes := make([][formats]*[256]bool, len(v.values))
@@ -258,9 +258,9 @@ func (v *Version) goodBytes(f *fieldRule) *[256]bool {
 	return good
 }
 
-// bound limits the tags that count as defined in the messages with the given one-byte MsgTypes.
+// limitTags limits the tags that count as defined in the messages with the given one-byte MsgTypes.
 // Only the tags of the header, of the trailer and of these messages remain.
-func (v *Version) bound(msgTypes string) {
+func (v *Version) limitTags(msgTypes string) {
 	known := &tagSet{}
 	for tag := range v.fields {
 		if v.fields[tag].place != inBody {

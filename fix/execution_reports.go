@@ -46,7 +46,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	// that the client sent.
 	char := func(b []byte, tag int, c byte) []byte {
 		if refused != nil {
-			if value := asItCame(refused, tag); value != nil {
+			if value := valueIfTag(refused, tag); value != nil {
 				return append(b, value...)
 			}
 		}
@@ -67,7 +67,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder {
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
-	if ev.Fee != 0 && v.old {
+	if ev.Fee != 0 && v.isFIX42 {
 		b = appendCommission(b, ev.Fee, &in, d)
 	}
 	b = shares(append(d.before(b, tagCumQty), "\x0114="...), ev.Cum)
@@ -78,7 +78,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	if amends(ev) {
 		b = appendExecRefID(b, ev, ctx)
 	}
-	if v.old {
+	if v.isFIX42 {
 		b = append(append(d.before(b, tagExecTransType), "\x0120="...), execTransType(ev))
 	}
 	if isTrade {
@@ -128,7 +128,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	if ev.Conditions&book.Hidden != 0 {
 		b = append(d.before(b, tagMaxFloor), "\x01111=0"...)
 	}
-	if ev.Fee != 0 && !v.old {
+	if ev.Fee != 0 && !v.isFIX42 {
 		b = appendMiscFee(d.before(b, tagNoMiscFees), ev.Fee, &in, ctx)
 	}
 	b = append(append(d.before(b, tagExecType), "\x01150="...), execType)
@@ -159,7 +159,7 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 		b = append(d.before(b, tagExecRestatementReason), "\x01378=4"...)
 	case ev.Kind == book.Reduced && execType == 'D':
 		b = append(d.before(b, tagExecRestatementReason), "\x01378=5"...)
-	case (ev.Kind == book.Filled || ev.Kind == book.TradeCancelled) && !v.old:
+	case (ev.Kind == book.Filled || ev.Kind == book.TradeCancelled) && !v.isFIX42:
 		b = appendUint(append(d.before(b, tagSecondaryExecID), "\x01527="...), ev.Match)
 	case massStatus:
 		b = append(append(d.before(b, tagMassStatusReqID), "\x01584="...), trimNULs(ev.OrigID[:])...)
@@ -173,10 +173,10 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 	}
 	b = d.before(b, tagCopyMsgIndicator)
 	d.indicatorAt = len(b)
-	if ev.Flags&book.DropCopy != 0 && !v.old {
+	if ev.Flags&book.DropCopy != 0 && !v.isFIX42 {
 		b = append(b, copyIndicator...)
 	}
-	if ev.Kind == book.Filled && !v.old {
+	if ev.Kind == book.Filled && !v.isFIX42 {
 		b = appendLiquidity(b, ev, ctx)
 	}
 	if ev.Conditions&book.PostOnlySlide != 0 && v.ApplVerID != "" {
@@ -253,7 +253,7 @@ func appendID(b []byte, id *book.ClientID) []byte {
 // defines. It appends nothing if there are none. If the order was rejected because of its ExecInst,
 // the client's own value is returned.
 func appendExecInst(b []byte, ev *book.Event, refused []byte, ctx *EncodeContext) []byte {
-	list := asItCame(refused, tagExecInst)
+	list := valueIfTag(refused, tagExecInst)
 	if list == nil {
 		list = make([]byte, 0, 8)
 		for i, set := range [...]bool{ev.Conditions&(book.PostOnly|book.PostOnlySlide) != 0,
@@ -364,7 +364,7 @@ func ordType(t book.OrderType) byte {
 // OrdType.
 func ordTypeIn(t book.OrderType, tif book.TimeInForce, v *Version) byte {
 	switch c := ordType(t); {
-	case !v.old:
+	case !v.isFIX42:
 		return c
 	case tif == book.OnClose && c == '2':
 		return 'B'
@@ -382,7 +382,7 @@ func timeInForce(t book.TimeInForce, v *Version) byte {
 	case book.OnOpen, book.OnReopen:
 		return '2'
 	case book.OnClose:
-		if !v.old {
+		if !v.isFIX42 {
 			return '7'
 		}
 	case book.ImmediateOrCancel:
@@ -415,7 +415,7 @@ func reportText(ev *book.Event, refused []byte, in *Instrument, v *Version) stri
 		return ev.Reason.String()
 	case ev.Kind == book.Triggered && v.triggered != 'L':
 		return "stop price reached"
-	case ev.Conditions&book.PostOnlySlide != 0 && v.ApplVerID == "" && ev.Details() == 0 && tellsTerms(ev):
+	case ev.Conditions&book.PostOnlySlide != 0 && v.ApplVerID == "" && ev.Details() == 0 && describesTerms(ev):
 		return slides
 	}
 	return ""

@@ -22,12 +22,13 @@ const (
 const (
 	// maxGapRequests is how many ResendRequests are sent for the same sequence number.
 	maxGapRequests = 2
-	// unpacedPatience is the timeout that replaces 1.2 x HeartBtInt if heartbeats are off, in ns.
-	unpacedPatience = 36 * nanosPerSecond
-	// promptPatience is a shorter timeout for a gap, in ns. It applies if the client has resent
+	// noHeartbeatTimeout is the timeout that replaces 1.2 x HeartBtInt if heartbeats are off, in
+	// ns.
+	noHeartbeatTimeout = 36 * nanosPerSecond
+	// shortGapTimeout is a shorter timeout for a gap, in ns. It applies if the client has resent
 	// messages but left one out: such a client answers the next request at once or never. It also
 	// applies if the client may have dropped our ResendRequest.
-	promptPatience = nanosPerSecond
+	shortGapTimeout = nanosPerSecond
 )
 
 // gap tracks the missing inbound sequence numbers, and buffers the messages that arrived after
@@ -54,10 +55,10 @@ type gap struct {
 	// then never have processed the request.
 	request    uint64
 	passedOver bool
-	// still is the expected sequence number at the last check for progress. since is the start of
-	// the timeout: the time of the last progress or of the last request.
-	still uint64
-	since int64
+	// lastExpected is the expected sequence number at the last check for progress. since is the
+	// start of the timeout: the time of the last progress or of the last request.
+	lastExpected uint64
+	since        int64
 	// logon is the MsgSeqNum of the client's Logon if the client resends because of our
 	// NextExpectedMsgSeqNum (789), and 0 otherwise. Such a resend may stop just before the Logon's
 	// sequence number.
@@ -80,7 +81,7 @@ func (g *gap) ask(until uint64) bool {
 		return false
 	}
 	g.open, g.until = true, until
-	g.missing, g.resent, g.still, g.request, g.prompt, g.passedOver = 0, 0, 0, 0, false, false
+	g.missing, g.resent, g.lastExpected, g.request, g.prompt, g.passedOver = 0, 0, 0, 0, false, false
 	return true
 }
 
@@ -93,7 +94,7 @@ func (g *gap) again(now int64, expected uint64) bool {
 		g.missing, g.requests = expected, 1
 	}
 	g.requests++
-	g.still, g.since, g.passedOver = expected, now, false
+	g.lastExpected, g.since, g.passedOver = expected, now, false
 	return g.requests <= maxGapRequests
 }
 
@@ -102,7 +103,7 @@ func (g *gap) again(now int64, expected uint64) bool {
 // original request as too early, so sentAgain shortens the timeout for repeating the request.
 func (g *gap) sentAgain(now int64, expected, from, to uint64) {
 	if g.open && from <= g.request && g.request <= to {
-		g.still, g.since, g.passedOver = expected, now, true
+		g.lastExpected, g.since, g.passedOver = expected, now, true
 	}
 }
 
@@ -127,15 +128,15 @@ func (g *gap) stuck(now int64, expected uint64, heartbeat int64) bool {
 	if !g.open {
 		return false
 	}
-	if g.still != expected {
-		g.still, g.since, g.prompt, g.passedOver = expected, now, false, false
+	if g.lastExpected != expected {
+		g.lastExpected, g.since, g.prompt, g.passedOver = expected, now, false, false
 	}
 	timeout := heartbeat * 6 / 5
 	switch {
 	case g.prompt, g.passedOver:
-		timeout = promptPatience
+		timeout = shortGapTimeout
 	case heartbeat == 0:
-		timeout = unpacedPatience
+		timeout = noHeartbeatTimeout
 	}
 	return now-g.since >= timeout
 }

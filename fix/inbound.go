@@ -16,16 +16,16 @@ import (
 //     uses up that sequence number.
 //  5. readKept continues with any messages that were buffered after a gap and are now in order.
 
-// reads reports whether the acceptor may process the next frame. It returns false while input is
+// mayRead reports whether the acceptor may process the next frame. It returns false while input is
 // paused, and after the connection is closed.
-func (a *Acceptor) reads() bool {
+func (a *Acceptor) mayRead() bool {
 	return a.state != stateClosed && a.state != stateLogonPending && a.state != stateContesting && !a.resend.active &&
-		a.asking == 0 && a.captures.awaited == 0
+		a.answering == 0 && a.captures.awaited == 0
 }
 
 // readFrames processes the buffered frames until none is left or input is paused.
 func (a *Acceptor) readFrames(now int64) {
-	for a.reads() {
+	for a.mayRead() {
 		frame, status := a.framer.next()
 		switch status {
 		case frameMore:
@@ -101,7 +101,7 @@ func (a *Acceptor) afterLogout(now int64, m *Message) {
 			a.expected++
 			a.sessionMessage(0, seq)
 		}
-		a.timers.logoutBy = now + a.logoutPatience() // the client needs time to read the resend
+		a.timers.logoutBy = now + a.logoutWait() // the client needs time to read the resend
 		a.startResend(&inbound{m: m})
 		return
 	case !m.is(tagMsgType, '5'):
@@ -146,14 +146,14 @@ func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 		return
 	}
 	in.seq, in.possDup = seq, m.is(tagPossDupFlag, 'Y')
-	a.numbered(now, &in)
+	a.checkSeqNum(now, &in)
 	a.readKept(now)
 }
 
 // readKept processes the messages that were buffered after a gap, for as long as the next expected
 // message is among them.
 func (a *Acceptor) readKept(now int64) {
-	for a.state == stateActive && !a.resend.active && a.asking == 0 && a.captures.awaited == 0 {
+	for a.state == stateActive && !a.resend.active && a.answering == 0 && a.captures.awaited == 0 {
 		if a.gap.onlyLogon(a.expected) {
 			a.sessionMessage(0, a.expected)
 			a.expected++
@@ -165,14 +165,14 @@ func (a *Acceptor) readKept(now int64) {
 		a.msg.salvage(kept.frame)
 		in := inbound{m: &a.msg, fault: kept.fault, seq: a.expected, kept: true, refused: kept.refused}
 		in.possDup = a.msg.is(tagPossDupFlag, 'Y')
-		a.numbered(now, &in)
+		a.checkSeqNum(now, &in)
 	}
 }
 
-// numbered compares the message's MsgSeqNum with the expected one, and passes the message to the
+// checkSeqNum compares the message's MsgSeqNum with the expected one, and passes the message to the
 // handler for that case. It checks the CompIDs and times first. An invalid message is rejected when
 // its MsgSeqNum is the expected one.
-func (a *Acceptor) numbered(now int64, in *inbound) {
+func (a *Acceptor) checkSeqNum(now int64, in *inbound) {
 	if in.fault.found && in.seq == a.expected {
 		if a.admitted(now, in) {
 			a.answerFault(in)
@@ -182,7 +182,7 @@ func (a *Acceptor) numbered(now int64, in *inbound) {
 	if !in.kept && !in.fault.found && !a.identityAndTime(now, in) {
 		return
 	}
-	if a.ownRules(now, in) {
+	if a.handleReset(now, in) {
 		return
 	}
 	switch {
@@ -229,10 +229,10 @@ func (a *Acceptor) sentInWindow(now, sent int64) bool {
 	return window < 0 || now-sent <= window && sent-now <= window
 }
 
-// ownRules handles the two messages whose MsgSeqNum is not compared with the expected one: a
+// handleReset handles the two messages whose MsgSeqNum is not compared with the expected one: a
 // SequenceReset without GapFillFlag, and a Logon that resets the sequence numbers. It reports
 // whether it has handled the message.
-func (a *Acceptor) ownRules(now int64, in *inbound) bool {
+func (a *Acceptor) handleReset(now int64, in *inbound) bool {
 	m := in.m
 	reset := m.is(tagMsgType, '4') && !m.is(tagGapFillFlag, 'Y')
 	switch {
@@ -255,7 +255,7 @@ func (a *Acceptor) ownRules(now int64, in *inbound) bool {
 		}
 		return true
 	case m.is(tagMsgType, 'A') && m.is(tagResetSeqNumFlag, 'Y') && a.session.MayReset:
-		if tag := a.session.wrongTerm(m); tag != 0 {
+		if tag := a.session.invalidLogonTag(m); tag != 0 {
 			a.reject(in, faultOf(rejectValueOutOfRange, tag))
 		} else {
 			a.submitLogon(now, m, in.seq)
@@ -316,8 +316,8 @@ func (a *Acceptor) answerLogout(now int64, logout *Message) {
 	a.loggedOut(now)
 }
 
-// logoutPatience returns how long we wait for the client after we have sent our Logout, in ns.
-func (a *Acceptor) logoutPatience() int64 {
+// logoutWait returns how long we wait for the client after we have sent our Logout, in ns.
+func (a *Acceptor) logoutWait() int64 {
 	if a.answered {
 		return a.cfg.LogoutLinger
 	}

@@ -111,8 +111,9 @@ func (a *Acceptor) listed(symbol []byte) (Instrument, bool) {
 	return Instrument{}, false
 }
 
-// present returns the current definition of the instrument that has or once had this number.
-func (a *Acceptor) present(number uint16) Instrument {
+// currentInstrument returns the current definition of the instrument that has or once had this
+// number.
+func (a *Acceptor) currentInstrument(number uint16) Instrument {
 	was, _ := a.dir.InstrumentByNumber(number)
 	now, _ := a.dir.Instrument([]byte(was.Symbol))
 	return now

@@ -63,9 +63,9 @@ func (v *Version) whyNotListed(tag int, echoed bool) string {
 	return ""
 }
 
-// setAside removes the fields with ignored or echoed tags from the table, and collects the echoed
-// fields in m.echoed.
-func (m *Message) setAside() {
+// removeListedTags removes the fields with ignored or echoed tags from the table, and collects the
+// echoed fields in m.echoed.
+func (m *Message) removeListedTags() {
 	m.echoed = m.echoed[:0]
 	if len(m.ignore)+len(m.echo) == 0 || len(m.fields) < 3 {
 		return

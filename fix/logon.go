@@ -31,7 +31,7 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 	session.setDefaults()
 	a.session = session
 	m.ignore, m.echo = session.IgnoreTags, session.EchoTags
-	m.setAside()
+	m.removeListedTags()
 	if string(m.valueAt(0)) != session.Version.BeginString {
 		a.close("wrong BeginString")
 		return
@@ -53,7 +53,7 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 		a.close("OrigSendingTime of the Logon is missing, or later than its SendingTime")
 		return
 	}
-	switch session.wrongTerm(m) {
+	switch session.invalidLogonTag(m) {
 	case tagDefaultApplVerID:
 		a.close("DefaultApplVerID does not match the session's version")
 		return
@@ -76,10 +76,10 @@ func (a *Acceptor) firstMessage(now int64, m *Message) {
 	a.submitLogon(now, m, seq)
 }
 
-// wrongTerm returns the tag of a Logon field whose value the session does not allow, or 0 if all
-// values are allowed. A Logon that resets the sequence numbers within a session is checked too, so
-// that a client cannot use it to get around the limits.
-func (c *SessionConfig) wrongTerm(m *Message) int32 {
+// invalidLogonTag returns the tag of a Logon field whose value the session does not allow, or 0 if
+// all values are allowed. A Logon that resets the sequence numbers within a session is checked too,
+// so that a client cannot use it to get around the limits.
+func (c *SessionConfig) invalidLogonTag(m *Message) int32 {
 	if id := c.Version.ApplVerID; id != "" && string(m.get(tagDefaultApplVerID)) != id {
 		return tagDefaultApplVerID
 	}
@@ -149,7 +149,7 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 			a.beginCapture(now, ev)
 		}
 	case a.state == stateContesting:
-		a.refusal(now, ev)
+		a.onRivalRefusal(now, ev)
 	case a.logon.inSeq != 0 && a.answersLogon(ev):
 		a.onAnswer(now, ev)
 	case a.logon.inSeq != 0 && a.epoch == 0:
@@ -157,23 +157,23 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		// ResendRequest.
 	case a.state == stateLogonPending, a.state == stateActive, a.state == stateLogoutPending:
 		a.send(now, ev)
-		a.answeredAll(now, ev)
+		a.resumeAfterAnswer(now, ev)
 	}
 }
 
-// answeredAll resumes the input if the event completes the long answer that paused it. That is the
-// last report of a mass status, the reject of that request, or the last message of a list of
+// resumeAfterAnswer resumes the input if the event completes the long answer that paused it. That
+// is the last report of a mass status, the reject of that request, or the last message of a list of
 // instruments.
-func (a *Acceptor) answeredAll(now int64, ev *book.Event) {
-	if a.asking == 0 {
+func (a *Acceptor) resumeAfterAnswer(now int64, ev *book.Event) {
+	if a.answering == 0 {
 		return
 	}
 	last := ev.Kind == book.Told && ev.Code == book.StatusOfAll && ev.StatusCount().Following == 0
 	refused := ev.Kind == book.SessionMessageSent && ev.Code == codeBusinessReject
-	if !a.listsOn(ev) && (ev.InSeq != a.asking || !last && !refused) {
+	if !a.continueList(ev) && (ev.InSeq != a.answering || !last && !refused) {
 		return
 	}
-	a.asking = 0
+	a.answering = 0
 	if a.state == stateActive {
 		a.readKept(now)
 	}
@@ -243,7 +243,7 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	}
 	a.state = stateActive
 	a.expected = ev.NextInbound()
-	a.began = ev.FIXLogon().ResetAt
+	a.resetAt = ev.FIXLogon().ResetAt
 	// There may be unconfirmed reports from an earlier connection, or from before the reset.
 	if ev.OutSeq > 1 || seen.reset {
 		a.receipts.written(now, ev.OutSeq)
@@ -287,7 +287,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	case forRival(ev) || planted.Bug("one acknowledgement in a thousand is lost") && ev.Kind == book.Accepted &&
 		ev.OrderID%1000 == 0:
 		a.out = encodeGapFill(a.out, ev.OutSeq, ev.OutSeq+1, a.context(sent, false))
-	case a.listsBands(ev):
+	case a.getsPriceLimits(ev):
 		a.sendSecurityList(sent, ev)
 	case ev.Kind == book.Accepted && ev.Epoch > 1 && planted.Once("a number is used again after a change of leader"):
 		again := *ev
@@ -302,7 +302,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 		return
 	}
 	if a.isCapture(ev, book.CaptureReports) {
-		a.captures.underWay--
+		a.captures.unsent--
 	}
 	if ev.Code == book.MsgResendRequest {
 		a.gap.request = ev.OutSeq
@@ -316,7 +316,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 		return
 	}
 	a.state = stateLogoutSent
-	a.timers.logoutBy = now + a.logoutPatience()
+	a.timers.logoutBy = now + a.logoutWait()
 }
 
 // context returns the session's EncodeContext, prepared for a message that is sent at the time now.

@@ -21,10 +21,10 @@ import (
 // acceptor repeats its Logon command (see acrossGateways).
 
 const (
-	// challengePatience is how long the old connection may take to answer the TestRequest, in ns.
-	challengePatience = nanosPerSecond
-	// contestPatience is how long the new connection waits for the outcome of a contest, in ns.
-	contestPatience = 2 * nanosPerSecond
+	// challengeTimeout is how long the old connection may take to answer the TestRequest, in ns.
+	challengeTimeout = nanosPerSecond
+	// contestTimeout is how long the new connection waits for the outcome of a contest, in ns.
+	contestTimeout = 2 * nanosPerSecond
 	// repeatAfter is how long the acceptor waits before Tick repeats a Logon command, in ns.
 	repeatAfter  = nanosPerSecond / 20
 	sessionInUse = book.RivalAnswered
@@ -83,12 +83,12 @@ func (a *Acceptor) contest(now int64, m *Message) {
 	a.state = stateContesting
 	a.contested = contested{frame: append([]byte(nil), m.frame...), since: now}
 	a.framer.enlarge(a.cfg.MaxFrame, framerBuffer)
-	a.contestOn(now)
+	a.continueContest(now)
 }
 
-// contestOn continues a contest. It submits the Logon if the session has become free. It refuses
-// the Logon if the old connection is alive or the time is up.
-func (a *Acceptor) contestOn(now int64) {
+// continueContest continues a contest. It submits the Logon if the session has become free. It
+// refuses the Logon if the old connection is alive or the time is up.
+func (a *Acceptor) continueContest(now int64) {
 	c := &a.contested
 	if c.elsewhere {
 		if now-c.since >= repeatAfter || now < c.since {
@@ -97,7 +97,7 @@ func (a *Acceptor) contestOn(now int64) {
 		return
 	}
 	if c.refused {
-		if now-c.since >= contestPatience {
+		if now-c.since >= contestTimeout {
 			a.close(sessionInUse)
 		}
 		return
@@ -111,7 +111,7 @@ func (a *Acceptor) contestOn(now int64) {
 	}
 	rival := a.dir.(Contest).Rival(a.session.Number, now, c.since)
 	if c.until == 0 {
-		c.until = max(c.since, rival.AskedAt) + contestPatience
+		c.until = max(c.since, rival.AskedAt) + contestTimeout
 	}
 	late := now >= c.until
 	switch {
@@ -135,9 +135,9 @@ func (a *Acceptor) refuseRival(now int64, rival *Rival, why string) {
 	setText(m, []byte(why))
 }
 
-// refusal checks whether the event is the Logout that refuseRival submitted. If so, it sends the
-// Logout and closes the connection.
-func (a *Acceptor) refusal(now int64, ev *book.Event) {
+// onRivalRefusal checks whether the event is the Logout that refuseRival submitted. If so, it sends
+// the Logout and closes the connection.
+func (a *Acceptor) onRivalRefusal(now int64, ev *book.Event) {
 	if !a.contested.refused || !forRival(ev) || rivalMark(ev) != a.contested.mark {
 		return
 	}
@@ -179,7 +179,7 @@ func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
 // repeatLogon submits the Logon command again. If the Logon has waited too long, it closes the
 // connection instead.
 func (a *Acceptor) repeatLogon(now int64) {
-	if now-a.logon.arrived >= max(a.cfg.LogonTimeout, contestPatience) {
+	if now-a.logon.arrived >= max(a.cfg.LogonTimeout, contestTimeout) {
 		a.close("the session has a connection at another replica, which did not close in time")
 		return
 	}
@@ -213,7 +213,7 @@ func (a *Acceptor) Challenge(now, since int64) Rival {
 		setText(a.sessionMessage(book.MsgTestRequest, 0), []byte("TEST"))
 	case t.lastIn > t.challenged:
 		return Rival{Alive: true, Epoch: a.epoch}
-	case now-t.challenged >= challengePatience:
+	case now-t.challenged >= challengeTimeout:
 		a.close("replaced by another connection: no answer to a TestRequest")
 	}
 	if a.state != stateActive {

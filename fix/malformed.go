@@ -23,7 +23,7 @@ const (
 // readMalformed handles a frame that parse has refused for the reason why. It rejects a malformed
 // message of an active session, and drops any other frame as garbled.
 func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
-	if a.state != stateActive || !sound(frame) {
+	if a.state != stateActive || !hasValidFraming(frame) {
 		a.dropGarbled(string(why))
 		return
 	}
@@ -48,8 +48,9 @@ func (a *Acceptor) answerFault(in *inbound) {
 	}
 }
 
-// sound reports whether the frame has a correct BodyLength and ends with a correct CheckSum.
-func sound(frame []byte) bool {
+// hasValidFraming reports whether the frame has a correct BodyLength and ends with a correct
+// CheckSum.
+func hasValidFraming(frame []byte) bool {
 	trailer := len(frame) - len("10=000\x01")
 	if trailer < 1 || frame[trailer-1] != soh || !bytes.HasPrefix(frame[trailer:], []byte("10=")) {
 		return false

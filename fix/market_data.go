@@ -144,9 +144,9 @@ type subscription struct {
 	// incremental is set if updates contain only the changes. once is set if the subscription ends
 	// with its first message.
 	incremental, once bool
-	// under is set while the command for the next message is submitted, but the message is not yet
-	// sent.
-	under bool
+	// inProgress is set while the command for the next message is submitted, but the message is not
+	// yet sent.
+	inProgress bool
 	// revised is set if the instrument's tick or lot size has changed since the last message.
 	revised bool
 	sent    marketState
@@ -179,7 +179,7 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 		a.unsupported(in)
 		return
 	}
-	if !a.shortIDs(in, book.ClientIDLen, tagMDReqID) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagMDReqID) {
 		return
 	}
 	id := string(m.get(tagMDReqID))
@@ -208,7 +208,7 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 // askMarketData fills in the command that takes the sequence number for the subscription's next
 // message.
 func (a *Acceptor) askMarketData(c *book.Command, s *subscription) {
-	s.under = true
+	s.inProgress = true
 	setSubscribed(c, s.instrument)
 	setText(c, []byte(s.id))
 }
@@ -240,7 +240,7 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 			default:
 				kind := callKinds[string(value)]
 				kinds |= kind
-				if kind == 0 || a.session.Version.old { // FIX.4.2 cannot mark a price as indicative
+				if kind == 0 || a.session.Version.isFIX42 { // FIX.4.2 cannot mark a price as indicative
 					why = '8'
 				}
 			}
@@ -298,7 +298,7 @@ func (a *Acceptor) securityStatusRequest(in *inbound) {
 		a.unsupported(in)
 		return
 	}
-	if !a.shortIDs(in, book.ClientIDLen, tagSecurityStatusReqID, tagSymbol) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagSecurityStatusReqID, tagSymbol) {
 		return
 	}
 	instrument, known := a.listed(m.get(tagSymbol))
@@ -344,10 +344,10 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 func (a *Acceptor) followMarket() {
 	a.followRevisions()
 	for _, s := range a.market.subscriptions {
-		if s.under || s.once {
+		if s.inProgress || s.once {
 			continue
 		}
-		now := a.look(s)
+		now := a.marketStateOf(s)
 		if now.lost {
 			a.endSlowRequest(s)
 			return // endSlowRequest has changed the slice that this loop reads
@@ -368,11 +368,11 @@ func (a *Acceptor) followRevisions() {
 	}
 	all := true
 	for _, s := range a.market.subscriptions {
-		number := a.present(s.instrument).Number
+		number := a.currentInstrument(s.instrument).Number
 		if number == s.instrument || number == 0 {
 			continue
 		}
-		if now := a.look(s); s.under || len(now.trades) > 0 || now.lost {
+		if now := a.marketStateOf(s); s.inProgress || len(now.trades) > 0 || now.lost {
 			all = false
 			continue
 		}
@@ -406,12 +406,12 @@ func (a *Acceptor) endSlowRequest(s *subscription) {
 	a.unsubscribe(s.id, ofPrices)
 }
 
-// look returns the current state of the part of the market that the subscription covers.
-func (a *Acceptor) look(s *subscription) (now marketState) {
+// marketStateOf returns the current state of the part of the market that the subscription covers.
+func (a *Acceptor) marketStateOf(s *subscription) (now marketState) {
 	view := a.cfg.Market
 	if s.topic != ofPrices {
 		now.day = a.tradingDay(s.instrument)
-		now.removed = s.topic == ofSecurity && a.present(s.instrument).Removed
+		now.removed = s.topic == ofSecurity && a.currentInstrument(s.instrument).Removed
 		return now
 	}
 	for side, kind := range [2]entryKinds{bids, offers} {
@@ -494,13 +494,13 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 		if s.id != id || s.instrument != subscribed(ev) || s.topic != topicOf(ev) {
 			continue
 		}
-		state := a.look(s)
+		state := a.marketStateOf(s)
 		lacksLastTrade := ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0
 		if view, ok := a.cfg.Market.(RevisionView); ok && lacksLastTrade {
 			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)
 		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
-		s.sent, s.under, s.revised = state, false, false
+		s.sent, s.inProgress, s.revised = state, false, false
 		s.sent.known, s.sent.trades = true, nil
 		if len(state.trades) == maxTrades && a.state == stateActive {
 			a.askUpdate(s) // more trades may be waiting, and the next Tick could be too late

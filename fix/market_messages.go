@@ -92,7 +92,7 @@ func (w *entryWriter) newTrade(t MarketTrade) {
 	w.e.bytes(tagMDEntryDate, date)
 	w.e.bytes(tagMDEntryTime, time)
 	if kind, special := tradeKinds[t.Code]; special && !t.Cancelled {
-		if kind.subSession != 0 && !w.ctx.Version.old {
+		if kind.subSession != 0 && !w.ctx.Version.isFIX42 {
 			w.e.char(tagTradingSessionSubID, kind.subSession)
 		}
 		w.e.text(tagText, kind.text)

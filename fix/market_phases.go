@@ -108,7 +108,7 @@ func tradingStatus(state *marketState, v *Version) uint64 {
 		return statusNotAvailable
 	case d.Phase == book.PhaseContinuous:
 		return statusReady
-	case v.old:
+	case v.isFIX42:
 		return statusPriceIndication
 	}
 	return statusPreOpen
@@ -134,7 +134,7 @@ func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *mark
 	case state.removed:
 		e.text(tagText, removedText)
 	case s.revised:
-		e.bytes(tagText, appendSteps(nil, &in, true))
+		e.bytes(tagText, appendTickAndLot(nil, &in, true))
 	case call:
 		e.text(tagText, d.Phase.String())
 	}
@@ -146,7 +146,7 @@ func securityStatusBody(e *encoder, ev *book.Event, s *subscription, state *mark
 		e.quantity(tagSellVolume, &in, d.Indication.Volume-min(d.Indication.Surplus, 0))
 	}
 	standard := v.ApplVerID != "" // FIX.4.4 has tag 625, but defines no values for it
-	if call && !v.old || status == statusReady && standard {
+	if call && !v.isFIX42 || status == statusReady && standard {
 		e.char(tagTradingSessionSubID, subSessions[d.Phase])
 	}
 	switch {
@@ -239,11 +239,11 @@ func eachCallChange(before, after []callEntry, tell func(action byte, c callEntr
 }
 
 // ReadsMarket reports whether Deliver will call the MarketView for this event, and so may block.
-func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return IsMarketData(ev) || a.listsBands(ev) }
+func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return IsMarketData(ev) || a.getsPriceLimits(ev) }
 
-// listsBands reports whether the event is a SecurityList that gets the current price limits. Only
-// FIX.5.0SP2 has fields for them, and only a PhaseView supplies them.
-func (a *Acceptor) listsBands(ev *book.Event) bool {
+// getsPriceLimits reports whether the event is a SecurityList that gets the current price limits.
+// Only FIX.5.0SP2 has fields for them, and only a PhaseView supplies them.
+func (a *Acceptor) getsPriceLimits(ev *book.Event) bool {
 	if ev.Kind != book.SessionMessageSent || ev.Code != codeSecurityList || listRangeOf(ev).first == 0 ||
 		a.session.Version == nil {
 		return false

@@ -47,7 +47,7 @@ func (s *selection) text() string {
 // It refuses an invalid request with a BusinessMessageReject, because an ExecutionReport without an
 // order would mean that no order is open.
 func (a *Acceptor) massStatusRequest(in *inbound) {
-	if !a.clientIDs(in, tagMassStatusReqID) || !a.shortIDs(in, book.ClientIDLen, tagAccount) {
+	if !a.requiredIDs(in, tagMassStatusReqID) || !a.optionalIDs(in, book.ClientIDLen, tagAccount) {
 		return
 	}
 	m := in.m
@@ -63,7 +63,7 @@ func (a *Acceptor) massStatusRequest(in *inbound) {
 	described := a.submitFields(a.requestFields(m))
 	c := a.orderCommand(book.Status, in)
 	c.Code, c.Conditions = book.StatusOfAll, described
-	a.asking = in.seq
+	a.answering = in.seq
 	copy(c.ClientID[:], m.get(tagMassStatusReqID))
 	s.fill(c)
 }
@@ -71,7 +71,7 @@ func (a *Acceptor) massStatusRequest(in *inbound) {
 // massCancelRequest turns an OrderMassCancelRequest (q) into a MassCancel command for the session's
 // orders.
 func (a *Acceptor) massCancelRequest(in *inbound) {
-	if !a.clientIDs(in, tagClOrdID) || !a.shortIDs(in, book.ClientIDLen, tagAccount) {
+	if !a.requiredIDs(in, tagClOrdID) || !a.optionalIDs(in, book.ClientIDLen, tagAccount) {
 		return
 	}
 	m := in.m
@@ -128,9 +128,9 @@ func (a *Acceptor) selectOrders(m *Message, scope, id int) (s selection) {
 		}
 	}
 	copy(s.account[:], m.get(tagAccount))
-	for i := 3; i < len(m.fields); i = v.behindField(m, i) {
+	for i := 3; i < len(m.fields); i = v.fieldAfter(m, i) {
 		tag := int(m.fields[i].tag)
-		takes := carried.has(tag) && !(all && slices.Contains(namesInstrument, tag)) || a.usual(m, tag, m.valueAt(i))
+		takes := carried.has(tag) && !(all && slices.Contains(namesInstrument, tag)) || a.isHarmless(m, tag, m.valueAt(i))
 		if v.fields[tag].unread && tag != scope && tag != id && !takes {
 			s.refuse(book.UnsupportedOrder, tag)
 		}

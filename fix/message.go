@@ -108,7 +108,7 @@ func (m *Message) split(frame []byte) garbledFrame {
 			}
 		}
 	}
-	m.setAside()
+	m.removeListedTags()
 	switch {
 	case unreadable:
 		return garbledTag
@@ -248,9 +248,9 @@ var dataTags = func() (data [indexedTags]uint16) {
 	return data
 }()
 
-// announces reports whether the length field at index i is followed by its data field, with the
-// stated length. It returns true if the field is not the length of a data field.
-func (m *Message) announces(i int) bool {
+// hasItsDataField reports whether the length field at index i is followed by its data field, with
+// the stated length. It returns true if the field is not the length of a data field.
+func (m *Message) hasItsDataField(i int) bool {
 	data := int32(dataTags[m.fields[i].tag])
 	if data == 0 {
 		return true

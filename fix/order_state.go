@@ -10,7 +10,7 @@ func execTypeOf(ev *book.Event, v *Version) byte {
 		return '0'
 	case book.Filled, book.TradeCancelled:
 		switch {
-		case v.old:
+		case v.isFIX42:
 			return orderStatus(ev, v)
 		case ev.Kind == book.TradeCancelled:
 			return 'H'
@@ -28,7 +28,7 @@ func execTypeOf(ev *book.Event, v *Version) byte {
 		}
 		return '5'
 	case book.Told:
-		if v.old {
+		if v.isFIX42 {
 			return orderStatus(ev, v)
 		}
 		return 'I'
@@ -44,7 +44,7 @@ func orderStatus(ev *book.Event, v *Version) byte {
 		return execTypeOf(ev, v)
 	case book.Reduced, book.Replaced, book.Triggered:
 		asked := ev.Kind != book.Triggered && ev.Reason == book.NoReason
-		if v.old && ev.Cum == 0 && (asked || ev.Flags&book.Amended != 0) {
+		if v.isFIX42 && ev.Cum == 0 && (asked || ev.Flags&book.Amended != 0) {
 			return '5'
 		}
 	case book.Told:
@@ -68,7 +68,7 @@ func presentStatus(ev *book.Event, v *Version) byte {
 		return endedStatus(ended)
 	case ev.Qty == 0 && ev.Instrument != 0: // trade cancels have reduced the order's quantity to 0
 		return '4'
-	case v.old && ev.Flags&book.Amended != 0 && ev.Cum == 0:
+	case v.isFIX42 && ev.Flags&book.Amended != 0 && ev.Cum == 0:
 		return '5'
 	}
 	return openStatus(ev)

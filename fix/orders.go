@@ -21,7 +21,7 @@ import (
 
 // newOrder turns a NewOrderSingle (D) into an Enter command.
 func (a *Acceptor) newOrder(in *inbound) {
-	if !a.clientIDs(in, tagClOrdID, tagSymbol) {
+	if !a.requiredIDs(in, tagClOrdID, tagSymbol) {
 		return
 	}
 	m := in.m
@@ -41,14 +41,14 @@ func (a *Acceptor) newOrder(in *inbound) {
 
 // cancelRequest turns an OrderCancelRequest (F) into a Cancel command.
 func (a *Acceptor) cancelRequest(in *inbound) {
-	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
+	if !a.requiredIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
 	}
 	m := in.m
 	described := a.submitFields(a.requestFields(m))
 	c := a.orderCommand(book.Cancel, in)
 	c.Conditions = described
-	a.meant(c, m, tagOrigClOrdID)
+	a.identifyOrder(c, m, tagOrigClOrdID)
 	a.notePattern(in, c)
 }
 
@@ -60,13 +60,14 @@ func (a *Acceptor) namesOrder(in *inbound, tag int) bool {
 		a.reject(in, faultOf(rejectRequiredMissing, int32(tag)))
 		return false
 	}
-	return a.shortIDs(in, book.ClientIDLen, tag, tagSymbol)
+	return a.optionalIDs(in, book.ClientIDLen, tag, tagSymbol)
 }
 
-// meant copies the fields that identify the request's order into the command: the client order id
-// in the given tag, Side, and Symbol and OrderID if they are present. The book compares them with
-// the order. The result is the instrument whose tick and lot size apply to the request's values.
-func (a *Acceptor) meant(c *book.Command, m *Message, tag int) (instrument Instrument) {
+// identifyOrder copies the fields that identify the request's order into the command: the client
+// order id in the given tag, Side, and Symbol and OrderID if they are present. The book compares
+// them with the order. The result is the instrument whose tick and lot size apply to the request's
+// values.
+func (a *Acceptor) identifyOrder(c *book.Command, m *Message, tag int) (instrument Instrument) {
 	copy(c.OrigID[:], m.get(tag))
 	if m.has(tagSymbol) {
 		instrument, _ = a.instrument(c, m)
@@ -93,19 +94,19 @@ func (a *Acceptor) meant(c *book.Command, m *Message, tag int) (instrument Instr
 
 // replaceRequest turns an OrderCancelReplaceRequest (G) into a Replace command.
 func (a *Acceptor) replaceRequest(in *inbound) {
-	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
+	if !a.requiredIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
 	}
 	m := in.m
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Replace, in)
-	instrument := a.meant(c, m, tagOrigClOrdID)
+	instrument := a.identifyOrder(c, m, tagOrigClOrdID)
 	if c.Says(book.AnyInstrument) {
 		c.Say(fineTerms(m))
 		instrument.Decimals = c.Decimals()
 	}
 	terms(c, m, &instrument, a.dir)
-	c.Say(said(m))
+	c.Say(specifiedTerms(m))
 	c.Conditions |= described
 	if refused != 0 {
 		refuseField(c, m, refused)
@@ -131,10 +132,10 @@ func fineTerms(m *Message) (fine uint16) {
 	return fine
 }
 
-// said returns a bit for each term that a replace request specifies, apart from price and quantity.
-// The order keeps the terms that the request omits. If a specified term differs from the order's,
-// the book changes it, or rejects the request if that term cannot be changed.
-func said(m *Message) uint16 {
+// specifiedTerms returns a bit for each term that a replace request specifies, apart from price and
+// quantity. The order keeps the terms that the request omits. If a specified term differs from the
+// order's, the book changes it, or rejects the request if that term cannot be changed.
+func specifiedTerms(m *Message) uint16 {
 	what := book.SaidType | book.SaidSide
 	for _, s := range [...]struct {
 		tag int
@@ -155,7 +156,7 @@ func said(m *Message) uint16 {
 
 // statusRequest turns an OrderStatusRequest (H) into a Status command.
 func (a *Acceptor) statusRequest(in *inbound) {
-	if !a.namesOrder(in, tagClOrdID) || !a.shortIDs(in, book.ClientIDLen, tagOrdStatusReqID) {
+	if !a.namesOrder(in, tagClOrdID) || !a.optionalIDs(in, book.ClientIDLen, tagOrdStatusReqID) {
 		return
 	}
 	m := in.m
@@ -163,7 +164,7 @@ func (a *Acceptor) statusRequest(in *inbound) {
 	c := a.orderCommand(book.Status, in)
 	c.Code, c.Conditions, c.ClientID = book.StatusOfOrder, described, book.ClientID{}
 	copy(c.ClientID[:], m.get(tagOrdStatusReqID))
-	a.meant(c, m, tagClOrdID)
+	a.identifyOrder(c, m, tagClOrdID)
 }
 
 // orderCommand appends the command for a request, and uses up the request's MsgSeqNum. It copies
@@ -181,10 +182,10 @@ func (a *Acceptor) orderCommand(kind book.CommandKind, in *inbound) *book.Comman
 	return c
 }
 
-// clientIDs checks required id fields. If one is missing or does not fit into a command, it rejects
-// the message and returns false. This is a session-level Reject, because a report could not return
-// an id that was cut short.
-func (a *Acceptor) clientIDs(in *inbound, tags ...int) bool {
+// requiredIDs checks required id fields. If one is missing or does not fit into a command, it
+// rejects the message and returns false. This is a session-level Reject, because a report could not
+// return an id that was cut short.
+func (a *Acceptor) requiredIDs(in *inbound, tags ...int) bool {
 	for _, tag := range tags {
 		// FIX makes some of these fields optional. For example, other fields may replace Symbol,
 		// but the exchange does not support them.
@@ -193,12 +194,12 @@ func (a *Acceptor) clientIDs(in *inbound, tags ...int) bool {
 			return false
 		}
 	}
-	return a.shortIDs(in, book.ClientIDLen, tags...)
+	return a.optionalIDs(in, book.ClientIDLen, tags...)
 }
 
-// shortIDs checks optional id fields. If one is longer than longest bytes or contains a NUL, it
+// optionalIDs checks optional id fields. If one is longer than longest bytes or contains a NUL, it
 // rejects the message and returns false.
-func (a *Acceptor) shortIDs(in *inbound, longest int, tags ...int) bool {
+func (a *Acceptor) optionalIDs(in *inbound, longest int, tags ...int) bool {
 	for _, tag := range tags {
 		if !fitsID(in.m.get(tag), longest) {
 			a.reject(in, faultOf(rejectValueOutOfRange, int32(tag)))

@@ -81,7 +81,7 @@ func (o *original) appendCopy(dst []byte, key *originalKey, ev *book.Event, ctx 
 	e := encoderOn(dst)
 	header(&e, ctx, "8", ev.OutSeq, ev.Time, nil) // a drop copy gets no routing fields
 	b := append(e.buf, o.body[:o.indicatorAt]...)
-	if !ctx.Version.old {
+	if !ctx.Version.isFIX42 {
 		b = append(b, copyIndicator...)
 	}
 	e.buf = append(b, o.body[o.indicatorAt:o.length]...)

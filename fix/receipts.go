@@ -72,7 +72,7 @@ func (r *receipts) resent(now int64, from, last uint64) {
 func (a *Acceptor) confirm(now int64) {
 	r, delay := &a.receipts, a.timers.heartbeat
 	if delay == 0 {
-		delay = unpacedPatience
+		delay = noHeartbeatTimeout
 	}
 	if r.next.To == 0 || a.state != stateActive || a.resend.active {
 		return

@@ -43,8 +43,9 @@ func refusedField(ev *book.Event) []byte {
 	return field
 }
 
-// asItCame returns the value of a field of the form tag=value, or nil if the field has another tag.
-func asItCame(refused []byte, tag int) []byte {
+// valueIfTag returns the value of a field of the form tag=value, or nil if the field has another
+// tag.
+func valueIfTag(refused []byte, tag int) []byte {
 	if n, start := parseTag(refused, 0); n == tag {
 		return refused[start:]
 	}

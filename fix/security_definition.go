@@ -17,7 +17,7 @@ const (
 // securityDefinitionRequest answers a SecurityDefinitionRequest (c) for its Symbol. If the request
 // has no Symbol, the answer lists all instruments.
 func (a *Acceptor) securityDefinitionRequest(in *inbound) {
-	if !a.shortIDs(in, book.ClientIDLen, tagSecurityReqID) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return
 	}
 	const listTypes, listSecurities = '2', '3'
@@ -27,7 +27,7 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 	}
 	var none book.Reason
 	switch {
-	case m.has(tagSecurityType) && !a.usual(m, tagSecurityType, m.get(tagSecurityType)):
+	case m.has(tagSecurityType) && !a.isHarmless(m, tagSecurityType, m.get(tagSecurityType)):
 		none = definitionOfNone
 	case m.is(tagSecurityRequestType, listTypes):
 		none = definitionOfTypes
@@ -63,7 +63,7 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	}
 	var text []byte
 	if known && v.ApplVerID == "" {
-		text = appendSteps(nil, &in, v.old)
+		text = appendTickAndLot(nil, &in, v.isFIX42)
 	}
 	text = appendListing(text, &in, &l)
 	switch {
@@ -82,7 +82,7 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	e.uint(tagSecurityResponseID, ev.Index)
 	e.uint(tagSecurityResponseType, v.definitionType(response))
 	switch {
-	case v.old:
+	case v.isFIX42:
 		e.uint(tagTotNoRelatedSym, uint64(d.total))
 	case known && v.ApplVerID == "":
 		e.quantity(tagRoundLot, &in, 1)

@@ -30,7 +30,7 @@ const removedText = "removed"
 
 // securityListRequest answers a SecurityListRequest (x) for one symbol or for all symbols.
 func (a *Acceptor) securityListRequest(in *inbound) {
-	if !a.shortIDs(in, book.ClientIDLen, tagSecurityReqID) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return
 	}
 	var symbol []byte
@@ -55,7 +55,7 @@ func (a *Acceptor) securityListRequest(in *inbound) {
 // marketDefinitionRequest answers a MarketDefinitionRequest (BT) of FIX.5.0SP2. There is only one
 // market, so the answer is always one MarketDefinition.
 func (a *Acceptor) marketDefinitionRequest(in *inbound) {
-	if a.shortIDs(in, book.ClientIDLen, tagMarketReqID) {
+	if a.optionalIDs(in, book.ClientIDLen, tagMarketReqID) {
 		setText(a.consume(in, codeMarketDefinition), in.m.get(tagMarketReqID))
 	}
 }
@@ -107,7 +107,7 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 	if hasTick {
 		e.price(tagMinPriceIncrement, &in, 1)
 	} else {
-		text = appendSteps(nil, &in, false)
+		text = appendTickAndLot(nil, &in, false)
 	}
 	currency := func() {
 		if !l.likeShare(&in) || l.Quote != currencyOf(ctx.Instruments) {
@@ -148,8 +148,8 @@ func (l *Listing) likeShare(in *Instrument) bool {
 	return in.Decimals.WithFee(0) == 0 && l.FeedSymbol == ""
 }
 
-// appendSteps appends the tick size to a Text (58), and also the lot size if lot is true.
-func appendSteps(text []byte, in *Instrument, lot bool) []byte {
+// appendTickAndLot appends the tick size to a Text (58), and also the lot size if lot is true.
+func appendTickAndLot(text []byte, in *Instrument, lot bool) []byte {
 	text = in.appendPrice(append(text, "tick "...), 1)
 	if lot {
 		text = in.appendQuantity(append(text, ", lot "...), 1)

@@ -11,8 +11,8 @@ import (
 //
 //  1. requestedList finds the instruments. With SubscriptionRequestType (263) 1, it also keeps the
 //     request as a subscription.
-//  2. answerList submits the messages of the answer, in batches. listsOn submits the next batch
-//     when the previous batch has been sent.
+//  2. answerList submits the messages of the answer, in batches. continueList submits the next
+//     batch when the previous batch has been sent.
 //  3. On each Tick, followLists looks for instruments that were listed, changed or removed. It
 //     sends them as a further answer with the request's id.
 
@@ -84,11 +84,11 @@ func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 func (a *Acceptor) followLists() {
 	for _, s := range a.market.lists {
 		revision := a.listingRevision()
-		if a.asking != 0 || s.revision == revision {
+		if a.answering != 0 || s.revision == revision {
 			continue
 		}
 		now := a.listedNumbers(s.symbol)
-		removed := slices.DeleteFunc(without(s.known, now), func(n uint16) bool { return !a.present(n).Removed })
+		removed := slices.DeleteFunc(without(s.known, now), func(n uint16) bool { return !a.currentInstrument(n).Removed })
 		if len(removed) > 0 {
 			s.known = without(s.known, removed)
 			a.answerList(nil, s, removed, ofRemoved)
@@ -121,26 +121,26 @@ type listAnswer struct {
 	reason book.Reason
 	total  uint16
 	left   []uint16 // the instrument numbers that are not yet submitted
-	under  int      // how many messages are submitted but not yet sent
+	unsent int      // how many messages are submitted but not yet sent
 	// request is the MsgSeqNum of the request, which the first event of the answer has as its
 	// InSeq. It is 0 for an update. begun is set once that first event was delivered.
 	request uint64
 	begun   bool
 }
 
-// unasked is the value of Acceptor.answering while an update is being sent. An update has no
-// request, and so no MsgSeqNum.
-const unasked = 1<<64 - 1
+// answeringUpdate is the value of Acceptor.answering while an update is being sent. An update has
+// no request, and so no MsgSeqNum.
+const answeringUpdate = 1<<64 - 1
 
 // answerList starts to send a list of instruments. in is the request, or nil for an update.
 func (a *Acceptor) answerList(in *inbound, s *listSubscription, numbers []uint16, reason book.Reason) {
 	a.answer = listAnswer{id: s.id, code: s.code, reason: reason, total: uint16(len(numbers)), left: numbers}
-	a.asking = unasked
+	a.answering = answeringUpdate
 	if in != nil {
-		a.asking, a.answer.request = in.seq, in.seq
+		a.answering, a.answer.request = in.seq, in.seq
 		a.answer.next(a.consume(in, s.code))
 		if len(a.answer.left) == 0 {
-			a.answer, a.asking = listAnswer{}, 0
+			a.answer, a.answering = listAnswer{}, 0
 			return
 		}
 	}
@@ -148,7 +148,7 @@ func (a *Acceptor) answerList(in *inbound, s *listSubscription, numbers []uint16
 }
 
 func (a *Acceptor) submitPiece() {
-	for l := &a.answer; len(l.left) > 0 && l.under < symbolsAtOnce; {
+	for l := &a.answer; len(l.left) > 0 && l.unsent < symbolsAtOnce; {
 		l.next(a.sessionMessage(l.code, 0))
 	}
 }
@@ -156,7 +156,7 @@ func (a *Acceptor) submitPiece() {
 // next fills in the command for the next message of the answer.
 func (l *listAnswer) next(c *book.Command) {
 	c.ClientID, c.Reason = l.id, l.reason
-	l.under++
+	l.unsent++
 	if l.code == codeSecurityList {
 		l.left = fillFragment(c, l.left)
 	} else if len(l.left) > 0 {
@@ -165,23 +165,24 @@ func (l *listAnswer) next(c *book.Command) {
 	}
 }
 
-// listsOn is called for each event that is sent during a list answer. When a batch is complete, it
-// submits the next batch. It reports whether the event was the last message of the answer.
-func (a *Acceptor) listsOn(ev *book.Event) (last bool) {
+// continueList is called for each event that is sent during a list answer. When a batch is
+// complete, it submits the next batch. It reports whether the event was the last message of the
+// answer.
+func (a *Acceptor) continueList(ev *book.Event) (last bool) {
 	l := &a.answer
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {
 		return false
 	}
-	l.under--
-	if l.under == 0 && a.state == stateActive {
+	l.unsent--
+	if l.unsent == 0 && a.state == stateActive {
 		a.submitPiece()
 	}
-	return l.under == 0
+	return l.unsent == 0
 }
 
 // continues reports whether the event belongs to this answer. An earlier one-message answer with
 // the same id does not pause the input, so its event may still arrive first.
 func (l *listAnswer) continues(ev *book.Event) bool {
 	l.begun = l.begun || ev.InSeq == l.request
-	return l.begun && l.under > 0
+	return l.begun && l.unsent > 0
 }

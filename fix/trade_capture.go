@@ -43,18 +43,18 @@ const AllParticipants = "*"
 // entries are no longer stored. The slice is valid until the next call.
 type TradeReader func(day, from uint64) (logged []book.Event, kept bool)
 
-// reportsUnderWay is the number of submitted but unsent reports at which reading of the trade log
+// maxUnsentReports is the number of submitted but unsent reports at which reading of the trade log
 // pauses. The limit keeps a long answer from filling the command queue, which it shares with
 // orders.
-const reportsUnderWay = 64
+const maxUnsentReports = 64
 
 // captures has the trade capture requests that a connection is answering.
 type captures struct {
 	all []capture // at most book.MaxTradeRequests
 	// awaited is the number of requests that the book has yet to return in a CaptureBegins event.
 	// Input is paused until it is 0.
-	awaited  int
-	underWay int
+	awaited int
+	unsent  int
 }
 
 type capture struct {
@@ -79,7 +79,7 @@ func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 		a.refuseRequest(in, businessOther, "not supported until all replicas are upgraded", in.m.get(tagTradeRequestID))
 		return
 	}
-	if !a.clientIDs(in, tagTradeRequestID) {
+	if !a.requiredIDs(in, tagTradeRequestID) {
 		return
 	}
 	r := a.tradeRequest(in.m)
@@ -122,7 +122,7 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 		refuse(captureWrongType, 0)
 	}
 	v := a.session.Version
-	for i := 3; i < len(m.fields); i = v.behindField(m, i) {
+	for i := 3; i < len(m.fields); i = v.fieldAfter(m, i) {
 		switch tag, value := int(m.fields[i].tag), m.valueAt(i); tag {
 		case tagTradeRequestID, tagTradeRequestType, tagText:
 		case tagSubscriptionRequestType:
@@ -148,7 +148,7 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 		default:
 			namesSymbol := m.has(tagSymbol) && slices.Contains(describesInstrument, tag)
 			inBand := tag == tagResponseTransportType && value[0] == '0'
-			if v.fields[tag].place == inBody && !namesSymbol && !inBand && !a.usual(m, tag, value) {
+			if v.fields[tag].place == inBody && !namesSymbol && !inBand && !a.isHarmless(m, tag, value) {
 				refuse(captureWrongField, tag)
 			}
 		}
@@ -167,7 +167,7 @@ var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange,
 // more than two entries, or other fields.
 func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 	zones, dates := timeZones(a.dir), 0
-	for i, end := at+1, a.session.Version.behindField(m, at); i < end; i++ {
+	for i, end := at+1, a.session.Version.fieldAfter(m, at); i < end; i++ {
 		switch tag := m.fields[i].tag; {
 		case tag == tagTradeDate && dates < 2:
 			date, _ := parseDate(m.valueAt(i))
@@ -213,7 +213,7 @@ func (a *Acceptor) beginCapture(now int64, ev *book.Event) {
 
 // Captures reports whether CaptureTrades may have work to do.
 func (a *Acceptor) Captures() bool {
-	return len(a.captures.all) > 0 && a.captures.underWay < reportsUnderWay && a.state == stateActive && !a.resend.active
+	return len(a.captures.all) > 0 && a.captures.unsent < maxUnsentReports && a.state == stateActive && !a.resend.active
 }
 
 // CaptureTrades reads one batch of the trade log for each trade capture request, and appends the
@@ -288,7 +288,7 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 			report.Code = book.CaptureReports
 			c.noted = c.Next + 1
 			report.SetTradeReport(&c.ID, c.Next, &t)
-			a.captures.underWay++
+			a.captures.unsent++
 		}
 		logged = logged[c.Next%2:] // move to the next trade after its sell side
 		more = true
@@ -312,7 +312,7 @@ func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (boo
 	if !a.maySeeTradesOf(t.Session) {
 		return t, false
 	}
-	return t, c.Instrument == 0 || c.Instrument == t.Instrument || a.present(c.Instrument) == a.present(t.Instrument)
+	return t, c.Instrument == 0 || c.Instrument == t.Instrument || a.currentInstrument(c.Instrument) == a.currentInstrument(t.Instrument)
 }
 
 // maySeeTradesOf reports whether this session is entitled to the trades of another session. If a

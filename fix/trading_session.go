@@ -18,7 +18,7 @@ func (a *Acceptor) tradingSessionStatusRequest(in *inbound) {
 		a.unsupported(in)
 		return
 	}
-	if !a.shortIDs(in, book.ClientIDLen, tagTradSesReqID, tagTradingSessionID) {
+	if !a.optionalIDs(in, book.ClientIDLen, tagTradSesReqID, tagTradingSessionID) {
 		return
 	}
 	s := &subscription{id: string(m.get(tagTradSesReqID)), topic: ofTradingSession, tradingSession: daySession}

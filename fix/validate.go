@@ -49,7 +49,7 @@ func (v *Version) validate(m *Message) fault {
 				return faultOf(reason, f.tag)
 			}
 		}
-		if field.format == formatLength && !m.announces(i) {
+		if field.format == formatLength && !m.hasItsDataField(i) {
 			return faultOf(rejectDataFormat, f.tag)
 		}
 		if where == inBody && !rule.allowed.has(tag) {
@@ -214,7 +214,7 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 				return 0, faultOf(reason, f.tag)
 			}
 		}
-		if rule.format == formatLength && !m.announces(i) {
+		if rule.format == formatLength && !m.hasItsDataField(i) {
 			return 0, faultOf(rejectDataFormat, f.tag)
 		}
 		if rule.format != formatCount {

@@ -46,7 +46,7 @@ type connection struct {
 	// sending is held from the encoding of packets until the socket has accepted them, so that
 	// packets leave in order. Lock it before mu.
 	sending sync.Mutex
-	short   express
+	direct  directWriter
 	buf     []byte // the write goroutine's buffer
 	rest    []byte // bytes from the fast path that the socket did not accept
 
@@ -58,7 +58,7 @@ type connection struct {
 func (s *Server) newConnection(conn net.Conn) *connection {
 	c := &connection{server: s, conn: conn, core: soupbin.MakeServer(s.port.Now()), wake: make(chan struct{}, 1),
 		done: make(chan struct{})}
-	c.short.open(conn)
+	c.direct.open(conn)
 	return c
 }
 
@@ -242,14 +242,14 @@ func (c *connection) send(most int) (sent int, err error) {
 	return len(out), last
 }
 
-// expressBuffer is the number of bytes after which the fast path adds no further message to its
+// maxDirectBytes is the number of bytes after which the fast path adds no further message to its
 // write. It is about the size of one batch of the feed when a hundred orders are in progress.
-const expressBuffer = 4 << 10
+const maxDirectBytes = 4 << 10
 
-// expressly sends a few new messages on the thread of the store's writer, and never blocks. It
+// sendDirect sends a few new messages on the thread of the store's writer, and never blocks. It
 // reports whether it sent all published messages. If not, the write goroutine must send the rest.
-func (c *connection) expressly() bool {
-	if !c.short.possible() || !c.sending.TryLock() {
+func (c *connection) sendDirect() bool {
+	if !c.direct.possible() || !c.sending.TryLock() {
 		return false
 	}
 	defer c.sending.Unlock()
@@ -261,7 +261,7 @@ func (c *connection) expressly() bool {
 		return false
 	}
 	out, err := c.rest[:0], error(nil)
-	for now := c.server.port.Now(); len(out) < expressBuffer && err == nil; {
+	for now := c.server.port.Now(); len(out) < maxDirectBytes && err == nil; {
 		var message []byte
 		if message, err = c.reader.NextInMemory(); err == nil {
 			out = c.core.AppendSequenced(out, message, now)
@@ -270,7 +270,7 @@ func (c *connection) expressly() bool {
 	c.mu.Unlock()
 	taken := 0
 	if len(out) > 0 {
-		taken = c.short.send(out)
+		taken = c.direct.send(out)
 	}
 	c.rest = out[:copy(out, out[taken:])]
 	return errors.Is(err, feed.ErrNotYet) && len(c.rest) == 0

@@ -110,7 +110,7 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 		}
 	}
 	before := raised
-	const batch = expressBuffer / 11 // a packet has a 3-byte header and an 8-byte message
+	const batch = maxDirectBytes / 11 // a packet has a 3-byte header and an 8-byte message
 	if n := sent(batch); n != store.Next() || raised != before {
 		t.Errorf("%d of %d messages left; woken %d times", batch-(store.Next()-n), batch, raised-before)
 	}

@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// express writes to a socket without blocking, so that the store's writer can use it.
-type express struct {
+// directWriter writes to a socket without blocking, so that the store's writer can use it.
+type directWriter struct {
 	raw   syscall.RawConn // nil if the connection has no plain socket, as with TLS
 	write func(fd uintptr)
 	out   []byte
 	taken int
 }
 
-func (x *express) open(conn net.Conn) {
+func (x *directWriter) open(conn net.Conn) {
 	plain, ok := conn.(syscall.Conn)
 	if !ok {
 		return
@@ -27,9 +27,9 @@ func (x *express) open(conn net.Conn) {
 	}
 }
 
-func (x *express) possible() bool { return x.raw != nil }
+func (x *directWriter) possible() bool { return x.raw != nil }
 
-func (x *express) toSocket(fd uintptr) {
+func (x *directWriter) toSocket(fd uintptr) {
 	if n, err := unix.Write(int(fd), x.out); err == nil {
 		x.taken = n
 	}
@@ -37,7 +37,7 @@ func (x *express) toSocket(fd uintptr) {
 
 // send writes as much of out as the socket accepts, and returns the number of bytes written. It
 // returns 0 if the socket is full or broken.
-func (x *express) send(out []byte) int {
+func (x *directWriter) send(out []byte) int {
 	x.out, x.taken = out, 0
 	_ = x.raw.Control(x.write) // fails if the socket is closed; taken then stays 0
 	return x.taken

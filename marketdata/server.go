@@ -59,11 +59,11 @@ type Server struct {
 	// the help of the ticker.
 	tick time.Duration
 
-	session  atomic.Pointer[soupbin.Session]
-	ended    atomic.Bool
-	earlier  atomic.Pointer[map[soupbin.Session]*feed.Store] // ended sessions; see SetEndedSessions
-	follower *feed.Follower
-	closing  sync.Once
+	session       atomic.Pointer[soupbin.Session]
+	ended         atomic.Bool
+	endedSessions atomic.Pointer[map[soupbin.Session]*feed.Store] // ended sessions; see SetEndedSessions
+	follower      *feed.Follower
+	closing       sync.Once
 }
 
 // NewServer returns a server for the store. The server rejects logins until SetSession is called.
@@ -75,7 +75,7 @@ func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 		MaxConnections: cmp.Or(max(config.MaxConnections, 0), defaultMaxConnections), ErrTooMany: ErrTooManyConnections,
 	}, s.newConnection)
 	var err error
-	s.follower, err = store.FollowExpress(s.expressly, s.wakeAll)
+	s.follower, err = store.FollowExpress(s.sendDirect, s.wakeAll)
 	if err != nil {
 		return nil, err
 	}
@@ -89,12 +89,14 @@ func (s *Server) SetSession(session soupbin.Session) { s.session.Store(&session)
 // SetEndedSessions replaces the set of ended sessions that clients may still log in to. Such a
 // client gets the rest of that session, and then End of Session. An entry for the server's current
 // session is ignored. The caller must not change the map afterwards.
-func (s *Server) SetEndedSessions(stores map[soupbin.Session]*feed.Store) { s.earlier.Store(&stores) }
+func (s *Server) SetEndedSessions(stores map[soupbin.Session]*feed.Store) {
+	s.endedSessions.Store(&stores)
+}
 
 // sessionFor returns the ended session that the login names, with its store. For any other login it
 // returns the active session and the server's own store.
 func (s *Server) sessionFor(l *soupbin.Login, active soupbin.Session) (soupbin.Session, *feed.Store) {
-	if ended := s.earlier.Load(); ended != nil && l.Session != active && (*ended)[l.Session] != nil {
+	if ended := s.endedSessions.Load(); ended != nil && l.Session != active && (*ended)[l.Session] != nil {
 		return l.Session, (*ended)[l.Session]
 	}
 	return active, s.store
@@ -140,24 +142,24 @@ func (s *Server) Close() {
 // more. So any message that this read misses causes a wake-up.
 func (s *Server) wakeAll() { s.port.Each((*connection).wakeIfArmed) }
 
-// expressConnections is the highest number of connections for which the store's writer sends new
+// maxDirectConnections is the highest number of connections for which the store's writer sends new
 // messages itself, on the fast path.
-const expressConnections = 2
+const maxDirectConnections = 2
 
-// expressly is the fast path, which sends new messages on the thread of the store's writer. With
+// sendDirect is the fast path, which sends new messages on the thread of the store's writer. With
 // few connections and few messages, that is cheaper than waking the connections' goroutines. It
 // reports whether all messages were written to all sockets.
-func (s *Server) expressly() bool {
+func (s *Server) sendDirect() bool {
 	if !s.port.TryLock() {
 		return false
 	}
 	defer s.port.Unlock()
-	if len(s.port.Conns) > expressConnections || s.ended.Load() {
+	if len(s.port.Conns) > maxDirectConnections || s.ended.Load() {
 		return false
 	}
 	all := true
 	for c := range s.port.Conns {
-		all = c.expressly() && all
+		all = c.sendDirect() && all
 	}
 	return all
 }

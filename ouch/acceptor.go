@@ -74,8 +74,8 @@ type Acceptor struct {
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
 	// It is 0 if the acceptor is not waiting for an answer.
 	nonce uint64
-	// early holds the login, with its account, while the acceptor is in stateCatchingUp.
-	early struct {
+	// waitingLogin holds the login, with its account, while the acceptor is in stateCatchingUp.
+	waitingLogin struct {
 		login   soupbin.Login
 		account Account
 	}
@@ -119,7 +119,7 @@ func NewAcceptor(dir Directory, now int64) *Acceptor {
 // sent the requests. Once the connection is closed, Receive takes all bytes and ignores them.
 func (a *Acceptor) Receive(now int64, b []byte) int {
 	if len(a.in) > 0 {
-		a.readKept(now)
+		a.readBuffered(now)
 	}
 	taken := 0
 	for taken < len(b) {
@@ -136,13 +136,13 @@ func (a *Acceptor) Receive(now int64, b []byte) int {
 		}
 		a.in = a.in[:len(a.in)+n]
 		taken += n
-		a.readKept(now)
+		a.readBuffered(now)
 	}
 	return taken
 }
 
-// readKept processes the buffered input, and removes the processed packets from the buffer.
-func (a *Acceptor) readKept(now int64) {
+// readBuffered processes the buffered input, and removes the processed packets from the buffer.
+func (a *Acceptor) readBuffered(now int64) {
 	n := a.readPackets(now, a.in)
 	a.in = a.in[:copy(a.in, a.in[n:])]
 }
@@ -174,7 +174,7 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 		case soupbin.UnsequencedData:
 			a.readRequest(now, e.Message)
 			if !a.counted {
-				a.countUnrefused(now)
+				a.countOtherRequest(now)
 			}
 			a.counted = false
 		case soupbin.LogoutRequested:
@@ -232,9 +232,9 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	view, mayLag := a.dir.(Lagging)
 	first, next := a.dir.Stream(account.Session)
 	if _, ok := l.Decide(account.Stream, first, next); !ok {
-		if mayLag && a.early.account.Session == 0 {
+		if mayLag && a.waitingLogin.account.Session == 0 {
 			a.state = stateCatchingUp
-			a.early.login, a.early.account = *l, account
+			a.waitingLogin.login, a.waitingLogin.account = *l, account
 			a.catchUp(now, view)
 			return
 		}
@@ -261,12 +261,12 @@ func (a *Acceptor) catchUp(now int64, view Lagging) {
 	if !view.CaughtUp() {
 		return
 	}
-	account := a.early.account
+	account := a.waitingLogin.account
 	if names, canChange := a.dir.(StreamNames); canChange {
 		account.Stream = names.StreamName(account.Session)
 	}
 	a.state = stateConnected
-	a.admit(now, &a.early.login, account)
+	a.admit(now, &a.waitingLogin.login, account)
 }
 
 // CatchesUp reports whether a login is waiting for a Lagging directory to catch up. While it is,
@@ -321,7 +321,7 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 			a.close("the account has logged in at another replica")
 		}
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && e.InSeq == a.nonce && a.nonce != 0:
-		a.answered(now, e)
+		a.logonAccepted(now, e)
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogout && e.InSeq == a.nonce && a.nonce != 0:
 		a.refuseOldNumber(now)
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && a.epoch != 0:
@@ -395,9 +395,9 @@ func (a *Acceptor) refuseOldPassword(now int64) {
 	}
 }
 
-// answered handles the state machine's acceptance of this connection's Logon. It sends Login
+// logonAccepted handles the state machine's acceptance of this connection's Logon. It sends Login
 // Accepted, unless the connection has closed or a new stream has begun in the meantime.
-func (a *Acceptor) answered(now int64, e *book.Event) {
+func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 	a.epoch, a.own = e.Epoch, e.Epoch
 	a.nonce = 0
 	if a.state == stateClosed {

@@ -373,7 +373,7 @@ func TestHotPathDoesNotAllocate(t *testing.T) {
 	r := order('B', 10, 100)
 	packet := soupbin.AppendPacket(nil, soupbin.Unsequenced, r.AppendTo(nil))
 	packets := bytes.Repeat(packet, 10)
-	e := book.Event{Kind: book.Accepted, Session: 1, OutSeq: a.l.a.Next(), Instrument: 1, Qty: 10, Price: 1, ClientID: carry(&r, Firm{})}
+	e := book.Event{Kind: book.Accepted, Session: 1, OutSeq: a.l.a.Next(), Instrument: 1, Qty: 10, Price: 1, ClientID: enterID(&r, Firm{})}
 	if n := testing.AllocsPerRun(200, func() {
 		a.l.a.Receive(v.now, packets)
 		if len(a.l.a.Commands()) != 10 {

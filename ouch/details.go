@@ -8,9 +8,9 @@ type DetailsSource interface {
 	Details(number uint32) (book.Details, bool)
 }
 
-// terms adds three tags to a Replaced report, if the order has these terms: its minimum quantity,
-// its display size, and the seconds until it expires.
-func (r *Report) terms(e *book.Event, instrument *Instrument, table InstrumentTable) {
+// addDetailTags adds three tags to a Replaced report, if the order has these terms: its minimum
+// quantity, its display size, and the seconds until it expires.
+func (r *Report) addDetailTags(e *book.Event, instrument *Instrument, table InstrumentTable) {
 	source, ok := table.(DetailsSource)
 	if !ok || e.Details() == 0 {
 		return

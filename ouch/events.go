@@ -35,11 +35,11 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	case book.Accepted, book.Replaced:
 		r.order(e, &instrument)
 		if e.Kind == book.Replaced {
-			r.terms(e, &instrument, table)
+			r.addDetailTags(e, &instrument, table)
 		}
 	case book.Rejected:
 		r.Type = Rejected
-		r.carried(&e.ClientID)
+		r.fillFromClientID(&e.ClientID)
 		r.Tags.Clear()
 		if r.ClOrdID == (ClOrdID{}) {
 			r.ClOrdID = MakeClOrdID("") // a rejected Mass Cancel has no ClOrdID
@@ -64,11 +64,11 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 		}
 		r.Type, r.UserRefNum = Canceled, e.ClientID.Number()
 		r.Quantity, r.Reason = shares(e.Qty-e.Cum), byte(cancelReason(e.Reason))
-		r.prevented(e, &instrument)
+		r.markSelfTrade(e, &instrument)
 	case book.Reduced:
 		r.Type, r.UserRefNum = Canceled, e.ClientID.Number()
 		r.Quantity, r.Reason = shares(e.LastQty), byte(cancelReason(e.Reason))
-		r.prevented(e, &instrument)
+		r.markSelfTrade(e, &instrument)
 		if e.Code != 0 {
 			r.Type, r.Side, r.Quantity = Modified, e.Code, shares(e.Leaves)
 		}
@@ -100,9 +100,9 @@ func liquidity(e *book.Event) byte {
 	return AddedLiquidity
 }
 
-// prevented turns a Canceled report into an AIQCanceled if self-trade prevention caused the cancel
-// and the event has the price of the prevented trade.
-func (r *Report) prevented(e *book.Event, instrument *Instrument) {
+// markSelfTrade turns a Canceled report into an AIQCanceled if self-trade prevention caused the
+// cancel and the event has the price of the prevented trade.
+func (r *Report) markSelfTrade(e *book.Event, instrument *Instrument) {
 	if e.Reason != book.SelfTradePrevented || e.LastPrice == 0 {
 		return
 	}
@@ -117,7 +117,7 @@ func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 	switch e.Code {
 	case book.OUCHMassCancel:
 		r.Type, r.Symbol = MassCancelAnswer, symbol
-		r.criteria(&e.ClientID)
+		r.addFilterTags(&e.ClientID)
 	case book.OUCHDisableEntry:
 		r.Type = DisableAnswer
 	case book.OUCHEnableEntry:
@@ -129,7 +129,7 @@ func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 
 // order fills in an Accepted or a Replaced report.
 func (r *Report) order(e *book.Event, instrument *Instrument) {
-	r.carried(&e.ClientID)
+	r.fillFromClientID(&e.ClientID)
 	r.Type, r.Sweep, r.Cross, r.State = Accepted, 'N', cross(e.TIF), StateLive
 	r.Symbol, r.OrderRef = instrument.Symbol, e.Ref
 	r.Quantity, r.Price = uint32(e.Qty*instrument.Lot), uint64(e.Price*instrument.Tick)
@@ -140,7 +140,7 @@ func (r *Report) order(e *book.Event, instrument *Instrument) {
 		r.Tags.Set(TagPostOnly, 'P')
 	}
 	if e.Kind == book.Accepted {
-		r.entered(&e.ClientID, &e.OrigID)
+		r.addEnterTags(&e.ClientID, &e.OrigID)
 	} else {
 		r.Type, r.OrigUserRefNum, r.Quantity = Replaced, e.OrigID.Number(), uint32(e.Leaves*instrument.Lot)
 	}

@@ -8,9 +8,9 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// A client logs in, enters an order, and reads the answer. An Initiator has no socket: a real client
-// writes Bytes to a TCP connection, passes what it reads to Receive, and calls Tick several times a
-// second. Here the function answer stands in for the connection and the exchange.
+// A client logs in, enters an order, and reads the answer. An Initiator has no socket: a real
+// client writes Bytes to a TCP connection, passes what it reads to Receive, and calls Tick several
+// times a second. Here the function answer stands in for the connection and the exchange.
 func Example() {
 	const now = 0 // in nanoseconds
 	client := ouch.NewInitiator(ouch.InitiatorConfig{

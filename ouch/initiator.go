@@ -92,22 +92,22 @@ type Initiator struct {
 	soup soupbin.Client
 	// refused saves the position in a session that the exchange refused to continue, while the next
 	// login finds out whether that session has ended. At all other times it is nil.
-	refused *soupbin.Client
-	pending pending
-	lines   [channels]clientLine
-	ready   bool // the client is logged in, and has resent its unanswered requests
-	wrote   bool // the client has written a request in this session
-	in      []byte
-	out     []byte
-	message []byte
-	report  Report
+	refused       *soupbin.Client
+	pending       pending
+	channelStates [channels]channelState
+	ready         bool // the client is logged in, and has resent its unanswered requests
+	wrote         bool // the client has written a request in this session
+	in            []byte
+	out           []byte
+	message       []byte
+	report        Report
 }
 
-// clientLine holds the next UserRefNum of one channel.
-type clientLine struct {
-	next  uint32 // UserRefNum of the next request
-	known bool   // next is valid, so requests may be sent
-	asked bool   // the initiator must ask for next after the first login
+// channelState holds the next UserRefNum of one channel.
+type channelState struct {
+	next      uint32 // UserRefNum of the next request
+	known     bool   // next is valid, so requests may be sent
+	mustQuery bool   // the initiator must ask for next after the first login
 }
 
 // NewInitiator returns an Initiator that is not connected yet.
@@ -120,12 +120,12 @@ func NewInitiator(cfg InitiatorConfig) *Initiator {
 	}
 	i := &Initiator{cfg: cfg, pending: newPending(cfg.MaxPending)}
 	i.wantActiveSession(cfg.Number)
-	for k := range i.lines {
-		i.lines[k] = clientLine{next: 1, known: cfg.Number != 0}
+	for k := range i.channelStates {
+		i.channelStates[k] = channelState{next: 1, known: cfg.Number != 0}
 	}
-	i.lines[0].asked = cfg.Number == 0
+	i.channelStates[0].mustQuery = cfg.Number == 0
 	for _, channel := range cfg.UserRefIdxs {
-		i.lines[channel].asked = cfg.Number == 0
+		i.channelStates[channel].mustQuery = cfg.Number == 0
 	}
 	return i
 }
@@ -154,10 +154,12 @@ func (i *Initiator) Ready() bool { return i.ready && i.soup.LoggedIn() }
 func (i *Initiator) NextMessage() uint64 { return cmp.Or(i.refused, &i.soup).NextNumber() }
 
 // NextUserRefNum returns the UserRefNum that the next request in channel 0 will get.
-func (i *Initiator) NextUserRefNum() uint32 { return i.lines[0].next }
+func (i *Initiator) NextUserRefNum() uint32 { return i.channelStates[0].next }
 
 // NextUserRefNumIn returns the UserRefNum that the next request in the given channel will get.
-func (i *Initiator) NextUserRefNumIn(userRefIdx uint8) uint32 { return i.lines[userRefIdx].next }
+func (i *Initiator) NextUserRefNumIn(userRefIdx uint8) uint32 {
+	return i.channelStates[userRefIdx].next
+}
 
 // Unanswered returns the number of unanswered requests, not counting Account Queries.
 func (i *Initiator) Unanswered() int { return len(i.pending.requests) }
@@ -197,7 +199,7 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 	if r.Type.fixedLen() == 0 {
 		return 0, fmt.Errorf("%w: type %q does not come from a client", ErrMessage, byte(r.Type))
 	}
-	l := &i.lines[r.Tags.UserRefIdx()]
+	l := &i.channelStates[r.Tags.UserRefIdx()]
 	if r.Type == AccountQuery {
 		i.pending.queries[r.Tags.UserRefIdx()] = true
 		i.write(now, r)
@@ -214,7 +216,7 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 		l.next++
 	}
 	// A request about an order that has already ended gets no answer, so it is not kept.
-	if about := r.about(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
+	if about := r.targetOrder(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
 		i.pending.add(r)
 	}
 	i.write(now, r)
@@ -314,7 +316,7 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 // OnSessionEnd.
 func (i *Initiator) leaveSession() {
 	unanswered := i.pending.requests
-	i.pending.requests, i.pending.room = nil, nil
+	i.pending.requests, i.pending.backing = nil, nil
 	i.refused = nil
 	i.wrote = false
 	if i.cfg.OnSessionEnd != nil {
@@ -325,8 +327,8 @@ func (i *Initiator) leaveSession() {
 // ask sends an Account Query for each configured channel whose next UserRefNum is unknown. It
 // reports whether it sent any query.
 func (i *Initiator) ask(now int64) (asked bool) {
-	for k := range i.lines {
-		if l := &i.lines[k]; l.asked && !l.known {
+	for k := range i.channelStates {
+		if l := &i.channelStates[k]; l.mustQuery && !l.known {
 			i.append(now, query(uint8(k)))
 			asked = true
 		}
@@ -336,8 +338,8 @@ func (i *Initiator) ask(now int64) (asked bool) {
 
 // asking reports whether the next UserRefNum of any configured channel is still unknown.
 func (i *Initiator) asking() bool {
-	for k := range i.lines {
-		if l := &i.lines[k]; l.asked && !l.known {
+	for k := range i.channelStates {
+		if l := &i.channelStates[k]; l.mustQuery && !l.known {
 			return true
 		}
 	}
@@ -369,8 +371,8 @@ func (i *Initiator) resend(now int64) {
 }
 
 func (i *Initiator) follow(now int64, number uint64, r *Report) {
-	i.pending.take(r)
-	l := &i.lines[r.Tags.UserRefIdx()]
+	i.pending.applyReport(r)
+	l := &i.channelStates[r.Tags.UserRefIdx()]
 	switch {
 	case r.Type == QueryAnswer:
 		l.next, l.known = max(l.next, r.UserRefNum), true

@@ -18,7 +18,7 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	*c = book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch}
 	switch r.Type {
 	case EnterOrder:
-		c.Kind, c.InSeq, c.ClientID = book.Enter, uint64(r.UserRefNum), carry(r, a.account.Firm)
+		c.Kind, c.InSeq, c.ClientID = book.Enter, uint64(r.UserRefNum), enterID(r, a.account.Firm)
 		a.enter(now, c, r)
 		a.checkFirm(c, r.Tags.Text(TagFirm))
 		a.limitRate(now, c)
@@ -32,7 +32,7 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 		c.Kind, c.OrigID, c.Code, c.Qty = book.Reduce, r.id(), r.Side, int64(r.Quantity)
 	case MassCancel:
 		c.Kind, c.Code, c.InSeq = book.SessionMessage, book.OUCHMassCancel, uint64(r.UserRefNum)
-		c.ClientID, c.OrigID = carryMassCancel(r), pattern(r)
+		c.ClientID, c.OrigID = carryMassCancel(r), massCancelFilter(r)
 		a.massCancel(c, r)
 	case DisableEntry, EnableEntry:
 		c.Kind, c.Code, c.InSeq, c.ClientID = book.SessionMessage, byte(r.Type), uint64(r.UserRefNum), carryFirm(r)
@@ -50,13 +50,13 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
 	if firms := a.account.Firms; firms != nil && len(Trim(firm[:])) > 0 && firm != a.account.Firm &&
 		!slices.Contains(firms, firm) {
-		fault(c, book.NotAuthorized, RejectNotAuthorized)
+		markInvalid(c, book.NotAuthorized, RejectNotAuthorized)
 	}
 }
 
-// fault marks the command as invalid, with the book's reason and OUCH's reject code. If the command
-// is already marked, the first reason stays.
-func fault(c *book.Command, why book.Reason, code RejectReason) {
+// markInvalid marks the command as invalid, with the book's reason and OUCH's reject code. If the
+// command is already marked, the first reason stays.
+func markInvalid(c *book.Command, why book.Reason, code RejectReason) {
 	if c.Reason == book.NoReason {
 		c.RefuseOverOUCH(why, uint16(code))
 	}
@@ -82,7 +82,7 @@ func cross(tif book.TimeInForce) byte {
 func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	instrument, known := a.dir.Instrument(r.Symbol)
 	if !known {
-		fault(c, book.UnknownInstrument, RejectSymbol)
+		markInvalid(c, book.UnknownInstrument, RejectSymbol)
 		instrument = Instrument{Tick: 1, Lot: 1}
 	}
 	c.Instrument, c.SelfTrade = instrument.Number, a.account.SelfTrade
@@ -91,7 +91,7 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	case SideSell, SideSellShort, SideSellShortExempt:
 		c.Side = book.Sell
 	default:
-		fault(c, book.UnsupportedOrder, RejectSide)
+		markInvalid(c, book.UnsupportedOrder, RejectSide)
 	}
 	// The specification uses the maximum integer as the price of a market order, but does not say
 	// which integer type it means. So the maximum of each likely type is accepted.
@@ -105,11 +105,11 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	switch r.Capacity {
 	case CapacityAgency, CapacityPrincipal, CapacityRiskless, CapacityOther:
 	default:
-		fault(c, book.UnsupportedOrder, RejectOther)
+		markInvalid(c, book.UnsupportedOrder, RejectOther)
 	}
 	tif := crosses[r.Cross]
 	if r.Cross != CrossNone && (tif == 0 || r.TimeInForce == TIFTillTime) {
-		fault(c, book.UnsupportedOrder, RejectCross)
+		markInvalid(c, book.UnsupportedOrder, RejectCross)
 	}
 	expire := timeInForce(now, c, r)
 	if tif != 0 {
@@ -117,7 +117,7 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	}
 	a.conditions(c, r, &instrument)
 	if c.Display != 0 && (c.Display > c.Qty || c.Display*book.MaxIcebergParts < c.Qty) {
-		fault(c, book.UnsupportedOrder, RejectMaxFloor)
+		markInvalid(c, book.UnsupportedOrder, RejectMaxFloor)
 	}
 	floor := uint32(r.Tags.Number(TagMaxFloor))
 	c.OrigID = carryForAccepted(r, expire)
@@ -155,9 +155,9 @@ func (a *Acceptor) replace(now int64, c *book.Command, r *Request) {
 func price(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
 	case r.Price == 0 || r.Price > MaxPrice:
-		fault(c, book.PriceOutOfRange, RejectPrice)
+		markInvalid(c, book.PriceOutOfRange, RejectPrice)
 	case int64(r.Price)%instrument.Tick != 0:
-		fault(c, book.PriceOffTick, RejectPrice)
+		markInvalid(c, book.PriceOffTick, RejectPrice)
 	default:
 		c.Price = int64(r.Price) / instrument.Tick
 	}
@@ -167,9 +167,9 @@ func price(c *book.Command, r *Request, instrument *Instrument) {
 func (a *Acceptor) quantity(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
 	case r.Quantity == 0 || a.tooLarge(uint64(r.Quantity), instrument):
-		fault(c, book.QuantityOutOfRange, RejectQuantity)
+		markInvalid(c, book.QuantityOutOfRange, RejectQuantity)
 	case int64(r.Quantity)%instrument.Lot != 0:
-		fault(c, book.QuantityOffLot, RejectQuantity)
+		markInvalid(c, book.QuantityOffLot, RejectQuantity)
 	default:
 		c.Qty = int64(r.Quantity) / instrument.Lot
 	}
@@ -185,23 +185,23 @@ func timeInForce(now int64, c *book.Command, r *Request) (expire uint32) {
 		c.TIF = book.ImmediateOrCancel
 	case TIFTillTime:
 		if seconds == 0 || seconds > MaxExpireTime {
-			fault(c, book.ExpireTimePast, RejectOther)
+			markInvalid(c, book.ExpireTimePast, RejectOther)
 			return 0
 		}
 		c.TIF, c.Expire = book.GoodTillDate, now+int64(seconds)*second
 		return uint32(seconds)
 	default:
-		fault(c, book.UnsupportedOrder, RejectOther)
+		markInvalid(c, book.UnsupportedOrder, RejectOther)
 	}
 	if seconds != 0 {
-		fault(c, book.UnsupportedOrder, RejectOther)
+		markInvalid(c, book.UnsupportedOrder, RejectOther)
 	}
 	return 0
 }
 
-// tagFault returns the reject code if a tag asks for a feature that the exchange does not support,
-// and 0 otherwise. A tag with its default value is always accepted.
-func tagFault(t *Tags) RejectReason {
+// unsupportedTagCode returns the reject code if a tag asks for a feature that the exchange does not
+// support, and 0 otherwise. A tag with its default value is always accepted.
+func unsupportedTagCode(t *Tags) RejectReason {
 	asks := func(tag Tag, harmless string) bool {
 		return t.Has(tag) && strings.IndexByte(harmless, t.Letter(tag)) < 0
 	}
@@ -232,10 +232,10 @@ func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrumen
 	case DisplayHidden:
 		c.Conditions |= book.Hidden
 	default:
-		fault(c, book.UnsupportedOrder, RejectDisplay)
+		markInvalid(c, book.UnsupportedOrder, RejectDisplay)
 	}
 	if r.Sweep != 'N' {
-		fault(c, book.UnsupportedOrder, RejectSweep)
+		markInvalid(c, book.UnsupportedOrder, RejectSweep)
 	}
 	if r.Tags.Empty() {
 		return
@@ -244,16 +244,16 @@ func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrumen
 		c.Display = int64(floor) / instrument.Lot
 		if int64(floor)%instrument.Lot != 0 || floor > largestFloor || a.tooLarge(floor, instrument) ||
 			r.Display == DisplayHidden {
-			fault(c, book.UnsupportedOrder, RejectMaxFloor)
+			markInvalid(c, book.UnsupportedOrder, RejectMaxFloor)
 		}
 	}
-	if code := tagFault(&r.Tags); code != 0 {
-		fault(c, book.UnsupportedOrder, code)
+	if code := unsupportedTagCode(&r.Tags); code != 0 {
+		markInvalid(c, book.UnsupportedOrder, code)
 	}
 	if minimum := r.Tags.Number(TagMinQty); minimum != 0 {
 		c.MinQty = int64(minimum) / instrument.Lot
 		if c.MinQty > c.Qty || int64(minimum)%instrument.Lot != 0 {
-			fault(c, book.UnsupportedOrder, RejectMinQuantity)
+			markInvalid(c, book.UnsupportedOrder, RejectMinQuantity)
 		}
 	}
 	if r.Tags.Letter(TagPostOnly) == 'P' {
@@ -266,7 +266,7 @@ func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrumen
 func (a *Acceptor) massCancel(c *book.Command, r *Request) {
 	a.checkFirm(c, r.Firm)
 	if r.Tags.Has(TagSide) && strings.IndexByte("BSTE", r.Tags.Letter(TagSide)) < 0 {
-		fault(c, book.UnsupportedOrder, RejectSide)
+		markInvalid(c, book.UnsupportedOrder, RejectSide)
 	}
 	if r.Tags.Has(TagGroupID) {
 		c.SayOverOUCH(book.SaidGroup)
@@ -276,7 +276,7 @@ func (a *Acceptor) massCancel(c *book.Command, r *Request) {
 	}
 	instrument, known := a.dir.Instrument(r.Symbol)
 	if !known {
-		fault(c, book.UnknownInstrument, RejectSymbol)
+		markInvalid(c, book.UnknownInstrument, RejectSymbol)
 	}
 	c.Instrument = instrument.Number
 }

@@ -25,13 +25,13 @@ func (o *ClientOrder) Open() uint32 { return o.Quantity - min(o.Quantity, o.Exec
 type pending struct {
 	requests []Request // at most max elements
 	max      int
-	// room is the backing array of requests. The slice requests moves towards the end of this array
-	// as the oldest requests are answered.
-	room    []Request
+	// backing is the backing array of requests. The slice requests moves towards the end of this
+	// array as the oldest requests are answered.
+	backing []Request
 	orders  map[orderKey]*ClientOrder
 	queries [channels]bool // true if the channel has an unanswered Account Query
 	// executions is a ring buffer of the latest partial fills. A BrokenTrade report has no
-	// quantity, so takeBack looks the quantity up here.
+	// quantity, so undoExecution looks the quantity up here.
 	executions []execution
 	executed   int
 }
@@ -66,9 +66,9 @@ func newPending(bound int) pending {
 	return pending{max: bound, orders: map[orderKey]*ClientOrder{}}
 }
 
-// about returns the key of the existing order that a Replace, Cancel or Modify refers to. For other
-// requests it returns the zero key.
-func (r *Request) about() orderKey {
+// targetOrder returns the key of the existing order that a Replace, Cancel or Modify refers to. For
+// other requests it returns the zero key.
+func (r *Request) targetOrder() orderKey {
 	switch r.Type {
 	case ReplaceOrder:
 		return orderKey{r.Tags.UserRefIdx(), r.OrigUserRefNum}
@@ -80,10 +80,10 @@ func (r *Request) about() orderKey {
 
 func (p *pending) add(r *Request) {
 	if len(p.requests) == cap(p.requests) {
-		if len(p.room) <= 2*len(p.requests) {
-			p.room = make([]Request, 4*len(p.requests)+4)
+		if len(p.backing) <= 2*len(p.requests) {
+			p.backing = make([]Request, 4*len(p.requests)+4)
 		}
-		p.requests = p.room[:copy(p.room, p.requests)]
+		p.requests = p.backing[:copy(p.backing, p.requests)]
 	}
 	p.requests = append(p.requests, *r)
 }
@@ -106,25 +106,25 @@ func (p *pending) settle(answered func(*Request) bool) {
 	p.requests = p.requests[:left]
 }
 
-// over removes an order that has ended, and all unanswered requests about it. If an unanswered
+// endOrder removes an order that has ended, and all unanswered requests about it. If an unanswered
 // Replace would have given the order a new UserRefNum, the requests that use the new UserRefNum are
 // removed too.
-func (p *pending) over(order orderKey) {
+func (p *pending) endOrder(order orderKey) {
 	delete(p.orders, order)
 	var renamed []orderKey
 	p.settle(func(r *Request) bool {
-		if r.Type == ReplaceOrder && r.about() == order && p.orders[r.key()] == nil {
+		if r.Type == ReplaceOrder && r.targetOrder() == order && p.orders[r.key()] == nil {
 			renamed = append(renamed, r.key())
 		}
-		return r.about() == order
+		return r.targetOrder() == order
 	})
 	for _, number := range renamed {
-		p.over(number)
+		p.endOrder(number)
 	}
 }
 
-// take updates the open orders and the unanswered requests for one report.
-func (p *pending) take(r *Report) {
+// applyReport updates the open orders and the unanswered requests for one report.
+func (p *pending) applyReport(r *Report) {
 	key := r.key()
 	numbered := func(q *Request) bool { return q.Type.Numbered() && q.key() == key }
 	switch r.Type {
@@ -136,21 +136,21 @@ func (p *pending) take(r *Report) {
 				ClOrdID: r.ClOrdID, Side: r.Side, Price: r.Price, Quantity: r.Quantity,
 			}
 		} else {
-			p.over(key)
+			p.endOrder(key)
 		}
 	case Replaced:
 		p.replaced(r, numbered)
 	case Rejected:
 		p.settle(numbered)
 		if p.orders[key] == nil && key.number != 0 {
-			p.over(key) // requests about a rejected order get no answer
+			p.endOrder(key) // requests about a rejected order get no answer
 		}
 	case MassCancelAnswer, DisableAnswer, EnableAnswer:
 		p.settle(numbered)
 	case SystemEvent:
 		if r.Event == DayStarts { // all OUCH orders ended with the previous day
 			for order := range p.orders {
-				p.over(order)
+				p.endOrder(order)
 			}
 		}
 	case QueryAnswer:
@@ -160,7 +160,7 @@ func (p *pending) take(r *Report) {
 			p.execute(o, r)
 		}
 	case BrokenTrade:
-		p.takeBack(p.orders[key], r.Match)
+		p.undoExecution(p.orders[key], r.Match)
 	case CancelReject:
 		first := true
 		p.settle(func(q *Request) bool {
@@ -203,9 +203,9 @@ func (p *pending) execute(o *ClientOrder, r *Report) {
 	p.executed++
 }
 
-// takeBack undoes the execution with the given match number after a BrokenTrade. It lowers both
-// Quantity and Executed, so the open quantity does not change. It does nothing if o is nil.
-func (p *pending) takeBack(o *ClientOrder, match uint64) {
+// undoExecution undoes the execution with the given match number after a BrokenTrade. It lowers
+// both Quantity and Executed, so the open quantity does not change. It does nothing if o is nil.
+func (p *pending) undoExecution(o *ClientOrder, match uint64) {
 	for i, e := range p.executions {
 		if o != nil && e.order == o && e.match == match {
 			o.Quantity -= e.quantity
@@ -242,14 +242,14 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 	}
 	total := p.total(o, r, numbered)
 	p.settle(numbered)
-	p.over(was)
+	p.endOrder(was)
 	o.UserRefNum, o.OrderRef, o.ClOrdID = r.UserRefNum, r.OrderRef, r.ClOrdID
 	o.Symbol, o.Side, o.Price = r.Symbol, r.Side, r.Price
 	o.Quantity = total
 	if r.State == StateLive {
 		p.orders[key] = o
 	} else {
-		p.over(key)
+		p.endOrder(key)
 	}
 }
 
@@ -259,7 +259,7 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 // such requests.
 func (p *pending) lowered(o *ClientOrder) {
 	if o.Open() == 0 {
-		p.over(o.key())
+		p.endOrder(o.key())
 		return
 	}
 	p.settle(func(q *Request) bool {

@@ -30,9 +30,9 @@ func (a *Acceptor) limitRate(now int64, c *book.Command) {
 	}
 }
 
-// countUnrefused counts a request that cannot be rejected for its rate, such as a cancel. If the
+// countOtherRequest counts a request that cannot be rejected for its rate, such as a cancel. If the
 // request exceeds MaxRate, it uses up part of the extra allowance.
-func (a *Acceptor) countUnrefused(now int64) {
+func (a *Acceptor) countOtherRequest(now int64) {
 	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
 		a.countExcess(now)
 	}

@@ -27,7 +27,7 @@ func TestRequestsWithoutARejectHaveAnAllowance(t *testing.T) {
 	a := Acceptor{state: stateActive, account: Account{MaxRate: 3}}
 	passed := 0
 	for ; a.state == stateActive && passed < 2*excessAtOnce; passed++ {
-		a.countUnrefused(0)
+		a.countOtherRequest(0)
 	}
 	if want := 3 + excessAtOnce + 3*excessSeconds + 1; passed != want || a.reason != errTooManyMessages.Error() {
 		t.Errorf("the connection ends with request %d, want %d: %s", passed, want, a.reason)

@@ -63,9 +63,9 @@ func carryReplace(r *Request) (id book.ClientID) {
 	return id
 }
 
-// carry returns the client id for an Enter, with the fields that the order's reports repeat. firm
+// enterID returns the client id for an Enter, with the fields that the order's reports repeat. firm
 // is the account's default firm, which applies if the request names none.
-func carry(r *Request, firm Firm) (id book.ClientID) {
+func enterID(r *Request, firm Firm) (id book.ClientID) {
 	id = r.id()
 	id[carriedSide] = r.Side
 	copy(id[carriedClOrdID:], r.ClOrdID[:])
@@ -90,9 +90,9 @@ func Attributed(id *book.ClientID) (Firm, bool) {
 	return Firm(id[carriedFirm:]), true
 }
 
-// pattern returns the filter of a Mass Cancel in the form of a client id. An order matches if its
-// client id has the same value in every byte that is not zero in the pattern.
-func pattern(r *Request) (id book.ClientID) {
+// massCancelFilter returns the filter of a Mass Cancel in the form of a client id. An order matches
+// if its client id has the same value in every byte that is not zero in the pattern.
+func massCancelFilter(r *Request) (id book.ClientID) {
 	if len(Trim(r.Firm[:])) > 0 {
 		copy(id[carriedFirm:], r.Firm[:])
 	}
@@ -124,8 +124,9 @@ func carryFirm(r *Request) (id book.ClientID) {
 func firmOf(id *book.ClientID) Firm       { return Firm(id[carriedFirm:]) }
 func clOrdIDOf(id *book.ClientID) ClOrdID { return ClOrdID(id[carriedClOrdID:]) }
 
-// criteria adds the tags Side and GroupID to the answer to a Mass Cancel, if the request had them.
-func (r *Report) criteria(id *book.ClientID) {
+// addFilterTags adds the tags Side and GroupID to the answer to a Mass Cancel, if the request had
+// them.
+func (r *Report) addFilterTags(id *book.ClientID) {
 	if id[carriedSide] != 0 {
 		r.Tags.Set(TagSide, uint64(id[carriedSide]))
 	}
@@ -134,8 +135,8 @@ func (r *Report) criteria(id *book.ClientID) {
 	}
 }
 
-// carried fills in the report's fields that are stored in the order's client id.
-func (r *Report) carried(id *book.ClientID) {
+// fillFromClientID fills in the report's fields that are stored in the order's client id.
+func (r *Report) fillFromClientID(id *book.ClientID) {
 	r.UserRefNum = id.Number()
 	copy(r.ClOrdID[:], id[carriedClOrdID:])
 	r.Side, r.TimeInForce, r.Display, r.Capacity = id[carriedSide], id[carriedTIF], id[carriedDisplay],
@@ -158,9 +159,9 @@ func carryForAccepted(r *Request, expire uint32) (origID book.ClientID) {
 	return origID
 }
 
-// entered adds the tags of the Enter request to an Accepted report. It reads them from the order's
-// client id and from origID, which carryForAccepted packed.
-func (r *Report) entered(id, origID *book.ClientID) {
+// addEnterTags adds the tags of the Enter request to an Accepted report. It reads them from the
+// order's client id and from origID, which carryForAccepted packed.
+func (r *Report) addEnterTags(id, origID *book.ClientID) {
 	for _, back := range [...]struct {
 		at  int
 		tag Tag

@@ -48,13 +48,13 @@ func damages(s *segment, gaps []gap) (all []*Damage) {
 
 // These errors say what is wrong with a record or a header.
 var (
-	errNoRecord = errors.New("there is no record")
-	errPayload  = errors.New("the payload does not match its checksum")
-	errOrder    = errors.New("the record does not follow the one before it")
-	errMissing  = errors.New("the file is missing")
-	errBehind   = errors.New("there is data after the last record")
-	errCopy     = errors.New("one copy of the header is damaged")
-	errHeader   = errors.New("both copies of its header are damaged")
+	errNoRecord     = errors.New("there is no record")
+	errPayload      = errors.New("the payload does not match its checksum")
+	errOrder        = errors.New("the record does not follow the one before it")
+	errMissing      = errors.New("the file is missing")
+	errTrailingData = errors.New("there is data after the last record")
+	errCopy         = errors.New("one copy of the header is damaged")
+	errHeader       = errors.New("both copies of its header are damaged")
 )
 
 // isHeader reports whether the error means that a segment's header is damaged or its file is

@@ -141,9 +141,9 @@ func (s *segment) missing(last uint64) *Damage {
 	return &Damage{First: g.after.Index + 1, Last: last, File: s.name, Err: errMissing, segment: s, gap: g}
 }
 
-// kept returns how much of the newest segment is valid, for a journal that this process has not
-// opened. It also returns the ring's memory, which the caller must close.
-func (f *files) kept() (extent, Memory, error) {
+// extentOnDisk returns how much of the newest segment is valid, for a journal that this process has
+// not opened. It also returns the ring's memory, which the caller must close.
+func (f *files) extentOnDisk() (extent, Memory, error) {
 	m, err := f.disk.Memory(f.dir, 0)
 	if err != nil || f.newest == nil || len(m.Bytes) <= ringPage {
 		return extent{until: noLimit}, m, err
@@ -165,12 +165,12 @@ func (f *files) has(s *segment) bool {
 // extent returns how much of a segment is valid.
 func (f *files) extent(s *segment) extent {
 	if next := s.next.Load(); next != nil {
-		return extent{until: next.start.Index, open: next.cut}
+		return extent{until: next.start.Index, moreMayFollow: next.cut}
 	}
 	if f.newestExtent != nil {
 		return *f.newestExtent
 	}
-	return extent{until: f.Last().Index, open: true}
+	return extent{until: f.Last().Index, moreMayFollow: true}
 }
 
 // check reads a whole segment, and returns its damage.

@@ -62,5 +62,5 @@ func (j *Journal) beginFilling() error {
 	if err != nil {
 		return err
 	}
-	return j.remove(isJournals)
+	return j.remove(isJournalFile)
 }

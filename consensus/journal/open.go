@@ -59,7 +59,7 @@ func (j *Journal) recover() error {
 		return fmt.Errorf("open the journal: %w", err)
 	}
 	if j.newest == nil {
-		return j.found()
+		return j.create()
 	}
 	end, ended, err := j.readEnd()
 	if err != nil {
@@ -105,8 +105,8 @@ func (f *files) before(s *segment) *segment {
 	return nil
 }
 
-// found creates a new journal in a directory that has no segments.
-func (j *Journal) found() error {
+// create creates a new journal in a directory that has no segments.
+func (j *Journal) create() error {
 	h := header{place: place{sequence: 1, session: 1}}
 	if _, err := rand.Read(h.id[:]); err != nil {
 		return err

@@ -27,7 +27,7 @@ func Remove(dir string, others ...string) error {
 	}
 	f := files{dir: dir, disk: disk}
 	err = errors.Join(err, f.remove(func(name string) bool {
-		return isJournals(name) || slices.Contains(others, name)
+		return isJournalFile(name) || slices.Contains(others, name)
 	}))
 	if err == nil {
 		err = os.RemoveAll(filepath.Join(dir, AsideDir))
@@ -44,8 +44,8 @@ func Remove(dir string, others ...string) error {
 	return nil
 }
 
-// isJournals reports whether the name is that of a segment or a snapshot, complete or not.
-func isJournals(name string) bool {
+// isJournalFile reports whether the name is that of a segment or a snapshot, complete or not.
+func isJournalFile(name string) bool {
 	whole := strings.TrimSuffix(name, newSuffix)
 	return filepath.Ext(whole) == segmentSuffix || filepath.Ext(whole) == snapshotSuffix
 }

@@ -33,7 +33,7 @@ func repair(dir string, disk Disk, d *Damage, from Source) error {
 	} else if err != nil {
 		return fmt.Errorf("repair the journal: %w", err)
 	}
-	e, m, err := f.kept()
+	e, m, err := f.extentOnDisk()
 	if err != nil {
 		return fmt.Errorf("repair the journal: %w", err)
 	}

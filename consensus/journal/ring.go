@@ -82,7 +82,7 @@ func (r *ring) extent(h *header) extent {
 	if !r.belongs(h) {
 		return extent{until: noLimit}
 	}
-	return extent{until: r.load(ringStored), open: true}
+	return extent{until: r.load(ringStored), moreMayFollow: true}
 }
 
 // void marks the ring's content as invalid.

@@ -43,8 +43,8 @@ func (g *gap) missing() bool { return g.last > g.after.Index }
 
 // extent says how much of a segment is valid.
 type extent struct {
-	until uint64 // index up to which the segment must have all records; noLimit if that is unknown
-	open  bool   // other data may follow those records, and is no damage
+	until         uint64 // index up to which the segment must have all records; noLimit if that is unknown
+	moreMayFollow bool   // other data may follow those records, and is no damage
 }
 
 const noLimit = 1<<64 - 1
@@ -66,8 +66,8 @@ func (s *segment) scan(disk Disk, e extent) (scan, error) {
 		found.gaps = append(found.gaps, gap{after: found.end, last: e.until, from: found.at, to: toEnd, err: errNoRecord})
 		return found, nil
 	}
-	if !e.open && (e.until != noLimit || found.closed) {
-		err = found.nothingBehind(f)
+	if !e.moreMayFollow && (e.until != noLimit || found.closed) {
+		err = found.checkTrailingZeros(f)
 	}
 	return found, err
 }
@@ -95,9 +95,9 @@ func (s *scan) cutTornEnd() {
 	}
 }
 
-// nothingBehind checks that the file has only zeros after the last record, and adds a gap
+// checkTrailingZeros checks that the file has only zeros after the last record, and adds a gap
 // otherwise.
-func (s *scan) nothingBehind(f File) error {
+func (s *scan) checkTrailingZeros(f File) error {
 	c := newCursor(f)
 	for at := s.at; ; {
 		b, err := c.window(at, min(c.size, len(zeros)))
@@ -108,7 +108,7 @@ func (s *scan) nothingBehind(f File) error {
 			return err
 		}
 		if !bytes.Equal(b, zeros[:len(b)]) {
-			s.gaps = append(s.gaps, gap{after: s.end, last: s.end.Index, from: s.at, to: toEnd, err: errBehind})
+			s.gaps = append(s.gaps, gap{after: s.end, last: s.end.Index, from: s.at, to: toEnd, err: errTrailingData})
 			return nil
 		}
 		at += int64(len(b))

@@ -13,7 +13,7 @@ import (
 // ReadSegment returns a reader for one segment file. It reads the records from index after+1 to
 // index last. If one of them is missing, the error is a *Damage.
 func ReadSegment(name string, o Options, after, last uint64) (*Reader, error) {
-	f := &files{disk: o.withDefaults().Disk, oldest: &segment{name: name}, newestExtent: &extent{until: last, open: true}}
+	f := &files{disk: o.withDefaults().Disk, oldest: &segment{name: name}, newestExtent: &extent{until: last, moreMayFollow: true}}
 	file, err := f.disk.Open(name)
 	if err != nil {
 		return nil, err

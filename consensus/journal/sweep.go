@@ -55,22 +55,22 @@ func Sweep() {
 		}
 		// A new directory may have the inode number of a removed one, and its replica may be about
 		// to use this ring. The exclusive lock keeps that replica from opening the ring meanwhile.
-		if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil && deserted(f) {
+		if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil && isOrphaned(f) {
 			_ = os.Remove(name) // this fails if the ring belongs to another user
 		}
 		f.Close()
 	}
 }
 
-// deserted reports whether the ring's directory is known to be gone.
-func deserted(f *os.File) bool {
+// isOrphaned reports whether the ring's directory is known to be gone.
+func isOrphaned(f *os.File) bool {
 	name, home := f.Name(), homeOf(f)
-	if home == "" || is(home, name) {
+	if home == "" || ownsRing(home, name) {
 		return false
 	}
 	beside, err := os.ReadDir(filepath.Dir(home))
 	for _, d := range beside { // an operator may only have renamed the directory, to examine it
-		if is(filepath.Join(filepath.Dir(home), d.Name()), name) {
+		if ownsRing(filepath.Join(filepath.Dir(home), d.Name()), name) {
 			return false
 		}
 	}
@@ -91,8 +91,8 @@ func homeOf(f *os.File) string {
 	return string(parts[0])
 }
 
-// is reports whether the ring with the given name belongs to the directory.
-func is(dir, name string) bool {
+// ownsRing reports whether the ring with the given name belongs to the directory.
+func ownsRing(dir, name string) bool {
 	var about unix.Stat_t
 	return unix.Stat(dir, &about) == nil && memoryName(&about) == name
 }

@@ -28,7 +28,7 @@ func Inspect(dir string, o Options) (*View, error) {
 	if v.newest == nil {
 		return nil, fmt.Errorf("read the journal in %s: %w", dir, ErrNone)
 	}
-	e, m, err := v.kept()
+	e, m, err := v.extentOnDisk()
 	if err != nil {
 		return nil, fmt.Errorf("read the journal in %s: %w", dir, err)
 	}

@@ -82,11 +82,11 @@ type Service struct {
 	bytes   int // the total size of the commands in waiting
 
 	// Only the loop uses the following fields.
-	leads   bool
-	woke    bool    // set if a caller of Execute was woken in this turn
-	sending []*call // calls taken from waiting and not yet fully proposed
-	sent    int     // how many bytes of the first call in sending are proposed
-	under   []*call // the proposed calls, in the order of the log
+	leads    bool
+	woke     bool    // set if a caller of Execute was woken in this turn
+	sending  []*call // calls taken from waiting and not yet fully proposed
+	sent     int     // how many bytes of the first call in sending are proposed
+	proposed []*call // the proposed calls, in the order of the log
 	// applied is how many of the proposed calls are applied, and ended is how many have been
 	// answered. So ended <= applied.
 	applied int
@@ -207,7 +207,7 @@ func (s *Service) Apply(payload []byte) {
 		answer := s.machine.Apply(command)
 		s.partial = s.partial[:0]
 		if s.leads {
-			c := s.under[s.applied]
+			c := s.proposed[s.applied]
 			s.applied++
 			c.answer, c.index = append(c.answer, answer...), s.replica.applied.Index
 			s.answer()
@@ -224,16 +224,16 @@ func (s *Service) Released(index uint64) {
 // answer wakes the callers whose commands are applied and released.
 func (s *Service) answer() {
 	for s.ended < s.applied &&
-		(s.under[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
+		(s.proposed[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
 		s.ended++
-		s.under[s.ended-1].end(nil)
+		s.proposed[s.ended-1].end(nil)
 		s.woke = true
 	}
 	switch {
-	case s.ended == len(s.under):
-		s.under, s.applied, s.ended = s.under[:0], 0, 0
+	case s.ended == len(s.proposed):
+		s.proposed, s.applied, s.ended = s.proposed[:0], 0, 0
 	case s.ended >= maxEnded:
-		s.under = slices.Delete(s.under, 0, s.ended)
+		s.proposed = slices.Delete(s.proposed, 0, s.ended)
 		s.applied, s.ended = s.applied-s.ended, 0
 	}
 }
@@ -261,17 +261,17 @@ func (s *Service) stopLeading() {
 	s.room.Broadcast()
 	s.mu.Unlock()
 	if s.sent > 0 {
-		s.under = append(s.under, s.sending[0])
+		s.proposed = append(s.proposed, s.sending[0])
 		s.sending = s.sending[1:]
 	}
-	for _, c := range s.under[s.ended:] {
+	for _, c := range s.proposed[s.ended:] {
 		c.end(ErrUnknown)
 	}
 	for _, c := range append(s.sending, waiting...) {
 		c.end(ErrNotLeader)
 	}
 	s.leads = false
-	s.under, s.applied, s.ended = nil, 0, 0
+	s.proposed, s.applied, s.ended = nil, 0, 0
 	s.sending, s.sent = nil, 0
 	s.clients.Dismiss()
 }
@@ -302,7 +302,7 @@ func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 			s.sent += n
 			break
 		}
-		s.under, s.sent = append(s.under, c), 0
+		s.proposed, s.sent = append(s.proposed, c), 0
 		sent++
 	}
 	s.sending = slices.Delete(s.sending, 0, sent)

@@ -28,7 +28,7 @@ var ErrNotLeader = consensus.ErrNotLeader
 // leadership ends.
 type Clients struct {
 	replica *Replica
-	places  places
+	limiter connectionLimiter
 	mu      sync.Mutex
 	open    bool
 	opens   chan struct{} // closed while open is true
@@ -71,9 +71,9 @@ func (c *Clients) admits(timeout time.Duration) bool {
 	}
 }
 
-// admitPatience is how long a connection waits at a new leader that is not ready yet. After that
+// admitTimeout is how long a connection waits at a new leader that is not ready yet. After that
 // time, the leader is looked up again.
-const admitPatience = 20 * time.Millisecond
+const admitTimeout = 20 * time.Millisecond
 
 // Dismiss stops serving clients and closes their connections, so that they connect to the next
 // leader. Any goroutine may call it.
@@ -142,7 +142,7 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 			if c.replica.forward(conn) != errLeadsHere {
 				break // the forwarding has ended, or no leader took the connection
 			}
-			c.admits(admitPatience)
+			c.admits(admitTimeout)
 		}
 	}
 	for {
@@ -156,11 +156,11 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 			time.Sleep(acceptPause)
 			continue
 		}
-		if !c.places.take(conn) {
+		if !c.limiter.take(conn) {
 			continue
 		}
 		go func() {
-			defer c.places.leave()
+			defer c.limiter.leave()
 			defer conn.Close()
 			if c.intercept == nil {
 				pass(conn)
@@ -197,7 +197,7 @@ func (c *Clients) forwardedClients(serve func(net.Conn)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		timeout := time.Duration(0)
 		if c.replica.Status().Leader == c.replica.cfg.ID {
-			timeout = admitPatience
+			timeout = admitTimeout
 		}
 		hijacker, can := w.(http.Hijacker)
 		if !c.admits(timeout) || !can || q.Header.Get("Upgrade") != "client" {
@@ -213,10 +213,10 @@ func (c *Clients) forwardedClients(serve func(net.Conn)) http.Handler {
 			conn.Close()
 			return
 		}
-		if !c.places.take(conn) {
+		if !c.limiter.take(conn) {
 			return
 		}
-		defer c.places.leave()
+		defer c.limiter.leave()
 		if !c.serve(conn, serve) {
 			conn.Close()
 		}

@@ -45,8 +45,8 @@ func (l ClientLimit) Room() (most int, why string) {
 	return most, fmt.Sprintf("max number of clients reached: the replica has files for %d (ulimit -n)", most)
 }
 
-// places counts the open client connections, and enforces their limit.
-type places struct {
+// connectionLimiter counts the open client connections, and enforces their limit.
+type connectionLimiter struct {
 	most    int64
 	refusal string
 	taken   atomic.Int64
@@ -56,16 +56,16 @@ type places struct {
 // clients are served.
 func (c *Clients) Limit(l ClientLimit) {
 	most, why := l.Room()
-	c.places.most = int64(most)
-	c.places.refusal = ""
+	c.limiter.most = int64(most)
+	c.limiter.refusal = ""
 	if l.Refusal != nil {
-		c.places.refusal = l.Refusal(why)
+		c.limiter.refusal = l.Refusal(why)
 	}
 }
 
 // take counts a new connection and returns true. If the limit is reached, it sends the refusal,
 // closes the connection and returns false. It never waits for the client.
-func (p *places) take(conn net.Conn) bool {
+func (p *connectionLimiter) take(conn net.Conn) bool {
 	if p.taken.Add(1) <= p.most {
 		return true
 	}
@@ -78,4 +78,4 @@ func (p *places) take(conn net.Conn) bool {
 	return false
 }
 
-func (p *places) leave() { p.taken.Add(-1) }
+func (p *connectionLimiter) leave() { p.taken.Add(-1) }

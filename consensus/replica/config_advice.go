@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// advised adds advice for the operator to an error about one of the replica's directories.
-func advised(err error) error {
+// withAdvice adds advice for the operator to an error about one of the replica's directories.
+func withAdvice(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w; this process runs as user %d: "+

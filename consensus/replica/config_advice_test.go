@@ -10,7 +10,7 @@ import (
 // An error about a directory tells the operator how to fix it.
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for why, says := range map[syscall.Errno]string{syscall.EACCES: "chown", syscall.EROFS: "mount that disk for writing"} {
-		if text := advised(&fs.PathError{Op: "open", Path: "journal", Err: why}).Error(); !strings.Contains(text, says) {
+		if text := withAdvice(&fs.PathError{Op: "open", Path: "journal", Err: why}).Error(); !strings.Contains(text, says) {
 			t.Errorf("%v: %s", why, text)
 		}
 	}

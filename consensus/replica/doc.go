@@ -198,7 +198,7 @@
 //     and joins as a non-voter, because the takeover names the new voters.
 //   - A non-voter with a journal does the same, and stays a non-voter.
 //   - A member that the new site has removed gets only the list of members, which names the new
-//     epoch (Replica.hearAnswer in takeover_rivals.go). It sets its entries aside too, and then
+//     epoch (Replica.adoptAnswer in takeover_rivals.go). It sets its entries aside too, and then
 //     Run returns ErrRemoved. If its loop was running, it may stop first, and set the entries
 //     aside at its next start.
 //   - A replica without a journal has nothing to set aside. When it has lost its leader, it asks

@@ -174,8 +174,8 @@ func (s *storage) tellEnd() {
 	})
 }
 
-// putInForce puts a policy into effect, so that the loop releases entries under it.
-func (r *Replica) putInForce(next policyState) {
+// putInEffect puts a policy into effect, so that the loop releases entries under it.
+func (r *Replica) putInEffect(next policyState) {
 	g, before := &r.gate, r.gate.policy
 	g.first = 0
 	g.policyState = next

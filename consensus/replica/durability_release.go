@@ -72,17 +72,17 @@ type gate struct {
 
 	policyState
 	own   policy // the policy that this replica names in its entries as the leader
-	first byte   // the first byte of the last applied entry; reset to 0 by putInForce
+	first byte   // the first byte of the last applied entry; reset to 0 by putInEffect
 
-	aside    aside
-	next     consensus.Entry // the entry that was last taken from the node
-	full     bool            // set if the journal had no room for next
-	fullAt   int64           // since when the journal has been full; 0 if it has room
-	limit    uint64          // the highest index that the policy allows to be released
-	released uint64          // the highest index that has been released
-	backlog  backlog
-	late     bool  // set if entries have waited too long for the disks
-	toldAt   int64 // when Node.SetStored was last called
+	aside      aside
+	next       consensus.Entry // the entry that was last taken from the node
+	full       bool            // set if the journal had no room for next
+	fullAt     int64           // since when the journal has been full; 0 if it has room
+	limit      uint64          // the highest index that the policy allows to be released
+	released   uint64          // the highest index that has been released
+	backlog    backlog
+	late       bool  // set if entries have waited too long for the disks
+	reportedAt int64 // when Node.SetStored was last called
 }
 
 const (
@@ -95,9 +95,9 @@ const (
 	busyFor = int64(5 * time.Millisecond)
 	// lateAfter is how long entries may wait for disks before Status.Held gives the reason, in ns.
 	lateAfter = int64(100 * time.Millisecond)
-	// tellEvery is how often a replica reports its synced index to the cluster while no answer
-	// waits for it, in ns.
-	tellEvery = int64(5 * time.Millisecond)
+	// reportStoredEvery is how often a replica reports its synced index to the cluster while no
+	// answer waits for it, in ns.
+	reportStoredEvery = int64(5 * time.Millisecond)
 	// stuckAfter is how long a leader's journal may be full before the leader hands over, in ns.
 	stuckAfter = int64(500 * time.Millisecond)
 )
@@ -192,9 +192,9 @@ func (g *gate) stored() uint64 {
 	return g.journal.Stored()
 }
 
-// look reports this replica's synced index to the cluster, and updates gate.limit according to the
-// policy. It stops the replica if the journal has failed.
-func (r *Replica) look(now int64) {
+// updateReleaseLimit reports this replica's synced index to the cluster, and updates gate.limit
+// according to the policy. It stops the replica if the journal has failed.
+func (r *Replica) updateReleaseLimit(now int64) {
 	g := &r.gate
 	if r.members.voting.Promoted != 0 {
 		if g.policy == policyNone {
@@ -215,8 +215,8 @@ func (r *Replica) look(now int64) {
 	}
 	memory := g.policy <= policyMemory
 	r.node.SetDiskCopies(g.policy.diskCopies(r.node.Seats()), r.applied.Index)
-	if !g.relies && (!memory || g.late) || now-g.toldAt >= tellEvery {
-		g.toldAt = now
+	if !g.relies && (!memory || g.late) || now-g.reportedAt >= reportStoredEvery {
+		g.reportedAt = now
 		r.node.SetStored(g.stored())
 	}
 	if g.relies {

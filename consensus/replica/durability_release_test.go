@@ -477,8 +477,8 @@ func TestEndedCallsAreForgotten(t *testing.T) {
 			}
 		}
 	}
-	if len(s.under) > 2*maxEnded || len(s.under) == 0 {
-		t.Errorf("%d calls are kept", len(s.under))
+	if len(s.proposed) > 2*maxEnded || len(s.proposed) == 0 {
+		t.Errorf("%d calls are kept", len(s.proposed))
 	}
 	w.run(1000)
 	for i, c := range calls {

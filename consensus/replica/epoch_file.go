@@ -130,7 +130,7 @@ func (r *Replica) changeLeftJournal(change func(*epochFile) (changed bool)) erro
 	}
 	if err != nil {
 		return fmt.Errorf("journal %s: the cluster continues without it, and that cannot be recorded in it: %w; "+
-			"move it away", dir, advised(err))
+			"move it away", dir, withAdvice(err))
 	}
 	return nil
 }

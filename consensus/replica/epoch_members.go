@@ -130,7 +130,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	r := s.r
 	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
-	if sameCluster && !r.heeds(newsOfMessage(in)) || in.Kind == epoch.Prepare && r.awaitsOlderHistory() {
+	if sameCluster && !r.acceptsNews(newsOfMessage(in)) || in.Kind == epoch.Prepare && r.awaitsOlderHistory() {
 		return
 	}
 	m.Step(*in)

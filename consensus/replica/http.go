@@ -43,11 +43,11 @@ func (r *Replica) answer(w http.ResponseWriter, q *http.Request) {
 }
 
 const (
-	// dialTimeout bounds the time to connect to the leader. leaderPatience bounds the wait for a
+	// dialTimeout bounds the time to connect to the leader. leaderTimeout bounds the wait for a
 	// leader.
-	dialTimeout    = time.Second
-	leaderPatience = 5 * time.Second
-	leaderPause    = time.Millisecond
+	dialTimeout   = time.Second
+	leaderTimeout = 5 * time.Second
+	leaderPause   = time.Millisecond
 )
 
 // errLeadsHere means that this replica became the leader while it was looking for the leader.
@@ -57,7 +57,7 @@ var errLeadsHere = errors.New("this replica leads")
 // such a connection, so a client is never forwarded twice.
 func (r *Replica) forward(client net.Conn) error {
 	var err error
-	for until := time.Now().Add(leaderPatience); time.Now().Before(until) && !r.stopping.Load(); time.Sleep(leaderPause) {
+	for until := time.Now().Add(leaderTimeout); time.Now().Before(until) && !r.stopping.Load(); time.Sleep(leaderPause) {
 		m, known := r.Members().Member(r.Status().Leader)
 		if m.ID == r.cfg.ID && r.Status().Current {
 			return errLeadsHere

@@ -36,7 +36,7 @@ const (
 	queryWithdraw = "withdraw"
 	// ContinueFrom tells a member to continue the cluster from its journal. The answer is empty.
 	queryContinue = "continue"
-	// A member asks who answers and whether the cluster has begun, and gets asMember's answer.
+	// A member asks who answers and whether the cluster has begun, and gets answerAsks's answer.
 	queryAsks = "asks"
 )
 
@@ -74,5 +74,5 @@ func (r *Replica) answerMembersRequest(q url.Values) (io.WriterTo, error) {
 		return r.takeOrder(q.Get(queryContinue))
 	}
 	sender, _ := strconv.Atoi(q.Get(queryAsks))
-	return r.asMember(sender)
+	return r.answerAsks(sender)
 }

@@ -34,7 +34,7 @@ func (c *Config) tokens() (all []string) {
 // and the id of the cluster that Config.Dir belongs to.
 func (c *Config) Authorize(h http.Header) {
 	c.showSecrets(h)
-	if id := c.shownID()(); id != "" {
+	if id := c.requestID()(); id != "" {
 		h.Set(ClusterHeader, id)
 	}
 }

@@ -51,22 +51,22 @@ const (
 // identity holds the secret number of the replica's cluster, and what the replica has learned about
 // the clusters at the members' addresses.
 type identity struct {
-	number  atomic.Uint64            // the secret number, or 0 if it is not known
-	id      atomic.Pointer[string]   // the cluster id, which is idOf(number)
-	journal atomic.Bool              // true if the journal is part of the cluster's history
-	draft   uint64                   // the secret number to use if this process founds a cluster
-	foreign atomic.Pointer[[]string] // see Status.Foreign
+	number         atomic.Uint64            // the secret number, or 0 if it is not known
+	id             atomic.Pointer[string]   // the cluster id, which is idOf(number)
+	journal        atomic.Bool              // true if the journal is part of the cluster's history
+	foundingNumber uint64                   // the secret number to use if this process founds a cluster
+	foreign        atomic.Pointer[[]string] // see Status.Foreign
 
 	storing sync.Mutex // guards stored and its file
 	stored  uint64     // the secret number that is stored in Config.Dir
 
-	mu        sync.Mutex
-	answers   map[int]sighting     // the last answer from each member's address, by member id
-	claims    map[string]time.Time // by cluster id, when that cluster last treated this replica as a member
-	listens   time.Time            // until when a new replica waits for requests before it founds
-	history   time.Time            // when a member with a history last sent a request or an answer
-	historian string               // that member's address
-	earlier   map[int]bool         // by member id, true if the member runs an earlier release
+	mu             sync.Mutex
+	answers        map[int]sighting     // the last answer from each member's address, by member id
+	claims         map[string]time.Time // by cluster id, when that cluster last treated this replica as a member
+	listens        time.Time            // until when a new replica waits for requests before it founds
+	history        time.Time            // when a member with a history last sent a request or an answer
+	historyAddress string               // that member's address
+	earlier        map[int]bool         // by member id, true if the member runs an earlier release
 
 	makesNoCall map[int]bool // by member id; see noteCalling
 }
@@ -163,9 +163,9 @@ func (c *Config) numberInDir() uint64 {
 	return 0 // the file is missing or damaged, so the replica has to ask the others
 }
 
-// shownID returns a function that gives the cluster id for requests. A replica sends its current
+// requestID returns a function that gives the cluster id for requests. A replica sends its current
 // id, and a tool sends the id that is stored in the directories.
-func (c *Config) shownID() func() string {
+func (c *Config) requestID() func() string {
 	switch {
 	case planted.Bug("requests carry no id"):
 		return func() string { return "" }
@@ -178,7 +178,7 @@ func (c *Config) shownID() func() string {
 // loadIdentity reads the secret number from the directories. It must run before loadMembers.
 func (r *Replica) loadIdentity() {
 	i, cfg := &r.identity, &r.cfg
-	i.draft = drawNumber()
+	i.foundingNumber = drawNumber()
 	i.stored = cfg.numberInDir()
 	cfg.clusterID = r.ClusterID
 	switch {
@@ -215,7 +215,7 @@ func (r *Replica) keepIdentity() {
 		err = journal.WriteFile(journal.SystemDisk(), path, fmt.Appendf(nil, "%s %020d\n", idOf(number), number))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.Fail(fmt.Errorf("replica %d stops, because it cannot store its cluster's id: %w", r.cfg.ID, advised(err)))
+		r.Fail(fmt.Errorf("replica %d stops, because it cannot store its cluster's id: %w", r.cfg.ID, withAdvice(err)))
 	}
 }
 

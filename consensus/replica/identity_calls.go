@@ -198,7 +198,7 @@ func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAn
 		r.noteCalling(from, &a)
 	}
 	if err == nil && r.isOwnCluster(from, address, &a) {
-		r.hearAnswer(cmp.Or(from, a.List.idAt(address)), &a)
+		r.adoptAnswer(cmp.Or(from, a.List.idAt(address)), &a)
 	}
 	r.showForeign()
 	r.leaveEndedCluster(from, seen.id)

@@ -18,20 +18,20 @@ const entryIdentity = 4
 // loop.
 func (r *Replica) proposeIdentity() {
 	i := &r.identity
-	if !r.lead.current || r.embedded || i.number.Load() != 0 || r.numberedIn == r.lead.since || !r.mayNumber() {
+	if !r.lead.current || r.embedded || i.number.Load() != 0 || r.clusterIDProposedIn == r.lead.since || !r.mayProposeNumber() {
 		return
 	}
-	entry := binary.LittleEndian.AppendUint64([]byte{r.gate.own.firstByte(entryIdentity)}, i.draft)
+	entry := binary.LittleEndian.AppendUint64([]byte{r.gate.own.firstByte(entryIdentity)}, i.foundingNumber)
 	if _, err := r.node.Propose(entry); err == nil { // after an error, a later turn tries again
-		r.numberedIn = r.lead.since
+		r.clusterIDProposedIn = r.lead.since
 	}
 }
 
-// mayNumber reports whether the log has no secret number yet, and all members can read the entry
-// with the number. A founder knows that, because it has applied the whole log and has asked the
-// members at its start. Any other leader needs an answer from each member that is newer than its
-// own leadership.
-func (r *Replica) mayNumber() bool {
+// mayProposeNumber reports whether the log has no secret number yet, and all members can read the
+// entry with the number. A founder knows that, because it has applied the whole log and has asked
+// the members at its start. Any other leader needs an answer from each member that is newer than
+// its own leadership.
+func (r *Replica) mayProposeNumber() bool {
 	i := &r.identity
 	i.mu.Lock()
 	defer i.mu.Unlock()

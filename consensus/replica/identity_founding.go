@@ -25,7 +25,7 @@ const (
 	listenTime     = 2 * compareEvery
 	loneListenTime = askTimeout + 2*compareEvery + 100*time.Millisecond
 	// farListenTime is long enough for a request with TLS from a far site.
-	farListenTime = thereTimeout + 2*compareEvery
+	farListenTime = probeTimeout + 2*compareEvery
 	// rememberFor is how long a replica relies on what another member's request or answer has
 	// shown.
 	rememberFor = 2 * time.Second
@@ -75,7 +75,7 @@ func (r *Replica) noteHistory(at string) {
 	i := &r.identity
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.history, i.historian = time.Now(), at
+	i.history, i.historyAddress = time.Now(), at
 }
 
 // mayFound reports whether this replica may take part in founding a cluster. If it may not, why has
@@ -83,7 +83,7 @@ func (r *Replica) noteHistory(at string) {
 func (r *Replica) mayFound() (may bool, why string) {
 	i := &r.identity
 	i.mu.Lock()
-	listens, history, historian := i.listens, i.history, i.historian
+	listens, history, historian := i.listens, i.history, i.historyAddress
 	i.mu.Unlock()
 	switch number := i.number.Load(); {
 	case planted.Bug("founds without listening") || planted.Bug("founds beside other voters"):
@@ -107,14 +107,14 @@ func (s *storage) founding() uint64 {
 	r, i := s.r, &s.r.identity
 	if s.member.Begun().Number > 0 {
 		r.restored.Store(false)
-		return cmp.Or(i.number.Load(), i.draft) // for the next epoch, in case the present one has no secret number
+		return cmp.Or(i.number.Load(), i.foundingNumber) // for the next epoch, in case the present one has no secret number
 	}
 	r.restored.Store(s.member.Info().Last.Index > 0)
 	if may, _ := r.mayFound(); !may {
 		return 0
 	}
 	r.changeNumber(i.number.Load(), 0) // drops the number of a cluster that no longer answers
-	return i.draft
+	return i.foundingNumber
 }
 
 // explain adds what this replica knows of other clusters to the reason why it waits. If the replica

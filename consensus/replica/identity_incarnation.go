@@ -33,9 +33,9 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	}
 	f, err := os.OpenFile(cfg.path("incarnation"), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
-		return in, fmt.Errorf("dir %s: %w", cfg.Dir, advised(err))
+		return in, fmt.Errorf("dir %s: %w", cfg.Dir, withAdvice(err))
 	}
-	if err := lockPatiently(f, unix.LOCK_EX); err != nil {
+	if err := lockWithTimeout(f, unix.LOCK_EX); err != nil {
 		f.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			return in, fmt.Errorf("replica %d of %s is already running; stop it, or use another id or dir", cfg.ID, cfg.Dir)
@@ -65,13 +65,13 @@ func (c *Config) othersRanHere() bool {
 	return false
 }
 
-// lockPatience is how long to wait for the lock. The watchdog of a killed replica may hold the lock
+// lockTimeout is how long to wait for the lock. The watchdog of a killed replica may hold the lock
 // a moment longer (package ending).
-const lockPatience = 250 * time.Millisecond
+const lockTimeout = 250 * time.Millisecond
 
-func lockPatiently(f *os.File, how int) error {
+func lockWithTimeout(f *os.File, how int) error {
 	for began := time.Now(); ; time.Sleep(time.Millisecond) {
-		if err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB); err != unix.EWOULDBLOCK || time.Since(began) > lockPatience {
+		if err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB); err != unix.EWOULDBLOCK || time.Since(began) > lockTimeout {
 			return err
 		}
 	}
@@ -87,7 +87,7 @@ func Stopped(cfg *Config) error {
 		return err
 	}
 	defer f.Close()
-	if err = lockPatiently(f, unix.LOCK_SH); errors.Is(err, unix.EWOULDBLOCK) {
+	if err = lockWithTimeout(f, unix.LOCK_SH); errors.Is(err, unix.EWOULDBLOCK) {
 		return fmt.Errorf("replica %d of %s is running; stop it first", cfg.ID, cfg.Dir)
 	}
 	return err

@@ -83,8 +83,8 @@ func TestALockThatEndsIsAwaited(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	if err := Stopped(&c); err == nil || time.Since(began) < lockPatience {
-		t.Errorf("after %v: %v, want an error after %v", time.Since(began), err, lockPatience)
+	if err := Stopped(&c); err == nil || time.Since(began) < lockTimeout {
+		t.Errorf("after %v: %v, want an error after %v", time.Since(began), err, lockTimeout)
 	}
 	old.release()
 	if err := Stopped(&c); err != nil {

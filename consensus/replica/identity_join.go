@@ -58,14 +58,14 @@ type member struct {
 const (
 	askEvery   = 20 * time.Millisecond
 	askTimeout = 500 * time.Millisecond
-	// foundPatience is how long a replica with Config.Found waits for voters that do not answer.
-	foundPatience = 2 * time.Second
-	// sayEvery is how often a waiting replica reports what it waits for.
-	sayEvery = 10 * time.Second
+	// foundTimeout is how long a replica with Config.Found waits for voters that do not answer.
+	foundTimeout = 2 * time.Second
+	// reportEvery is how often a waiting replica reports what it waits for.
+	reportEvery = 10 * time.Second
 )
 
-// asMember answers queryAsks. sender is the id of the asking replica.
-func (r *Replica) asMember(sender int) (io.WriterTo, error) {
+// answerAsks answers queryAsks. sender is the id of the asking replica.
+func (r *Replica) answerAsks(sender int) (io.WriterTo, error) {
 	list := r.Members()
 	m := member{
 		Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used,
@@ -94,7 +94,7 @@ func (r *Replica) asMember(sender int) (io.WriterTo, error) {
 // findCluster returns the incarnation with which a replica with an empty directory joins an
 // existing cluster, or 0 if a new cluster begins. It waits until it knows which is the case.
 func (r *Replica) findCluster() (joins uint64, err error) {
-	client := r.cfg.httpClient(thereTimeout, 0)
+	client := r.cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
 	for began, said := time.Now(), (time.Time{}); ; time.Sleep(askEvery) {
 		list := r.Members()
@@ -124,7 +124,7 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 			continue
 		}
 		may, held := r.mayFound()
-		if len(missing) == 0 || r.cfg.Found && time.Since(began) >= foundPatience {
+		if len(missing) == 0 || r.cfg.Found && time.Since(began) >= foundTimeout {
 			if may {
 				return 0, nil
 			} else if held == "" {
@@ -136,7 +136,7 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 			"If one cannot, and the cluster has never run, start this replica with --found"
 		why = cmp.Or(held, why)
 		r.waits.Store(&why)
-		if time.Since(said) >= sayEvery {
+		if time.Since(said) >= reportEvery {
 			said = time.Now()
 			if r.cfg.Waits != nil {
 				r.cfg.Waits(why)
@@ -220,7 +220,7 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 // answers come from clusters that do not count it as a member. Its connections would displace a
 // member of such a cluster.
 func (r *Replica) awaitNumber() error {
-	for said := time.Now().Add(answerTime - sayEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
+	for said := time.Now().Add(answerTime - reportEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
 		if r.stopping.Load() {
 			return ErrStopping
 		}
@@ -231,7 +231,7 @@ func (r *Replica) awaitNumber() error {
 		}
 		why := r.explain("")
 		r.waits.Store(&why)
-		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		if time.Since(said) >= reportEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why)
 		}

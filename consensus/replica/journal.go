@@ -118,18 +118,18 @@ func (r *Replica) lockStorage() error {
 	var err error
 	s.unlock, err = r.cfg.Disk().Lock(s.dir)
 	if err != nil {
-		return s.about(err)
+		return s.wrapError(err)
 	}
 	r.storage, r.gate.journal = s, s
-	return s.about(s.own())
+	return s.wrapError(s.checkOwner())
 }
 
-// about adds the journal's directory, and any advice, to an error.
-func (s *storage) about(err error) error {
+// wrapError adds the journal's directory, and any advice, to an error.
+func (s *storage) wrapError(err error) error {
 	if err == nil || err == ErrStopping {
 		return err
 	}
-	return fmt.Errorf("journal %s: %w", s.dir, advised(err))
+	return fmt.Errorf("journal %s: %w", s.dir, withAdvice(err))
 }
 
 // lockedDisk wraps a disk on which storage has already locked the journal's directory. A second
@@ -148,9 +148,9 @@ func (d lockedDisk) Lock(dir string) (func() error, error) {
 
 func (d lockedDisk) Link(from, to string) error { return journal.Link(d.Disk, from, to) }
 
-// own checks that the directory belongs to this replica and fits its configuration. In a new
+// checkOwner checks that the directory belongs to this replica and fits its configuration. In a new
 // directory, it records this replica as the owner.
-func (s *storage) own() (err error) {
+func (s *storage) checkOwner() (err error) {
 	cfg, f := &s.r.cfg, &s.file
 	*f, err = readEpochFile(s.options.Disk, s.dir)
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *storage) own() (err error) {
 	// After a change of members, the journals name the voters, and the configuration is not
 	// checked.
 	if !s.r.known.changed.Load() {
-		if err := cfg.hasAll(&f.Record); err != nil {
+		if err := cfg.checkVoters(&f.Record); err != nil {
 			return err
 		}
 		if f.Record.Begun.Number > 0 && f.NonVoter == s.r.votes() {
@@ -195,10 +195,10 @@ func (s *storage) inspect() {
 	}
 }
 
-// hasAll returns an error if the configuration omits one of the cluster's voters, or makes it a
-// non-voter. A majority of the remaining voters may lack entries that a majority of all voters has,
-// and would continue without those entries.
-func (c *Config) hasAll(r *epoch.Record) error {
+// checkVoters returns an error if the configuration omits one of the cluster's voters, or makes it
+// a non-voter. A majority of the remaining voters may lack entries that a majority of all voters
+// has, and would continue without those entries.
+func (c *Config) checkVoters(r *epoch.Record) error {
 	var gone []string
 	for _, id := range slices.Sorted(maps.Keys(r.Others)) {
 		if m, is := c.member(id); !is {
@@ -287,7 +287,7 @@ func (s *storage) findBeginning() error {
 			"that snapshot"); err != nil {
 			return err
 		}
-		if err := s.handOver(s.at.Index, s.file.Record); err != nil {
+		if err := s.passToKeeper(s.at.Index, s.file.Record); err != nil {
 			return err
 		}
 		s.at = snapshot.At

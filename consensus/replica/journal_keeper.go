@@ -36,10 +36,10 @@ func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 	return s.r.cfg.Keeper.Keep(s.journal)
 }
 
-// handOver passes the entries up to the index until to the Keeper, before the journal restarts. A
-// journal of an earlier epoch may have entries after the base of the current epoch. The cluster has
-// given those entries up, so the Keeper must not keep them.
-func (s *storage) handOver(until uint64, r epoch.Record) error {
+// passToKeeper passes the entries up to the index until to the Keeper, before the journal restarts.
+// A journal of an earlier epoch may have entries after the base of the current epoch. The cluster
+// has given those entries up, so the Keeper must not keep them.
+func (s *storage) passToKeeper(until uint64, r epoch.Record) error {
 	if s.r.cfg.Keeper == nil {
 		return nil
 	}

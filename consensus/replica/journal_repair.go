@@ -26,9 +26,9 @@ import (
 // The checksums of the neighbouring records prove that the copies are the right records.
 
 const (
-	// repairPatience is how long a replica keeps asking other members for records. Before its
+	// repairTimeout is how long a replica keeps asking other members for records. Before its
 	// journal is open, it waits longer, for as long as any member does not answer.
-	repairPatience = 30 * time.Second
+	repairTimeout = 30 * time.Second
 	// repairsAtOnce is how many damaged places are repaired in a row before the replica gives up.
 	repairsAtOnce = 1000
 
@@ -61,7 +61,7 @@ func (s *storage) repairView() error {
 // repairClosed repairs one damaged place in a journal that is not open, and then inspects the
 // journal again.
 func (s *storage) repairClosed(d *journal.Damage) error {
-	err := s.repair(d, repairPatience, func(from journal.Source) error {
+	err := s.repair(d, repairTimeout, func(from journal.Source) error {
 		return journal.Repair(s.dir, s.options, d, from)
 	})
 	if err == nil {
@@ -78,7 +78,7 @@ func (s *storage) read(after uint64) (*journal.Reader, error) {
 		if err == nil || tries == repairsAtOnce {
 			return records, err
 		}
-		if err = s.mend(err, repairPatience); err != nil {
+		if err = s.mend(err, repairTimeout); err != nil {
 			return nil, err
 		}
 	}
@@ -121,7 +121,7 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 		var failed error
 		away := false
 		for _, m := range s.r.others() {
-			err := s.r.answers(m)
+			err := s.r.probe(m)
 			away = away || err != nil
 			if err == nil {
 				err = repair(&otherRecords{life: life, client: client, member: m, after: d.First - 1})
@@ -144,7 +144,7 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 		if s.journal == nil {
 			s.r.waits.Store(&why)
 		}
-		if s.r.cfg.Waits != nil && time.Since(began) >= answerTime && time.Since(said) >= sayEvery {
+		if s.r.cfg.Waits != nil && time.Since(began) >= answerTime && time.Since(said) >= reportEvery {
 			said = time.Now()
 			s.r.cfg.Waits(why)
 		}

@@ -84,7 +84,7 @@ func (s *storage) setAllAside(until uint64) error {
 	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, "+
 		"because its journal does not lead to the cluster's state")
 	if err == nil {
-		err = s.handOver(until, s.record())
+		err = s.passToKeeper(until, s.record())
 	}
 	if err == nil {
 		s.with((*epoch.Member).Yielded)

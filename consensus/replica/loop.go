@@ -241,7 +241,7 @@ func (r *Replica) poll(now int64) {
 		case consensus.Stopped:
 			r.Fail(r.node.Err())
 		case consensus.SnapshotNeeded:
-			r.haveState, r.atNode = false, true
+			r.haveState, r.nodeNeedsState = false, true
 			r.fetch()
 		}
 	}
@@ -274,12 +274,12 @@ func (r *Replica) endLead() {
 // policy.
 func (r *Replica) apply(now int64) (worked bool) {
 	r.streams.push()
-	r.look(now)
+	r.updateReleaseLimit(now)
 	if r.frozen.Load() || !r.haveState {
 		if r.haveState && !r.slow {
 			r.gate.setAside(r.node)
 		}
-		r.waitForThaw()
+		r.updateNeeded()
 		return r.release(now)
 	}
 	for n := range r.cfg.EntriesPerTurn {
@@ -291,7 +291,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 			break
 		}
 		if g, first := &r.gate, e.Payload[0]; first != g.first {
-			r.putInForce(g.after(first, policyNamed(r.cfg.Durability), now))
+			r.putInEffect(g.after(first, policyNamed(r.cfg.Durability), now))
 			g.first = first
 		}
 		r.gate.permit(e.Index)

@@ -36,8 +36,8 @@ func (r *Replica) Thaw() {
 	}
 }
 
-// waitForThaw updates Needed while the loop can apply no entries. It does not block.
-func (r *Replica) waitForThaw() {
+// updateNeeded updates Needed while the loop can apply no entries. It does not block.
+func (r *Replica) updateNeeded() {
 	decided := r.node.Decided()
 	if r.node.Leading() {
 		r.frozenLeads.Store(true)

@@ -63,11 +63,11 @@ const (
 	MaxDetails = 2 << 10
 
 	changeEvery = time.Millisecond
-	// refusalPatience is how long ChangeMembers retries after a followersRefusal, because a new
-	// leader may not have confirmed all followers yet. stepPatience is how long one step may be
+	// refusalTimeout is how long ChangeMembers retries after a followersRefusal, because a new
+	// leader may not have confirmed all followers yet. stepTimeout is how long one step may be
 	// pending.
-	refusalPatience = time.Second
-	stepPatience    = 20 * time.Second
+	refusalTimeout = time.Second
+	stepTimeout    = 20 * time.Second
 )
 
 // followersRefusal is an ErrRefused that depends on the present state of the followers.
@@ -98,9 +98,9 @@ func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, erro
 			stepped, since = true, time.Now()
 		case errors.Is(err, ErrUnchanged) && stepped:
 			return r.Members(), nil
-		case errors.Is(err, ErrPending) && waited >= stepPatience:
-			return r.Members(), fmt.Errorf("after %v %v. Repeat it when the members are up", stepPatience, err)
-		case errors.Is(err, ErrPending), errors.As(err, new(followersRefusal)) && waited < refusalPatience:
+		case errors.Is(err, ErrPending) && waited >= stepTimeout:
+			return r.Members(), fmt.Errorf("after %v %v. Repeat it when the members are up", stepTimeout, err)
+		case errors.Is(err, ErrPending), errors.As(err, new(followersRefusal)) && waited < refusalTimeout:
 		default:
 			return r.Members(), r.explainRefusal(c, err)
 		}

@@ -135,7 +135,7 @@ func (r *Replica) compareMembers(ctx context.Context) {
 		select {
 		case <-every.C:
 			hints = 0
-			for _, m := range r.missed() {
+			for _, m := range r.membersToAsk() {
 				ask(m)
 			}
 			r.showForeign()
@@ -150,9 +150,9 @@ func (r *Replica) compareMembers(ctx context.Context) {
 	}
 }
 
-// missed returns the members to ask for their lists. While there is a leader and the cluster has a
-// secret number, it leaves out the connected members.
-func (r *Replica) missed() []Member {
+// membersToAsk returns the members to ask for their lists. While there is a leader and the cluster
+// has a secret number, it leaves out the connected members.
+func (r *Replica) membersToAsk() []Member {
 	inStep, led := r.inStep(), r.Status().Leader != 0
 	all := slices.DeleteFunc(r.others(), func(m Member) bool {
 		return led && inStep.Has(m.ID) && r.identity.number.Load() != 0
@@ -214,7 +214,7 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {
 		return list, err
 	}
-	client := cfg.httpClient(thereTimeout, 0)
+	client := cfg.httpClient(probeTimeout, 0)
 	number := cfg.storedNumber()
 	defer client.CloseIdleConnections()
 	for said := (time.Time{}); ; {
@@ -241,7 +241,7 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 		if _, listed := list.Member(cfg.ID); listed && stored {
 			return list, nil
 		}
-		if time.Since(said) >= sayEvery && cfg.Waits != nil {
+		if time.Since(said) >= reportEvery && cfg.Waits != nil {
 			said = time.Now()
 			cfg.Waits(why)
 		}

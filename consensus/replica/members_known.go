@@ -122,7 +122,7 @@ func (r *Replica) awaitListed() error {
 			return nil
 		}
 		r.waits.Store(new(why.Error()))
-		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		if time.Since(said) >= reportEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why.Error())
 		}
@@ -219,6 +219,6 @@ func (r *Replica) keepMembers(list *Membership) {
 		s.with(func(m *epoch.Member) { err = s.storeMembers(m, list) })
 	}
 	if err != nil {
-		r.Fail(fmt.Errorf("replica %d stops, because it cannot store the list of members: %w", r.cfg.ID, advised(err)))
+		r.Fail(fmt.Errorf("replica %d stops, because it cannot store the list of members: %w", r.cfg.ID, withAdvice(err)))
 	}
 }

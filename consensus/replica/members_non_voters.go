@@ -89,7 +89,7 @@ func (r *Replica) awaitSeats() error {
 		why := fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters",
 			answers[at].ID, answers[at].Seats, seats)
 		r.waits.Store(&why)
-		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		if time.Since(said) >= reportEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why)
 		}

@@ -81,7 +81,7 @@ func (o *operator) bringBack() {
 	}
 	for began := time.Now(); o.finding == nil && !o.run(200*time.Millisecond, whole); {
 		for _, h := range o.hosts {
-			if h.ended != nil && !errors.Is(h.ended, ErrRemoved) && !errors.Is(h.ended, errAstray) &&
+			if h.ended != nil && !errors.Is(h.ended, ErrRemoved) && !errors.Is(h.ended, errDiverged) &&
 				!strings.Contains(h.ended.Error(), "start it again") {
 				o.find("replica %d has ended: %v", h.id, h.ended)
 			}

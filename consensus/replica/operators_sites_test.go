@@ -250,7 +250,7 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 	o.separate(nil)
 	for _, h := range old {
 		h.fenced = false
-		if h.ended != nil && !errors.Is(h.ended, errAstray) {
+		if h.ended != nil && !errors.Is(h.ended, errDiverged) {
 			o.find("replica %d has ended: %v", h.id, h.ended)
 		}
 	}

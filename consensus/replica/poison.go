@@ -91,8 +91,8 @@ type heldEntry struct {
 	amend func(Poison) ([]byte, error)
 }
 
-// poisonLook is how often a replica that waits before a poisoned entry asks the others.
-const poisonLook = 200 * time.Millisecond
+// poisonPollEvery is how often a replica that waits before a poisoned entry asks the others.
+const poisonPollEvery = 200 * time.Millisecond
 
 // openPoisoned does the work of loadAndOpen for a journal with a poisoned entry. It waits until the
 // command is set aside, or the cluster is past the entry.
@@ -150,8 +150,8 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 		w.held.Store(nil)
 		r.waits.Store(nil)
 	}()
-	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(poisonLook) {
-		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(poisonPollEvery) {
+		if time.Since(said) >= reportEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(held.standing.Waits)
 		}

@@ -21,7 +21,7 @@ import (
 // are lost. That is safe because non-voters send only results that a leader has executed too.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
 	s, _ := FindSurvivors(ctx, cfg) // after an error, s has the members of cfg
-	held, err := maySetAside(s.answerable(entry), entry, without)
+	held, err := maySetAside(s.membersToCheck(entry), entry, without)
 	if err != nil {
 		return Poison{}, err
 	}
@@ -36,12 +36,13 @@ func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator st
 
 // CheckSetAside returns the error with which SetCommandAside would refuse.
 func (s Survivors) CheckSetAside(entry uint64, without []int) error {
-	_, err := maySetAside(s.answerable(entry), entry, without)
+	_, err := maySetAside(s.membersToCheck(entry), entry, without)
 	return err
 }
 
-// answerable returns the members that must be checked before a command in the entry is set aside.
-func (s Survivors) answerable(entry uint64) []Standing {
+// membersToCheck returns the members that must be checked before a command in the entry is set
+// aside.
+func (s Survivors) membersToCheck(entry uint64) []Standing {
 	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
 		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
 	})

@@ -58,13 +58,13 @@ type Replica struct {
 	applied   consensus.Position // the position after the last applied entry
 	appliedAt int64              // when the last entry was applied
 	haveState bool               // false while the replica waits for another replica's state
-	// atNode is set while the consensus node waits for a state. The node must then be given the
-	// position of the next state that is installed.
-	atNode  bool
-	tail    entryTail
-	gate    gate
-	streams Streams
-	members loopMembers
+	// nodeNeedsState is set while the consensus node waits for a state. The node must then be given
+	// the position of the next state that is installed.
+	nodeNeedsState bool
+	tail           entryTail
+	gate           gate
+	streams        Streams
+	members        loopMembers
 	// shownPolicy is the policy that was last passed to Config.InForce. It starts as the configured
 	// policy.
 	shownPolicy policy
@@ -83,9 +83,9 @@ type Replica struct {
 	choresWait  bool
 	choresSince int64
 	nextSoon    bool // the result of the last call of Prompt.Answer
-	// numberedIn is the lead.since of the leadership in which this replica proposed the cluster id.
-	// It prevents a second proposal in the same leadership.
-	numberedIn int64
+	// clusterIDProposedIn is the lead.since of the leadership in which this replica proposed the
+	// cluster id. It prevents a second proposal in the same leadership.
+	clusterIDProposedIn int64
 	// crowdedUntil is the end of the period in which clients reconnect to a new leader. Until then
 	// a follower sleeps longer, to leave the processors to the leader and its clients.
 	crowdedUntil int64
@@ -212,7 +212,7 @@ func (r *Replica) begin() (err error) {
 	}
 	if r.storage != nil {
 		err = r.resume()
-	} else if err = r.findPlace(); err == nil {
+	} else if err = r.prepareStartWithoutJournal(); err == nil {
 		r.adoptEpoch()
 	}
 	if err != nil {
@@ -233,9 +233,9 @@ func (r *Replica) begin() (err error) {
 	return nil
 }
 
-// findPlace prepares the start of a replica without a journal. It asks the other members whether a
-// cluster exists, and then counts this start.
-func (r *Replica) findPlace() (err error) {
+// prepareStartWithoutJournal prepares the start of a replica without a journal. It asks the other
+// members whether a cluster exists, and then counts this start.
+func (r *Replica) prepareStartWithoutJournal() (err error) {
 	joins, seen := uint64(0), uint64(0)
 	// The answers may bring a newer list of members. If that list lacks this replica, the loop
 	// waits until the replica is added, and asks again.
@@ -346,7 +346,7 @@ func newReplica(cfg Config, app Application) *Replica {
 }
 
 func (r *Replica) join() (err error) {
-	r.haveState, r.atNode = !r.start.learner, r.start.learner
+	r.haveState, r.nodeNeedsState = !r.start.learner, r.start.learner
 	list := r.Members()
 	if !r.start.learner {
 		list = r.takeMembers(r.members.state)

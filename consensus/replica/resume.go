@@ -34,8 +34,9 @@ const answerTime = time.Second
 // explainEvery is how often a waiting replica updates the text that says why it waits.
 const explainEvery = 100 * time.Millisecond
 
-// errAstray means that the application's state has entries which are not in the cluster's history.
-var errAstray = errors.New("this replica has executed entries that the cluster has continued without; " +
+// errDiverged means that the application's state has entries which are not in the cluster's
+// history.
+var errDiverged = errors.New("this replica has executed entries that the cluster has continued without; " +
 	"start it again, and it loads its state from disk")
 
 // resume takes steps 2 to 4: it finds out which epoch this replica joins, and whether it votes at
@@ -48,7 +49,7 @@ func (r *Replica) resume() (err error) {
 		err = r.load(math.MaxUint64)
 	}
 	if err != nil {
-		return s.about(err)
+		return s.wrapError(err)
 	}
 	var start epoch.Start
 	for runs := false; !runs; {
@@ -167,7 +168,7 @@ func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	err := s.file.write(s.options.Disk, s.dir)
 	s.mu.Unlock()
 	if err != nil {
-		return s.about(err)
+		return s.wrapError(err)
 	}
 	return r.start.store(&r.cfg)
 }
@@ -226,7 +227,7 @@ func (s *storage) agree() (epoch.Start, error) {
 			time.Sleep(fetchPause) // the attempt has sent to s.event, so the select below would not pause
 		}
 		r.waits.Store(new(why))
-		if why != "" && time.Since(said) >= sayEvery {
+		if why != "" && time.Since(said) >= reportEvery {
 			said = time.Now()
 			if r.cfg.Waits != nil {
 				r.cfg.Waits(why)
@@ -269,12 +270,12 @@ func (r *Replica) enter(start epoch.Start) error {
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&
 		!planted.Bug("joins with a state of its own") {
-		return errAstray // the replica would serve and release entries that the cluster may not have
+		return errDiverged // the replica would serve and release entries that the cluster may not have
 	}
 	if unproven && s.at.Index > base.Index {
 		// The cluster has continued without the last entries of this journal.
 		if r.intact && r.applied.Index > base.Index {
-			return errAstray
+			return errDiverged
 		}
 		if !s.leadsTo(base) {
 			r.unload() // the state at the base cannot be loaded, so the whole state is fetched
@@ -302,7 +303,7 @@ func (r *Replica) leave() error {
 		r.lead = lead{}
 		r.batch = r.batch[:0]
 		if l.current && !r.app.Follow("this replica leaves the epoch, because no majority runs") {
-			return errAstray
+			return errDiverged
 		}
 	}
 	r.endLife()

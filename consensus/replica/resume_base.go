@@ -67,7 +67,7 @@ func (s *storage) has(at consensus.Position) bool {
 	}
 	for range repairsAtOnce {
 		err := s.files().Has(at)
-		if err == nil || s.mend(err, repairPatience) != nil {
+		if err == nil || s.mend(err, repairTimeout) != nil {
 			return err == nil
 		}
 	}
@@ -82,7 +82,7 @@ func (s *storage) fetchBase(base consensus.Position) error {
 	defer client.CloseIdleConnections()
 	var failed error
 	for _, m := range s.answeringFirst() {
-		err := s.r.answers(m)
+		err := s.r.probe(m)
 		if err == nil && !s.memberHas(m, base) {
 			err = errors.New("its journal does not have that entry")
 		}
@@ -160,7 +160,7 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	for until := time.Now().Add(firstEntryTime); ; time.Sleep(tickEvery) {
 		for _, m := range voters {
 			i, answers := s.peer(m.ID)
-			if !answers || !hasEntriesOf(i, in) || lacking.Has(m.ID) || s.r.answers(m) != nil {
+			if !answers || !hasEntriesOf(i, in) || lacking.Has(m.ID) || s.r.probe(m) != nil {
 				continue
 			}
 			var err error
@@ -212,7 +212,7 @@ func (s *storage) extend(life context.Context, client *http.Client, m Member, ba
 		for len(b) > 0 && s.at.Index < base.Index {
 			after, payload, rest, err := nextEntry(b, s.at)
 			if err != nil {
-				return fmt.Errorf("%w: %w", errNotHere, err)
+				return fmt.Errorf("%w: %w", errOtherHistory, err)
 			}
 			if err := s.append(after, payload); err != nil {
 				return err
@@ -221,7 +221,7 @@ func (s *storage) extend(life context.Context, client *http.Client, m Member, ba
 		}
 	}
 	if s.at != base {
-		return errNotHere
+		return errOtherHistory
 	}
 	return nil
 }

@@ -161,9 +161,9 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 // damaged.
 var errNoBeginning = errors.New("the journal has no snapshot to begin with")
 
-// borrowPatience is how long a replica waits for a running member to save a snapshot that fits this
-// journal. While the other members fail to answer, it waits for repairPatience instead.
-const borrowPatience = 15 * time.Second
+// borrowTimeout is how long a replica waits for a running member to save a snapshot that fits this
+// journal. While the other members fail to answer, it waits for repairTimeout instead.
+const borrowTimeout = 15 * time.Second
 
 // borrowSnapshot copies a snapshot from another member, from which this journal can be replayed. It
 // reports whether it got one. It keeps trying for a while, because this journal may have the only
@@ -176,7 +176,7 @@ func (s *storage) borrowSnapshot(why error) bool {
 		if err == nil {
 			return true
 		}
-		if waited := time.Since(began); waited >= repairPatience || errors.Is(err, ErrGone) && waited >= borrowPatience {
+		if waited := time.Since(began); waited >= repairTimeout || errors.Is(err, ErrGone) && waited >= borrowTimeout {
 			break
 		}
 	}
@@ -220,7 +220,7 @@ func (s *storage) replay(at consensus.Position, until uint64, apply func(journal
 		}
 		var d *journal.Damage
 		if errors.As(err, &d) {
-			if err = s.mend(err, repairPatience); err == nil {
+			if err = s.mend(err, repairTimeout); err == nil {
 				again, err := s.read(at.Index)
 				if err != nil {
 					return err
@@ -245,7 +245,7 @@ func (s *storage) replay(at consensus.Position, until uint64, apply func(journal
 // that position.
 func (r *Replica) advance(to consensus.Position) error {
 	if r.intact && r.applied.Index > to.Index {
-		return errAstray
+		return errDiverged
 	}
 	if !r.intact && r.loaded == nil && to.Index > 0 {
 		if err := r.load(to.Index); err != nil {
@@ -257,7 +257,7 @@ func (r *Replica) advance(to consensus.Position) error {
 	case err != nil:
 		return err
 	case at != to && r.intact:
-		return errAstray
+		return errDiverged
 	case at != to:
 		return fmt.Errorf("the journal leads to %+v, the cluster continues at %+v: "+
 			"move the directory away, and this replica takes the state of the others", at, to)
@@ -300,7 +300,7 @@ func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 	}
 	if r.intact {
 		if r.applied != s.at && !s.has(r.applied) {
-			return r.applied, errAstray // the journal was replaced
+			return r.applied, errDiverged // the journal was replaced
 		}
 		err := s.replay(r.applied, until, func(e journal.Record) error {
 			r.applied = e.After

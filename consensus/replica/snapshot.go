@@ -83,7 +83,7 @@ func (s *storage) snapshots() {
 			return
 		case <-every.C:
 		}
-		s.look(seen)
+		s.updateSeen(seen)
 		// saving must be set before running is read, because a replica that leaves its epoch clears
 		// running and then waits for saving.
 		s.saving.Store(true)
@@ -102,12 +102,12 @@ func (s *storage) snapshots() {
 		}
 		end, since := s.journal.Last(), consensus.Position{Index: last.Index, Offset: max(from, last.Offset)}
 		if !s.due.Load() && !s.r.cfg.snapshotDue(since, end, time.Since(taken), took) &&
-			!s.r.cfg.turnHasCome(s.r.Members().Members, since, end, taken, time.Now(), took) {
+			!s.r.cfg.earlySnapshotDue(s.r.Members().Members, since, end, taken, time.Now(), took) {
 			continue
 		}
 		var at consensus.Position
 		var err error
-		if follows := status.Leader != s.r.cfg.ID; follows || !s.followed() {
+		if follows := status.Leader != s.r.cfg.ID; follows || !s.hasFollower() {
 			began := time.Now()
 			at, err = s.snapshot(follows, nil)
 			took = time.Since(began)
@@ -147,11 +147,11 @@ func (c *Config) snapshotDue(last, end consensus.Position, since, took time.Dura
 		end.Offset-last.Offset >= c.SnapshotBytes && since >= min(snapshotRest*took, snapshotPause)
 }
 
-// turnHasCome reports whether this member should take its snapshot early, so that the members take
-// their snapshots at different moments. Each member has its own phase within the periods
+// earlySnapshotDue reports whether this member should take its snapshot early, so that the members
+// take their snapshots at different moments. Each member has its own phase within the periods
 // SnapshotBytes and SnapshotEvery. All members count the same log offsets and have about the same
 // time, so they need no messages for this.
-func (c *Config) turnHasCome(members []Member, last, end consensus.Position,
+func (c *Config) earlySnapshotDue(members []Member, last, end consensus.Position,
 	taken, now time.Time, took time.Duration) bool {
 	place := slices.IndexFunc(members, func(m Member) bool { return m.ID == c.ID })
 	passed := func(from, to, period uint64) bool {
@@ -173,8 +173,8 @@ func (s *storage) failed(err error) {
 	}
 }
 
-// followed reports whether another member is running and can take snapshots.
-func (s *storage) followed() bool {
+// hasFollower reports whether another member is running and can take snapshots.
+func (s *storage) hasFollower() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id := range s.queues {
@@ -191,10 +191,10 @@ type memberSeen struct {
 	at   time.Time
 }
 
-// look updates seen with the journal ends that the other members have reported. It also adds the
-// state that was sent to another member (see lend), until all members' journals have reached that
-// state.
-func (s *storage) look(seen map[int]memberSeen) {
+// updateSeen updates seen with the journal ends that the other members have reported. It also adds
+// the state that was sent to another member (see lend), until all members' journals have reached
+// that state.
+func (s *storage) updateSeen(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	lent, awaited := s.lent.Load(), false

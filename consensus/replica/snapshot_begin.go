@@ -18,8 +18,9 @@ import (
 //  2. It restarts the journal at the snapshot.
 //  3. It appends the entries from memory. From then on the loop appends entries again.
 
-// lacks records that there is a gap: the replica will apply entries that the journal does not have.
-func (s *storage) lacks() {
+// markGap records that there is a gap: the replica will apply entries that the journal does not
+// have.
+func (s *storage) markGap() {
 	s.with((*epoch.Member).Lacks)
 	s.uncopied.Store(true)
 	s.gap.Store(true)

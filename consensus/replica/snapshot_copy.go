@@ -28,7 +28,7 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 	defer client.CloseIdleConnections()
 	gone := false
 	for _, m := range s.r.others() {
-		at, failed := last, s.r.answers(m)
+		at, failed := last, s.r.probe(m)
 		if failed == nil {
 			at, failed = s.copySnapshotFrom(client, m, last)
 		}
@@ -71,7 +71,7 @@ func (s *storage) copySnapshotFrom(client *http.Client, m Member,
 		return at, err
 	}
 	about := journal.Snapshot{At: at, Epoch: own.Epoch, Version: own.Version, Members: state.members}
-	return at, s.journal.SaveSnapshotAs(about, s.pacedFrom(at, stream{&paced{s: s, r: state}}))
+	return at, s.journal.SaveSnapshotAs(about, s.pacedFrom(at, stream{&throttledReader{s: s, r: state}}))
 }
 
 // recordAt reads the journal's record with the given index.
@@ -84,15 +84,15 @@ func (s *storage) recordAt(index uint64) (journal.Record, error) {
 	return records.Next()
 }
 
-// paced is a reader that pauses after every copyPart bytes, even if the snapshot is urgent. It
-// fails with ErrStopping when the replica stops.
-type paced struct {
+// throttledReader is a reader that pauses after every copyPart bytes, even if the snapshot is
+// urgent. It fails with ErrStopping when the replica stops.
+type throttledReader struct {
 	s    *storage
 	r    io.Reader
 	read int // bytes read since the last pause
 }
 
-func (p *paced) Read(b []byte) (int, error) {
+func (p *throttledReader) Read(b []byte) (int, error) {
 	if p.read >= copyPart {
 		p.read = 0
 		if !p.s.rest(copyPause) {

@@ -53,7 +53,7 @@ func TestMembersTakeTheirSnapshotsInTurn(t *testing.T) {
 				last, taken := at(lastOf[m.ID])
 				now, clock := at(n)
 				if !c.snapshotDue(last, now, clock.Sub(taken), time.Second) &&
-					!c.turnHasCome(members, last, now, taken, clock, time.Second) {
+					!c.earlySnapshotDue(members, last, now, taken, clock, time.Second) {
 					continue
 				}
 				if own := n - lastOf[m.ID]; own < period/2 || own > period+1 || n > period && n-latest < period/6 {
@@ -152,7 +152,7 @@ func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	sent := r.storage.lent.Load().last
 	c.execute(10)
 	seen := map[int]memberSeen{}
-	r.storage.look(seen)
+	r.storage.updateSeen(seen)
 	for id := 1; id <= 3; id++ {
 		delete(seen, id) // as after an hour, when entries are no longer kept for a member
 	}

@@ -51,7 +51,7 @@ func (f *fetch) needsAll(err error) bool {
 	switch {
 	case errors.Is(err, ErrStaged):
 		if f.live {
-			f.r.Fail(errAstray)
+			f.r.Fail(errDiverged)
 			return false
 		}
 		f.staged = nil

@@ -40,8 +40,8 @@ const (
 	// tailChunks bounds the chunks kept. A replica that needs older entries has to take a newer
 	// state.
 	tailChunks = 128
-	// tailPatience is how long the entries are kept after the last request for them.
-	tailPatience = 30 * time.Second
+	// tailTimeout is how long the entries are kept after the last request for them.
+	tailTimeout = 30 * time.Second
 	// tailPiece and longestPiece are the lowest and the highest result of pieceBytes.
 	tailPiece    = 4 << 20
 	longestPiece = 32 << 20
@@ -88,7 +88,7 @@ func (t *entryTail) add(after consensus.Position, payload []byte) {
 
 // expire drops the entries if nobody asks for them any more.
 func (t *entryTail) expire(now int64) {
-	if t.chunks != nil && !t.held && now-t.asked > int64(tailPatience) {
+	if t.chunks != nil && !t.held && now-t.asked > int64(tailTimeout) {
 		*t = entryTail{}
 	}
 }
@@ -145,9 +145,9 @@ func (r *Replica) keptEntries(index uint64) (io.WriterTo, error) {
 	return bytes.NewReader(seal(out)), nil
 }
 
-// errNotHere means that the source's journal differs from the receiver's at the entry before the
-// requested ones.
-var errNotHere = fmt.Errorf("%w: the journals do not agree on the entry before them", ErrGone)
+// errOtherHistory means that the source's journal differs from the receiver's at the entry before
+// the requested ones.
+var errOtherHistory = fmt.Errorf("%w: the journals do not agree on the entry before them", ErrGone)
 
 // entriesAfter returns the request for the entries after a position.
 func entriesAfter(at consensus.Position) string {
@@ -160,7 +160,7 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 	out := []byte(tailMagic)
 	last := s.journal.Last()
 	if index == last.Index && chain != "" && chain != fmt.Sprint(last.Chain) {
-		return nil, errNotHere
+		return nil, errOtherHistory
 	}
 	if index >= last.Index {
 		return bytes.NewReader(seal(out)), nil

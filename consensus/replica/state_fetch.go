@@ -96,7 +96,7 @@ func (r *Replica) fetchState() {
 	for !r.stopping.Load() && life.Err() == nil {
 		for _, m := range r.sources() {
 			f.done.From = m.ID
-			err := r.answers(m)
+			err := r.probe(m)
 			if err == nil {
 				err = f.from(func(request string) (io.ReadCloser, error) {
 					return httpGet(life, client, m.State, request+spare+joins+knowsMembers)
@@ -249,7 +249,7 @@ func (f *fetch) state() error {
 			return err
 		}
 		if f.r.storage != nil {
-			f.r.storage.lacks()
+			f.r.storage.markGap()
 		}
 		return nil
 	})
@@ -368,11 +368,11 @@ func (f *fetch) install() error {
 		if f.life.Err() != nil {
 			return
 		}
-		atNode := f.r.atNode
+		atNode := f.r.nodeNeedsState
 		if err = f.r.install(f.staged, f.at); err != nil {
 			return
 		}
-		f.r.putInForce(f.policy)
+		f.r.putInEffect(f.policy)
 		// The node needs the state's voters only if it continues from the state's position.
 		// Otherwise it still has its log, and finds the changes of members there.
 		if list := f.r.takeMembers(f.members); atNode {
@@ -387,7 +387,7 @@ func (f *fetch) install() error {
 // install replaces the application's state by s, which is at the given position. It runs on the
 // loop.
 func (r *Replica) install(s Staged, at consensus.Position) error {
-	if r.atNode {
+	if r.nodeNeedsState {
 		if err := r.node.InstallSnapshot(at); err != nil {
 			return err
 		}
@@ -406,7 +406,7 @@ func (r *Replica) install(s Staged, at consensus.Position) error {
 	r.applied = at
 	r.appliedAt = r.now
 	r.haveState = true
-	r.atNode = false
+	r.nodeNeedsState = false
 	r.intact = true
 	if !planted.Bug("kept entries have a gap") {
 		r.tail = entryTail{} // the kept entries do not lead up to the new position
@@ -430,11 +430,11 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 // answer, and header bounds the wait for the answer's header. 0 means no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
-		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.shownID()}}
+		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.requestID()}}
 	}
 	names.Recall(names.File(c.Dir, c.ID)) // loads stored addresses, for callers without an open replica
 	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
-	client := &http.Client{Transport: withSecrets{transport, c, c.shownID()}}
+	client := &http.Client{Transport: withSecrets{transport, c, c.requestID()}}
 	if whole > 0 {
 		client.Transport = withTimeout{client.Transport, whole, distance.Allowance}
 	}

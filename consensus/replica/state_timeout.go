@@ -14,17 +14,17 @@ import (
 // data arrives.
 
 const (
-	// thereTimeout is the timeout of the small request that checks whether a member is up.
-	thereTimeout = 2 * time.Second
+	// probeTimeout is the timeout of the small request that checks whether a member is up.
+	probeTimeout = 2 * time.Second
 	// silentAfter is how long a transfer may go without receiving data.
 	silentAfter = 10 * time.Second
 )
 
 var errSilent = errors.New("the other replica has stopped sending")
 
-// answers returns nil if the member is up, and no other replica answers at its address.
-func (r *Replica) answers(m Member) error {
-	client := r.cfg.httpClient(thereTimeout, 0)
+// probe returns nil if the member is up, and no other replica answers at its address.
+func (r *Replica) probe(m Member) error {
+	client := r.cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
 	_, err := r.askMember(client, m)
 	return err
@@ -34,14 +34,14 @@ func (r *Replica) answers(m Member) error {
 // two calls of Read does not count, because the reader may be slow.
 type transfer struct {
 	io.ReadCloser
-	end      context.CancelFunc // cancels the request
-	patience time.Duration
-	timer    *time.Timer
-	silent   atomic.Bool
+	end     context.CancelFunc // cancels the request
+	timeout time.Duration
+	timer   *time.Timer
+	silent  atomic.Bool
 }
 
 func newTransfer(body io.ReadCloser, end context.CancelFunc) *transfer {
-	t := &transfer{ReadCloser: body, end: end, patience: silentAfter}
+	t := &transfer{ReadCloser: body, end: end, timeout: silentAfter}
 	t.timer = time.AfterFunc(silentAfter, func() {
 		t.silent.Store(true)
 		end()
@@ -51,7 +51,7 @@ func newTransfer(body io.ReadCloser, end context.CancelFunc) *transfer {
 }
 
 func (t *transfer) Read(b []byte) (int, error) {
-	t.timer.Reset(t.patience)
+	t.timer.Reset(t.timeout)
 	n, err := t.ReadCloser.Read(b)
 	t.timer.Stop()
 	if err != nil && err != io.EOF && t.silent.Load() {

@@ -62,7 +62,7 @@ func TestATransferStandsStill(t *testing.T) {
 	if _, err := io.ReadFull(body, text); err != nil {
 		t.Fatal(err)
 	}
-	body.(*transfer).patience = time.Millisecond
+	body.(*transfer).timeout = time.Millisecond
 	if _, err := body.Read(text); !errors.Is(err, errSilent) {
 		t.Errorf("it ends with %v", err)
 	}

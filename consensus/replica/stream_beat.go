@@ -42,17 +42,17 @@ func (s *Streams) watchWrites(passed int64) {
 	for i := range s.all.sources {
 		m, g := &s.all.sources[i], s.rings
 		words := [...]uint64{g.control(m.id, wordWish), g.control(m.id, wordEnd), g.control(m.id, wordBeat)}
-		m.unheard += min(passed, s.silence()/timeoutParts)
+		m.noWriteFor += min(passed, s.silence()/timeoutParts)
 		if words != m.words {
-			m.words, m.unheard = words, 0
+			m.words, m.noWriteFor = words, 0
 		}
 	}
 }
 
-// unheard reports whether a member's WRITEs for the given stream number have not arrived for
+// writesMissing reports whether a member's WRITEs for the given stream number have not arrived for
 // Config.StreamSilence.
-func (s *Streams) unheard(m *source, number uint64) bool {
-	if m.unheard < s.silence() || planted.Bug("a member that is read has a stream") {
+func (s *Streams) writesMissing(m *source, number uint64) bool {
+	if m.noWriteFor < s.silence() || planted.Bug("a member that is read has a stream") {
 		return false
 	}
 	wished, beat := wish(m.words[0]), m.words[2]

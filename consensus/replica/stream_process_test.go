@@ -23,8 +23,8 @@ import (
 // the test binary runs that replica instead of the tests.
 const relayProcessEnv = "REPLICA_RELAY_PROCESS"
 
-// statusAstray is the exit status after errAstray. The replica has survived the loss of a majority,
-// and had applied more entries than the disks of that majority have.
+// statusAstray is the exit status after errDiverged. The replica has survived the loss of a
+// majority, and had applied more entries than the disks of that majority have.
 const statusAstray = 3
 
 type relayProcess struct {
@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 			err = p.run()
 		}
 		fmt.Fprintf(os.Stderr, "replica %d: %v\n", p.ID, err)
-		if errors.Is(err, errAstray) {
+		if errors.Is(err, errDiverged) {
 			os.Exit(statusAstray)
 		}
 		os.Exit(1)

@@ -27,11 +27,11 @@ type sender struct {
 	end     uint64
 	scratch []byte // space for one record
 
-	unserved  int64  // for how long this replica has lacked a leader or journal space
-	undecided int64  // for how long the oldest record has waited to be committed
-	decided   uint64 // the commit index at the last check
-	sinceBeat int64  // the time since beats last rose
-	beats     uint32
+	unserved    int64  // for how long this replica has lacked a leader or journal space
+	uncommitted int64  // for how long the oldest record has waited to be committed
+	committed   uint64 // the commit index at the last check
+	sinceBeat   int64  // the time since beats last rose
+	beats       uint32
 }
 
 // Open reports whether this replica has an open stream. That is so between StreamOpened and
@@ -96,7 +96,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 		if o.scratch == nil {
 			o.scratch = make([]byte, checkedBytes+MaxRecord)
 		}
-		o.open, o.unserved, o.undecided = true, 0, 0
+		o.open, o.unserved, o.uncommitted = true, 0, 0
 		s.app.StreamOpened()
 		return true
 	case !o.wish.open() || at.Number >= number:
@@ -115,7 +115,7 @@ func (s *Streams) free(applied uint64) {
 	}
 	if applied > o.kept {
 		o.kept, s.activeAt = applied, s.r.now
-		o.undecided, o.unserved = 0, 0
+		o.uncommitted, o.unserved = 0, 0
 	}
 }
 
@@ -145,22 +145,22 @@ func (s *Streams) watchOwn(passed int64) {
 	decided, stuck := s.r.node.Decided().Index, s.r.gate.fullAt != 0
 	passed = min(passed, limit/timeoutParts)
 	o.unserved += passed
-	if !stuck && led && (!behind || decided != o.decided) {
+	if !stuck && led && (!behind || decided != o.committed) {
 		o.unserved = 0
 	}
 	if o.kept == o.end {
-		o.undecided = 0
+		o.uncommitted = 0
 		// The time counts only while all committed entries are applied. Otherwise the record may
 		// already be committed.
 	} else if s.r.applied.Index >= decided {
-		o.undecided += passed
+		o.uncommitted += passed
 	}
-	if planted.Bug("any decision shows that the leader is reached") && decided != o.decided {
-		o.unserved, o.undecided = 0, 0
+	if planted.Bug("any decision shows that the leader is reached") && decided != o.committed {
+		o.unserved, o.uncommitted = 0, 0
 	}
-	o.decided = decided
+	o.committed = decided
 	switch {
-	case !o.open || max(o.unserved, o.undecided) < limit:
+	case !o.open || max(o.unserved, o.uncommitted) < limit:
 	case stuck:
 		s.close(fmt.Sprintf("this replica has had no room in its journal for %v", time.Duration(limit)))
 	case led && !behind:

@@ -25,7 +25,7 @@ type taker struct {
 	peeked    bool // set if record holds the next record of sources[turn]
 	record    Record
 	scratch   []byte // space for the data of record
-	owes      bool   // set if a member may be waiting for the news of a commit
+	pushDue   bool   // set if a member may be waiting for the news of a commit
 
 	// silent is for how long each member has shown no sign of life. Followers measure this too, so
 	// that a change of leader does not restart the timeout.
@@ -42,8 +42,8 @@ type source struct {
 	// further notification for the entries up to pushed.
 	awaits, pushed uint64
 
-	words   [3]uint64 // the member's wish, end and beat at the last check
-	unheard int64     // for how long none of these words has changed
+	words      [3]uint64 // the member's wish, end and beat at the last check
+	noWriteFor int64     // for how long none of these words has changed
 }
 
 // lead reads from the state where each stream continues. The state must already contain everything
@@ -53,7 +53,7 @@ func (s *Streams) lead() {
 		return
 	}
 	t := &s.all
-	t.sources, t.turn, t.owes = t.sources[:0], 0, false
+	t.sources, t.turn, t.pushDue = t.sources[:0], 0, false
 	s.addSources(s.r.members.connected.ids())
 	if t.scratch == nil {
 		t.scratch = make([]byte, checkedBytes+MaxRecord)
@@ -102,7 +102,7 @@ func (s *Streams) Peek() (Record, bool) {
 	t := &s.all
 	for n := len(t.sources); t.proposing && !t.peeked && n > 0; n-- {
 		m := &t.sources[t.turn]
-		t.peeked = !m.passed && s.look(m)
+		t.peeked = !m.passed && s.nextRecord(m)
 		if !t.peeked {
 			t.next()
 		}
@@ -141,9 +141,9 @@ func (t *taker) next() {
 	}
 }
 
-// look puts the member's next record into s.all.record. It returns false if the member has no
+// nextRecord puts the member's next record into s.all.record. It returns false if the member has no
 // complete record.
-func (s *Streams) look(m *source) bool {
+func (s *Streams) nextRecord(m *source) bool {
 	g, t := s.rings, &s.all
 	w, end, own := s.own.wish, s.own.end, m.id == s.local()
 	if !own {
@@ -152,12 +152,12 @@ func (s *Streams) look(m *source) bool {
 	if own && m.at.Open && w == wishOpen(m.at.Number) && end <= m.at.Offset {
 		return false // the usual case: the leader's own stream has nothing new
 	}
-	if w.open() && w.number() > m.at.Number && s.gone(m, w.number()) == "" {
+	if w.open() && w.number() > m.at.Number && s.endReason(m, w.number()) == "" {
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
 		return true
 	}
 	if m.at.Open {
-		reason := s.gone(m, m.at.Number)
+		reason := s.endReason(m, m.at.Number)
 		if reason == "" && !w.open() && w.number() >= m.at.Number {
 			reason = "it has closed its stream"
 		}
@@ -186,9 +186,9 @@ func (s *Streams) look(m *source) bool {
 	return complete
 }
 
-// gone returns the reason why the member cannot have the stream with the given stream number. It
-// returns "" if the member can have it.
-func (s *Streams) gone(m *source, number uint64) string {
+// endReason returns the reason why the member cannot have the stream with the given stream number.
+// It returns "" if the member can have it.
+func (s *Streams) endReason(m *source, number uint64) string {
 	id := m.id
 	if id == s.local() {
 		return ""
@@ -203,7 +203,7 @@ func (s *Streams) gone(m *source, number uint64) string {
 		return "it has started again"
 	case s.all.silent[id] >= s.silence():
 		return "it does not answer"
-	case s.unheard(m, number):
+	case s.writesMissing(m, number):
 		return "it cannot reach the leader"
 	}
 	return ""

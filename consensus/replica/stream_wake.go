@@ -48,7 +48,7 @@ func (s *Streams) proposed(index uint64) {
 			if m.pushed >= m.awaits {
 				m.pushed = index - 1
 			}
-			m.awaits, t.owes = index, true
+			m.awaits, t.pushDue = index, true
 		}
 		m.taken = false
 	}
@@ -58,10 +58,10 @@ func (s *Streams) proposed(index uint64) {
 // applies those entries.
 func (s *Streams) push() {
 	t := &s.all
-	if !t.owes || s.rings == nil {
+	if !t.pushDue || s.rings == nil {
 		return
 	}
-	t.owes = false
+	t.pushDue = false
 	decided := s.r.node.Decided().Index
 	for i := range t.sources {
 		m := &t.sources[i]
@@ -72,7 +72,7 @@ func (s *Streams) push() {
 			}
 			m.pushed = decided
 		}
-		t.owes = t.owes || m.pushed < m.awaits
+		t.pushDue = t.pushDue || m.pushed < m.awaits
 	}
 	s.rings.complete()
 }

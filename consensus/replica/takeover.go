@@ -134,7 +134,7 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 
 // errOvertaken stops a replica whose application has executed entries that a takeover gave up.
 var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w",
-	errAstray)
+	errDiverged)
 
 // yield sets aside the journal's entries after the base of a takeover, and cuts the journal there.
 // If the state at the base cannot be loaded from this journal, the entries are set aside but not
@@ -174,7 +174,7 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	if s.lost || s.has(base) || planted.Bug("a takeover gives up only what follows its base") {
 		return base
 	}
-	for _, m := range s.awaitWitnesses() {
+	for _, m := range s.awaitTakeOverMembers() {
 		first := s.journal.First()
 		compared := max(min(s.at.Index, base.Index), first.Index) - first.Index
 		common := sort.Search(int(compared), func(n int) bool {
@@ -193,10 +193,11 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	return base
 }
 
-// awaitWitnesses returns the members whose journals belong to the takeover's history. The news of a
-// takeover may arrive before any of them has answered, so it waits for up to thereTimeout.
-func (s *storage) awaitWitnesses() (all []Member) {
-	for end := time.Now().Add(thereTimeout); ; time.Sleep(tickEvery) {
+// awaitTakeOverMembers returns the members whose journals belong to the takeover's history. The
+// news of a takeover may arrive before any of them has answered, so it waits for up to
+// probeTimeout.
+func (s *storage) awaitTakeOverMembers() (all []Member) {
+	for end := time.Now().Add(probeTimeout); ; time.Sleep(tickEvery) {
 		for _, m := range s.r.others() {
 			i, answers := s.peer(m.ID)
 			if answers && i.Begun.TakeOver.At == s.record().Begun.TakeOver.At && i.Log == i.Begun.Number {

@@ -141,8 +141,8 @@ func (s Survivors) Check(voters consensus.Seats) error {
 	return nil
 }
 
-// takeOverLook is how often TakeOver asks whether the cluster runs.
-const takeOverLook = 20 * time.Millisecond
+// takeOverPollEvery is how often TakeOver asks whether the cluster runs.
+const takeOverPollEvery = 20 * time.Millisecond
 
 // TakeOver begins a new history with the given voters. The history continues the longest journal
 // among the members that answer. TakeOver returns the Standing of a new voter that has a leader.
@@ -165,7 +165,7 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 			before = max(before, m.TookOver)
 		}
 	}
-	client := cfg.httpClient(thereTimeout, 0)
+	client := cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
 	request := membersRequest(fmt.Sprintf("%s=%d&survivors=%d&after=%d", queryTakeOver, voters, survivors, before))
 	ordered, unanswered, err := orderTakeOver(ctx, client, members, request)
@@ -214,7 +214,7 @@ func orderTakeOver(ctx context.Context, client *http.Client, members []Member, r
 
 // askWithin runs a request with a timeout of its own, which applies even if ctx has ended.
 func askWithin(ctx context.Context, ask func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*thereTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*probeTimeout)
 	defer cancel()
 	return ask(ctx)
 }
@@ -239,7 +239,7 @@ func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters con
 		select {
 		case <-ctx.Done():
 			return Standing{}, fmt.Errorf("the new voters have no leader yet: %w", ctx.Err())
-		case <-time.After(takeOverLook):
+		case <-time.After(takeOverPollEvery):
 		}
 	}
 }

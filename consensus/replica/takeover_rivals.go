@@ -138,22 +138,22 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 	return len(t.voters) > 0 && 2*left <= len(t.voters)
 }
 
-// silences reports whether a replica with this list must ignore news of a later takeover. It must
+// ignores reports whether a replica with this list must ignore news of a later takeover. It must
 // if the takeover was given up (rule 3), or if the sender was removed.
-func (m Membership) silences(t takeOverNews) bool {
+func (m Membership) ignores(t takeOverNews) bool {
 	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
 	return (givenUp || m.hasRemoved(t.from)) && !planted.Bug("a removed member has a say")
 }
 
-// heeds reports whether this replica may act on a message or a list with this news. It returns
-// false only for a later takeover that the rules at the top of this file do not let win.
-func (r *Replica) heeds(t takeOverNews) bool {
+// acceptsNews reports whether this replica may act on a message or a list with this news. It
+// returns false only for a later takeover that the rules at the top of this file do not let win.
+func (r *Replica) acceptsNews(t takeOverNews) bool {
 	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	running := r.lives() || time.Since(v.ownRan) < stillRuns
 	wins := t.displaces() || v.asked && !running || planted.Bug("a host that boots ends a running cluster")
-	if t.at > list.TookOver && (!wins || list.silences(t)) {
+	if t.at > list.TookOver && (!wins || list.ignores(t)) {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
 	}
@@ -234,15 +234,15 @@ func (r *Replica) noteGivingUp(theirs Membership) {
 	}
 }
 
-// hearAnswer adopts the list in a member's answer if it is newer, unless it names a takeover that
+// adoptAnswer adopts the list in a member's answer if it is newer, unless it names a takeover that
 // this replica ignores.
-func (r *Replica) hearAnswer(from int, a *listAnswer) {
+func (r *Replica) adoptAnswer(from int, a *listAnswer) {
 	if a.Lives {
 		r.noteRunning(a.List.TookOver)
 	}
 	r.noteGivingUp(*a.List)
 	news := newsOfList(from, a)
-	if !r.heeds(news) {
+	if !r.acceptsNews(news) {
 		r.keepPending(a.List, news)
 		return
 	}
@@ -260,7 +260,7 @@ func (r *Replica) keepPending(list *Membership, t takeOverNews) {
 	own, v := r.Members(), &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.asked && !own.silences(t) && (v.pending == nil || list.newer(*v.pending)) {
+	if !v.asked && !own.ignores(t) && (v.pending == nil || list.newer(*v.pending)) {
 		v.pending, v.pendingNews = list, t
 	}
 }
@@ -286,14 +286,14 @@ func (r *Replica) askForTakeOver() {
 	list := r.Members()
 	mayHaveRival := list.Seats().Count() < len(list.Members) || list.TookOver != 0
 	if mayHaveRival && !planted.Bug("a start does not ask for a takeover") {
-		r.exchangeLists(thereTimeout, list.formerMembers()...) // the timeout allows for a lost packet
+		r.exchangeLists(probeTimeout, list.formerMembers()...) // the timeout allows for a lost packet
 	}
 	v := &r.rivals
 	v.mu.Lock()
 	pending, news := v.pending, v.pendingNews
 	v.asked, v.pending = true, nil
 	v.mu.Unlock()
-	if pending != nil && r.heeds(news) { // another answer may have shown that the takeover was given up
+	if pending != nil && r.acceptsNews(news) { // another answer may have shown that the takeover was given up
 		r.hear(*pending)
 	}
 }
@@ -344,9 +344,9 @@ func (r *Replica) describeRival() string {
 		"To continue with the takeover, stop all present voters, and then start them again"
 	_, listed := list.Member(t.from.ID)
 	switch {
-	case list.hasRemoved(t.from), list.silences(t) && !listed:
+	case list.hasRemoved(t.from), list.ignores(t) && !listed:
 		return text + ". It is no member here, and has no say. Stop it, and keep clients away from it"
-	case list.silences(t):
+	case list.ignores(t):
 		return text + ", which was given up here. Stop the replica, move its journal away, and start it again"
 	case t.runs:
 		return text + ", which has stopped since its command and runs again, as a second market" + choices

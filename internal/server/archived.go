@@ -37,7 +37,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		return
 	}
 	r.archive = archive.New(archive.Options{
-		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
+		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsReconnecting,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
 			// A short feed fits in memory and in a snapshot, so it need not be archived.

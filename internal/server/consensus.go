@@ -12,19 +12,20 @@ import (
 	"exchange/internal/state"
 )
 
-// moveTime is how long clients may need to reconnect to the next leader after a replica has failed
-// or this replica's role has changed, in ns.
-const moveTime = 30_000_000
+// reconnectTime is how long clients may need to reconnect to the next leader after a replica has
+// failed or this replica's role has changed, in ns.
+const reconnectTime = 30_000_000
 
 // electionTime is how long new connections may wait at a candidate for it to become the leader.
 // That is much longer than an election takes, but short enough that the client can soon try its
 // next address.
 const electionTime = 20 * time.Millisecond
 
-// clientsMove reports whether clients may be reconnecting to a new leader right now. Background
-// work pauses during that time. For example, a replica that has just restarted spends seconds
-// reading its archive and rebuilding the feed's books, and it may become the next leader meanwhile.
-func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
+// clientsReconnecting reports whether clients may be reconnecting to a new leader right now.
+// Background work pauses during that time. For example, a replica that has just restarted spends
+// seconds reading its archive and rebuilding the feed's books, and it may become the next leader
+// meanwhile.
+func (r *Replica) clientsReconnecting() bool { return replica.Now() < r.reconnectingUntil.Load() }
 
 // notice logs an event of the consensus node. If the event may lead to a new leader, notice also
 // prepares this replica for the clients that will reconnect.
@@ -37,7 +38,7 @@ func (r *Replica) notice(e consensus.Event) {
 	}
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:
-		r.movedBy.Store(replica.Now() + moveTime)
+		r.reconnectingUntil.Store(replica.Now() + reconnectTime)
 		r.keepAwake.Expects(r.host.monotonic())
 	}
 	line := r.log.Info().Uint64("entry", r.loop.Progress().Applied.Index)
@@ -53,8 +54,8 @@ func (r *Replica) notice(e consensus.Event) {
 	line.Msg(e.Kind.String())
 }
 
-// replayed logs the progress of the journal's replay when the replica starts.
-func (r *Replica) replayed(p replica.Replay) {
+// logReplay logs the progress of the journal's replay when the replica starts.
+func (r *Replica) logReplay(p replica.Replay) {
 	r.log.Info().Uint64("snapshot", p.Snapshot).Uint64("entry", p.At).Uint64("of",
 		p.Of).Dur("took", p.Took).Msg("journal replayed")
 }
@@ -64,8 +65,8 @@ func (r *Replica) snapshotFailed(err error) {
 	r.log.Error().Err(err).Msg("no snapshot was saved; the journal has every entry, and a start takes longer")
 }
 
-// volatile logs that the journal would lose its unsynced entries if this process were killed.
-func (r *Replica) volatile(why string) {
+// logVolatile logs that the journal would lose its unsynced entries if this process were killed.
+func (r *Replica) logVolatile(why string) {
 	r.log.Warn().Str("why",
 		why).Msg("if this process is killed, entries that are not on disk yet are lost here")
 }
@@ -100,9 +101,9 @@ func ordersOf(entry []byte) (orders int) {
 	return orders
 }
 
-// inForce logs that another durability policy has taken effect. The line is a warning if that
+// logDurability logs that another durability policy has taken effect. The line is a warning if that
 // policy differs from this replica's configuration.
-func (r *Replica) inForce(durability string) {
+func (r *Replica) logDurability(durability string) {
 	line := r.log.Info()
 	if durability != r.cfg.Durability {
 		line = r.log.Warn()

@@ -75,11 +75,11 @@ func (r *Replica) followsTakeOver() bool {
 	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
 }
 
-// awaitsRulesOfMark reports whether the leader must still wait to learn which cluster versions the
-// other replicas support. The first call sends the question. Only book.TurnsBehaviour and later
+// awaitsVersionsForMark reports whether the leader must still wait to learn which cluster versions
+// the other replicas support. The first call sends the question. Only book.TurnsBehaviour and later
 // versions treat the mark of a restore like that of a takeover. So after a backup of an older
 // program is restored, the leader tries to raise the version before it proposes the mark.
-func (r *Replica) awaitsRulesOfMark() bool {
+func (r *Replica) awaitsVersionsForMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
 	}

@@ -20,7 +20,7 @@ func (r *Replica) forHTTP() httpapi.Replica {
 	return httpapi.Replica{
 		Config: r.cfg, Log: r.log, Ports: r.ports, Entry: r.entry, Orders: r.web, Feed: r.feed, Peers: r.peers,
 		Metrics: metrics.Handler(r.forMetrics()), LastHour: &r.lastHour, Opening: r.ports.Opening,
-		Status: r.status.Load, FreshStatus: r.freshStatus, Complete: r.completeStatus, Published: r.turned.Load,
+		Status: r.status.Load, FreshStatus: r.freshStatus, Complete: r.completeStatus, Published: r.statusPublishedAt.Load,
 		Market:        func() *book.Market { return r.market },
 		PublishStatus: func() { r.publishStatus(monotonic()) },
 		PublishFeed:   func() { r.outbox.Feed.Publish() },

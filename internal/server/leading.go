@@ -79,7 +79,7 @@ func (r *Replica) beginToLead() {
 			return
 		}
 	}
-	if r.awaitsRulesOfMark() {
+	if r.awaitsVersionsForMark() {
 		return
 	}
 	r.lead = awaitedLead{}

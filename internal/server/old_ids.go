@@ -26,7 +26,8 @@ import (
 //  1. When the market's table of ids is full enough, the leader proposes SealIDs (appendIDSteps).
 //     The market then seals the table, which means that it takes no new ids, and continues with a
 //     spare table (prepareTable).
-//  2. The replicas write the sealed table to their disks, one after the other (takeTurnToSeal).
+//  2. The replicas write the sealed table to their disks, one after the other
+//     (orderSealedTableWrites).
 //  3. When the leader has written the table, it proposes ForgetIDs, which drops the table from
 //     memory.
 //  4. From then on, the ids in each request are looked up on disk before the request is proposed
@@ -117,13 +118,13 @@ func (r *Replica) idFile(q *fasthttp.Args) (io.WriterTo, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
 	}
-	return sentOnce{file}, nil
+	return closeAfterWrite{file}, nil
 }
 
-// sentOnce is an io.WriterTo that closes its file after it has written the file's content.
-type sentOnce struct{ file io.ReadCloser }
+// closeAfterWrite is an io.WriterTo that closes its file after it has written the file's content.
+type closeAfterWrite struct{ file io.ReadCloser }
 
-func (s sentOnce) WriteTo(w io.Writer) (int64, error) {
+func (s closeAfterWrite) WriteTo(w io.Writer) (int64, error) {
 	defer s.file.Close()
 	return io.Copy(w, s.file)
 }
@@ -206,10 +207,11 @@ func (r *Replica) prepareTable() {
 	}
 }
 
-// takeTurnToSeal computes how many replicas write a sealed table to disk before this one. The
-// leader writes first, because it cannot propose ForgetIDs until it is done. The others follow in
-// the order of their ids. Once the next table is half full, no replica waits for its turn any more.
-func (r *Replica) takeTurnToSeal() {
+// orderSealedTableWrites computes how many replicas write a sealed table to disk before this one.
+// The leader writes first, because it cannot propose ForgetIDs until it is done. The others follow
+// in the order of their ids. Once the next table is half full, no replica waits for its turn any
+// more.
+func (r *Replica) orderSealedTableWrites() {
 	if r.market.NewIDs() > r.idsDue()/2 {
 		r.ids.store.Hurry()
 	}

@@ -43,10 +43,10 @@ func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err err
 	return err
 }
 
-// switchoverLook is how often HandOver checks whether the handover is complete. It is long on
+// switchoverPollEvery is how often HandOver checks whether the handover is complete. It is long on
 // purpose. An earlier answer to the operator would use a processor just when the clients reconnect
 // to the next leader.
-const switchoverLook = 15 * time.Millisecond
+const switchoverPollEvery = 15 * time.Millisecond
 
 // HandOver asks consensus to pass the leadership to the replica with the id to. If to is 0,
 // consensus chooses a follower. HandOver waits until this replica has stepped down, or until the
@@ -64,7 +64,7 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 	})
 	done.To = int(s.Successor)
 	for running && s.Successor != 0 {
-		time.Sleep(switchoverLook)
+		time.Sleep(switchoverPollEvery)
 		running = r.do(func() { s = r.loop.Node().Status() })
 	}
 	switch {

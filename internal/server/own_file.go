@@ -45,8 +45,8 @@ const (
 	// differencesEvery is how often the comparison is repeated while there are differences. Some
 	// changes become possible only when open orders have ended.
 	differencesEvery = 30 * time.Second
-	// reloadPatience is how long a reload waits for the file's changes to take effect.
-	reloadPatience = 2 * time.Second
+	// reloadTimeout is how long a reload waits for the file's changes to take effect.
+	reloadTimeout = 2 * time.Second
 	// differencesNamed is the length of lists, such as the list of differences, in the server log
 	// and the status.
 	differencesNamed = 10
@@ -75,7 +75,7 @@ func (f *ownFile) read(cfg *config.Config) {
 	f.status.Store(new(replicaapi.ReferenceStatus))
 }
 
-// reloaded stores the file's new content after a SIGHUP. It then waits up to reloadPatience for the
+// reloaded stores the file's new content after a SIGHUP. It then waits up to reloadTimeout for the
 // changes to take effect.
 func (f *ownFile) reloaded(cfg *config.Config) {
 	data := reference.OfConfig(cfg)
@@ -87,7 +87,7 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 	next.Data = data
 	f.file.Store(&next)
 	f.mu.Unlock()
-	for until := time.Now().Add(reloadPatience); f.file.Load() == &next && time.Now().Before(until); {
+	for until := time.Now().Add(reloadTimeout); f.file.Load() == &next && time.Now().Before(until); {
 		time.Sleep(fileEvery)
 	}
 }

@@ -6,7 +6,7 @@ import "exchange/internal/server/publish"
 func (r *Replica) forFeed() publish.Replica {
 	return publish.Replica{
 		Config: r.cfg, Log: r.log, Ports: r.ports, Status: r.status.Load, Directory: r.entry.Directory(),
-		Private: r.web.User, UseArchive: r.archiveFeed, GiveWay: r.clientsMove,
+		Private: r.web.User, UseArchive: r.archiveFeed, GiveWay: r.clientsReconnecting,
 		Stopping: func() bool { return r.loop.Stopping() }, Fail: r.fail,
 	}
 }

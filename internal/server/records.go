@@ -26,9 +26,9 @@ const (
 	// trimEvery is how often the daily records are checked for days that must be removed because of
 	// their age or size.
 	trimEvery = 5 * time.Second
-	// fillAtLatest is the longest pause between two attempts to fill gaps in the daily records. The
-	// pause starts at trimEvery, and doubles after each failure.
-	fillAtLatest = 5 * time.Minute
+	// longestFillPause is the longest pause between two attempts to fill gaps in the daily records.
+	// The pause starts at trimEvery, and doubles after each failure.
+	longestFillPause = 5 * time.Minute
 )
 
 // keptRecords has the replica's state for its daily records (package records).
@@ -102,7 +102,7 @@ func (r *Replica) watchRecords() (stop func()) {
 	pause := trimEvery
 	go every(filled, r.records.wanted, func() time.Duration {
 		err := k.Fill(ctx, recordsPeers(r.cfg), r.recordsFilled)
-		pause = min(2*pause, fillAtLatest)
+		pause = min(2*pause, longestFillPause)
 		if err == nil {
 			pause = trimEvery
 		} else {

@@ -85,22 +85,22 @@ type Replica struct {
 	phases     countedPhases
 
 	// The loop shares the following fields with other goroutines.
-	clock  *peers.Clock // nil if a simulation or a test supplies host.wall
-	plan   *peers.Plan  // the schedule in this replica's configuration file
-	entry  *gateway.Entry
-	web    *webgateway.Gateway
-	ledger *ledger.Reader
-	status atomic.Pointer[replicaapi.Status]
-	turned atomic.Int64 // when the loop last published its status, in monotonic ns, or 0
+	clock             *peers.Clock // nil if a simulation or a test supplies host.wall
+	plan              *peers.Plan  // the schedule in this replica's configuration file
+	entry             *gateway.Entry
+	web               *webgateway.Gateway
+	ledger            *ledger.Reader
+	status            atomic.Pointer[replicaapi.Status]
+	statusPublishedAt atomic.Int64 // when the loop last published its status, in monotonic ns, or 0
 	// statusWanted is true while a goroutine waits for a fresh status.
 	statusWanted atomic.Bool
-	// movedBy is the time until which clients may be reconnecting to the next leader, in monotonic
-	// ns.
-	movedBy atomic.Int64
-	hashes  *peers.Hashes
-	feed    *publish.Feed
-	http    *httpapi.Server
-	peers   *peers.Monitor
+	// reconnectingUntil is the time until which clients may be reconnecting to the next leader, in
+	// monotonic ns.
+	reconnectingUntil atomic.Int64
+	hashes            *peers.Hashes
+	feed              *publish.Feed
+	http              *httpapi.Server
+	peers             *peers.Monitor
 	// archive has the older reports and feed messages on disk. It is nil if there is no archive.
 	archive *archive.Archive
 	ids     olderIDs
@@ -171,13 +171,13 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Joined = r.joined
 	on.Waits = r.logWaiting
 	on.Found = cfg.Found
-	on.Replayed = r.replayed
+	on.Replayed = r.logReplay
 	on.SnapshotFailed = r.snapshotFailed
 	on.Damaged = r.damaged
-	on.Volatile = r.volatile
+	on.Volatile = r.logVolatile
 	on.SetAside = r.setAside
 	on.Orders = ordersOf
-	on.InForce = r.inForce
+	on.InForce = r.logDurability
 	on.MembersChanged = r.membersChanged
 	on.Amends = true
 	on.EntryTime = state.EntryTime
@@ -275,7 +275,7 @@ func (r *Replica) Run() error {
 	defer close(ended)
 	r.file.watched = true
 	go r.watchFile(ended)
-	go pages.KeepAhead(ended, r.clientsMove)
+	go pages.KeepAhead(ended, r.clientsReconnecting)
 	r.prefaulter.start(ended)
 	return r.loop.Run()
 }
@@ -330,15 +330,15 @@ func (r *Replica) read(f func()) bool {
 		}
 	})
 	for running && !out {
-		time.Sleep(releaseLook)
+		time.Sleep(releasePollEvery)
 		running = r.do(func() { out = r.outbox.FiledUpTo() >= seen })
 	}
 	return running
 }
 
-// releaseLook is how often read checks whether entries have been released. freshStatus polls at the
-// same interval.
-const releaseLook = 200 * time.Microsecond
+// releasePollEvery is how often read checks whether entries have been released. freshStatus polls
+// at the same interval.
+const releasePollEvery = 200 * time.Microsecond
 
 // do runs f on the loop, and waits until f has returned. It returns false if the replica has
 // stopped.
@@ -456,7 +456,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.tendGateway(now)
 		r.checkRoom()
 		r.prepareTable()
-		r.takeTurnToSeal()
+		r.orderSealedTableWrites()
 		r.prefaulter.follow(r.market)
 	}
 	r.leader.WatchClock(r.market, now, !r.outbox.FullOfEvents())

@@ -22,7 +22,7 @@ func (r *Replica) Resign(timeout time.Duration) error {
 			switch {
 			case s.Role != consensus.Leader:
 				if led {
-					r.awaitSuccessor(s, min(time.Until(until)/2, successorPatience))
+					r.awaitSuccessor(s, min(time.Until(until)/2, successorTimeout))
 				}
 				ended <- nil
 				return
@@ -41,8 +41,8 @@ func (r *Replica) Resign(timeout time.Duration) error {
 	}
 }
 
-// successorPatience is the longest time that awaitSuccessor waits.
-const successorPatience = 250 * time.Millisecond
+// successorTimeout is the longest time that awaitSuccessor waits.
+const successorTimeout = 250 * time.Millisecond
 
 // awaitSuccessor waits until the next leader has committed its first entry. If this replica stopped
 // before that, the other replicas would think that their leader had died.

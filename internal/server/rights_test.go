@@ -86,7 +86,7 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 	}
 
 	own := as("ann", "first")
-	editor, err := calledReplica{own.operated}.Edit()
+	editor, err := simulatedReplica{own.operated}.Edit()
 	if err != nil || own.Propose(nothing) != nil {
 		t.Fatalf("the operator may not act: %v", err)
 	}

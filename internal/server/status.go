@@ -24,7 +24,7 @@ func (r *Replica) freshStatus() *replicaapi.Status {
 	r.statusWanted.Store(true)
 	r.loop.Wake()
 	for end := time.Now().Add(statusTimeout); r.status.Load() == old && time.Now().Before(end); {
-		time.Sleep(releaseLook)
+		time.Sleep(releasePollEvery)
 	}
 	return r.status.Load()
 }
@@ -97,7 +97,7 @@ func (r *Replica) publishStatus(now int64) {
 	}
 	r.entry.SetLeader(s.Leader)
 	r.status.Store(s)
-	r.turned.Store(now)
+	r.statusPublishedAt.Store(now)
 }
 
 // completeStatus fills in the fields that the loop does not publish. s must be a copy of the

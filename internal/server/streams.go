@@ -228,7 +228,7 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	mark := t.decode(record)
 	commands := t.commands
 	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted.Bug("old ids are not looked for again") {
-		commands = r.lookAgain(record, commands[len(commands)-1:])
+		commands = r.repeatLookup(record, commands[len(commands)-1:])
 		if commands == nil {
 			return nil
 		}
@@ -258,10 +258,10 @@ func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	return binary.LittleEndian.Uint64(record.Data[1:])
 }
 
-// lookAgain looks up the ids of a request in the leader's current tables on disk. It returns the
+// repeatLookup looks up the ids of a request in the leader's current tables on disk. It returns the
 // request preceded by the Recalls that it needs, or nil if the request has to wait. The tables
 // seldom change, so it is enough to look up one record at a time.
-func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []book.Command {
+func (r *Replica) repeatLookup(record *replica.Record, request []book.Command) []book.Command {
 	t, q := &r.intake, r.ids.again
 	switch {
 	case t.gateway == 0 && !q.Delays(&request[0]):

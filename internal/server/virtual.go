@@ -298,43 +298,43 @@ func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = peers.PlanOf(c) }
 // Operate makes a leader propose the commands for an operator's request. It does not wait until
 // they are committed.
 func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
-	if _, err := o.Serve(calledReplica{operated{v.r}}, request); !errors.Is(err, errNotAwaited) {
+	if _, err := o.Serve(simulatedReplica{operated{v.r}}, request); !errors.Is(err, errNotAwaited) {
 		return err
 	}
 	return nil
 }
 
-// calledReplica is the admin.Replica of a simulation. The loop does not run during an operation, so
-// the methods never wait for it.
-type calledReplica struct{ operated }
+// simulatedReplica is the admin.Replica of a simulation. The loop does not run during an operation,
+// so the methods never wait for it.
+type simulatedReplica struct{ operated }
 
 var errNotAwaited = fmt.Errorf("the commit is not awaited: %w", admin.ErrUndecided)
 
-func (o calledReplica) Read(func(*book.Market, bool)) error { return errNotAwaited }
+func (o simulatedReplica) Read(func(*book.Market, bool)) error { return errNotAwaited }
 
-func (o calledReplica) Propose(f func(*book.Market) ([]book.Command, error)) error {
+func (o simulatedReplica) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	return o.r.leader.Propose(f)
 }
 
 // NewRequest returns a request id that follows from the state. It uses no random number, so that a
 // simulation is repeatable.
-func (o calledReplica) NewRequest() uint64 {
+func (o simulatedReplica) NewRequest() uint64 {
 	return o.r.market.Index()<<32 | uint64(o.r.leader.Queued()+1)<<16
 }
 
-func (o calledReplica) Edit() (admin.Editor, error) {
+func (o simulatedReplica) Edit() (admin.Editor, error) {
 	e, err := o.r.leader.Edit(func(f func()) bool {
 		f()
 		return true
 	}, o.NewRequest)
-	return calledEditor{e}, err
+	return simulatedEditor{e}, err
 }
 
-// calledEditor is the admin.Editor of a simulation. It proposes only the first batch of a change's
-// records, because it cannot wait for their results.
-type calledEditor struct{ *leader.Editor }
+// simulatedEditor is the admin.Editor of a simulation. It proposes only the first batch of a
+// change's records, because it cannot wait for their results.
+type simulatedEditor struct{ *leader.Editor }
 
-func (e calledEditor) Decide(records []book.Record) ([]book.Event, error) {
+func (e simulatedEditor) Decide(records []book.Record) ([]book.Event, error) {
 	if proposed, err := e.Propose(records); !proposed {
 		return nil, cmp.Or(err, errors.New("the day is changing"))
 	}

@@ -129,8 +129,8 @@ func (s *Staged) Skip() { _ = s.Apply(nil) }
 // unless so many follow that it must have been released.
 func (s *Staged) Replay(payload []byte, following uint64) (err error) {
 	defer func() {
-		// A wrong program or too small tables refuse the start. Any other panic counts as a death at
-		// this entry, which an operator could then set aside.
+		// A wrong program or too small tables refuse the start. Any other panic counts as a death
+		// at this entry, which an operator could then set aside.
 		p := recover()
 		failure, _ := p.(error)
 		switch {

@@ -24,8 +24,8 @@ const (
 	// perConnection is the estimated processor time to accept a connection and answer its first
 	// request.
 	perConnection = 200 * time.Microsecond
-	// stepsPerLook is the number of calls of Work.Step between two readings of the clock.
-	stepsPerLook = 64
+	// stepsPerClockRead is the number of calls of Work.Step between two readings of the clock.
+	stepsPerClockRead = 64
 )
 
 // budget limits work to a share of the processor time. until is the time up to which the share has
@@ -78,7 +78,7 @@ type Work struct {
 // to time to keep the computation within the budget.
 func (w *Work) Step() {
 	w.steps++
-	if w.steps%stepsPerLook == 0 {
+	if w.steps%stepsPerClockRead == 0 {
 		w.Pace()
 	}
 }

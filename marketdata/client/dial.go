@@ -36,9 +36,9 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 	return conn, hangUp, nil
 }
 
-// answerSilence is the timeout for each read in readAnswer. It is long because a server sends no
+// answerTimeout is the timeout for each read in readAnswer. It is long because a server sends no
 // heartbeats while it builds a snapshot.
-const answerSilence = 15 * time.Second
+const answerTimeout = 15 * time.Second
 
 // readAnswer reads the server's packets after a login, and passes each to take. It returns when
 // take returns true or an error, or when the login is rejected. If the connection ends before that,
@@ -64,7 +64,7 @@ func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
 			return fmt.Errorf("%w: %w", cut, readErr)
 		default:
 			have := copy(buffer, in)
-			_ = conn.SetReadDeadline(time.Now().Add(answerSilence))
+			_ = conn.SetReadDeadline(time.Now().Add(answerTimeout))
 			n, err := conn.Read(buffer[have:])
 			in, readErr = buffer[:have+n], err
 		}

@@ -42,7 +42,8 @@ func Example() {
 	// volume 40
 }
 
-// serveFeed stands in for a replica. It serves a feed session of four messages on a free local port.
+// serveFeed stands in for a replica. It serves a feed session of four messages on a free local
+// port.
 func serveFeed() (address string, stop func()) {
 	abc := itch.MakeSymbol("ABC")
 	store := feed.NewStore(1 << 20)

@@ -89,12 +89,12 @@ const (
 	// few thousand packets.
 	socketBuffer = 4 << 20
 	largestUDP   = 1 << 16
-	// serverPatience is the minimum time between two changes of the request server after unanswered
+	// serverTimeout is the minimum time between two changes of the request server after unanswered
 	// requests, unless RequestAgain is set.
-	serverPatience = 100 * time.Millisecond
-	// hopeless is the backlog, in messages, above which the client gives up if the backlog keeps
+	serverTimeout = 100 * time.Millisecond
+	// maxBacklog is the backlog, in messages, above which the client gives up if the backlog keeps
 	// growing. It equals the number of messages that the receiver can buffer after a gap.
-	hopeless = 1 << 20
+	maxBacklog = 1 << 20
 )
 
 var (
@@ -166,7 +166,7 @@ func (r *merge) run(ctx context.Context) error {
 		readers.Wait()
 	}()
 	for _, line := range r.mold.Lines {
-		conn, err := hear(line, r.mold.Interface)
+		conn, err := listenToLine(line, r.mold.Interface)
 		if err != nil {
 			return fmt.Errorf("feed client: line %s: %w", line, err)
 		}
@@ -221,8 +221,8 @@ func (r *merge) join(ctx context.Context) error {
 	return err
 }
 
-// hear opens the socket for a line, and joins the multicast group if the address is one.
-func hear(line, interfaceName string) (*net.UDPConn, error) {
+// listenToLine opens the socket for a line, and joins the multicast group if the address is one.
+func listenToLine(line, interfaceName string) (*net.UDPConn, error) {
 	at, err := net.ResolveUDPAddr("udp", line)
 	if err != nil {
 		return nil, err
@@ -306,7 +306,7 @@ func (r *merge) receive(datagram []byte, line bool) {
 		r.end(nil)
 		return
 	}
-	r.silence.heard(line, r.receiver.NextNumber() > before)
+	r.silence.notePacket(line, r.receiver.NextNumber() > before)
 	r.ask()
 	r.askInSilence()
 }
@@ -343,7 +343,7 @@ func (r *merge) send(q *moldudp64.Request) netip.AddrPort {
 // changeServer moves to the next request server. Many requests to a dead server time out together,
 // so it moves at most once in each timeout period.
 func (r *merge) changeServer() {
-	if now := time.Now(); now.Sub(r.changed) >= cmp.Or(max(r.config.RequestAgain, 0), serverPatience) {
+	if now := time.Now(); now.Sub(r.changed) >= cmp.Or(max(r.config.RequestAgain, 0), serverTimeout) {
 		r.server, r.changed = (r.server+1)%len(r.servers), now
 	}
 }
@@ -360,7 +360,7 @@ func (r *merge) lost() bool {
 	if now.Sub(r.looked) > limit {
 		before, behind := r.backlog, r.receiver.Behind()
 		r.backlog, r.looked = behind, now
-		if before > hopeless && behind > before {
+		if before > maxBacklog && behind > before {
 			return true
 		}
 	}

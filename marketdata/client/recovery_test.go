@@ -123,7 +123,7 @@ func TestAQuietMarketIsNoReasonToLeave(t *testing.T) {
 	other.begin("DAY0001")
 	first.publish(10)
 	other.publish(10)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*lookAfter+aMoment)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*staleCheckAfter+staleGrace)
 	defer cancel()
 	connected := 0
 	s := &Soup{Addresses: []string{first.soup, other.soup}, Notice: func(n Notice) {

@@ -18,7 +18,7 @@ import (
 //     new messages counts as a packet of this session.
 //  3. The lines repeat an old session's End of Session packet for a while, between the packets of
 //     the new session. So if Run may choose any session, it chooses an ended session only if no
-//     other session appears within onlyEnds.
+//     other session appears within endedSessionWait.
 type silence struct {
 	// news is when a line last brought a new message, and answered is when an answer to a request
 	// last did. asked is when askInSilence last sent a request.
@@ -33,9 +33,9 @@ type silence struct {
 }
 
 const (
-	askAfter    = time.Second
-	sessionOver = 3 * time.Second
-	onlyEnds    = 1500 * time.Millisecond
+	askAfter         = time.Second
+	sessionOver      = 3 * time.Second
+	endedSessionWait = 1500 * time.Millisecond
 )
 
 // begin starts the timers. met is true if the session is already known to exist, for example from a
@@ -47,9 +47,10 @@ func (s *silence) begin(met bool) {
 	}
 }
 
-// heard records the arrival of a packet of this session. line is true if the packet came on a line,
-// and false for the answer to a request. news is true if it led to the delivery of new messages.
-func (s *silence) heard(line, news bool) {
+// notePacket records the arrival of a packet of this session. line is true if the packet came on a
+// line, and false for the answer to a request. news is true if it led to the delivery of new
+// messages.
+func (s *silence) notePacket(line, news bool) {
 	now := time.Now()
 	if line {
 		s.own = now
@@ -82,9 +83,9 @@ func (s *silence) holdEnd(datagram []byte) bool {
 }
 
 // takeHeldEnd passes the stored End of Session packet to the receiver if no other session has
-// appeared within onlyEnds. The receiver then follows the ended session.
+// appeared within endedSessionWait. The receiver then follows the ended session.
 func (r *merge) takeHeldEnd() {
-	if s := &r.silence; !r.ended && s.end != nil && r.receiver.Session().Blank() && time.Since(s.endsSince) > onlyEnds {
+	if s := &r.silence; !r.ended && s.end != nil && r.receiver.Session().Blank() && time.Since(s.endsSince) > endedSessionWait {
 		r.receive(s.end, true)
 	}
 }

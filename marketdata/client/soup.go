@@ -60,9 +60,9 @@ const (
 	defaultRetryAfter  = 50 * time.Millisecond
 	defaultRetryAtMost = time.Second
 	dialTimeout        = 2 * time.Second
-	// loginPatience is how long the client waits for the answer to a login before it tries the next
+	// loginTimeout is how long the client waits for the answer to a login before it tries the next
 	// server.
-	loginPatience = 3 * time.Second
+	loginTimeout = 3 * time.Second
 	// tickInterval is how often the client runs its timers while no data arrives.
 	tickInterval = 250 * time.Millisecond
 	// receiveBuffer is the size of the read buffer. It holds many packets, and must be large enough
@@ -91,14 +91,14 @@ type stream struct {
 	start  time.Time
 	in     []byte
 	out    []byte
-	// met is true once a login has been accepted, which proves that the session has begun.
-	met bool
+	// sessionSeen is true once a login has been accepted, which proves that the session has begun.
+	sessionSeen bool
 	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
 	// silent is the time of the connection's last message, or of its start. When that time is long
 	// ago, the client checks the other replicas. See stale_check.go.
-	silent    time.Time
-	elsewhere elsewhere
+	silent     time.Time
+	staleCheck staleCheck
 }
 
 // Run calls the handler for every message of the feed session. It returns:
@@ -165,7 +165,7 @@ func (r *stream) run(ctx context.Context) error {
 			}
 		}
 		if errors.Is(err, errBehind) {
-			at = r.elsewhere.leave() - 1
+			at = r.staleCheck.leave() - 1
 			continue
 		}
 		if limit := r.soup.GiveUpAfter; limit > 0 && time.Since(lastGood) > limit {
@@ -191,7 +191,7 @@ func (r *stream) follow(ctx context.Context, address string) (accepted bool, err
 	}
 	defer hangUp()
 	r.in = r.in[:0]
-	answerBy := time.Now().Add(loginPatience)
+	answerBy := time.Now().Add(loginTimeout)
 	r.silent = time.Now()
 	for {
 		conn.SetReadDeadline(time.Now().Add(tickInterval))
@@ -264,7 +264,7 @@ func (r *stream) take(address string) (accepted bool, err error) {
 		}
 		switch e.Kind {
 		case soupbin.LoginWasAccepted:
-			accepted, r.met = true, true
+			accepted, r.sessionSeen = true, true
 			notify(r.soup.Notice, Notice{Kind: Connected, Address: address, Number: e.Number})
 		case soupbin.LoginWasRejected:
 			return accepted, rejected(e.Reason)

@@ -9,19 +9,19 @@ import (
 )
 
 // A replica that is cut off from the cluster may still send heartbeats, so its feed looks like a
-// quiet market. If a Soup gets no message for lookAfter, it therefore asks the other replicas for
-// their next feed number, and repeats that every lookAfter. If another replica is ahead, and still
-// no message arrives within aMoment, the Soup changes to that replica.
+// quiet market. If a Soup gets no message for staleCheckAfter, it therefore asks the other replicas
+// for their next feed number, and repeats that every staleCheckAfter. If another replica is ahead,
+// and still no message arrives within staleGrace, the Soup changes to that replica.
 const (
-	lookAfter = 2 * time.Second
-	aMoment   = 500 * time.Millisecond
+	staleCheckAfter = 2 * time.Second
+	staleGrace      = 500 * time.Millisecond
 )
 
 var errBehind = errors.New("another replica has later messages")
 
-// elsewhere holds the state of the check of the other replicas. Each check runs in a goroutine,
+// staleCheck holds the state of the check of the other replicas. Each check runs in a goroutine,
 // which sends its result to found. At most one check runs at a time.
-type elsewhere struct {
+type staleCheck struct {
 	looked time.Time
 	found  chan place
 	// ahead is the replica that the last check found to be ahead, or zero if there was none. since
@@ -37,7 +37,7 @@ type place struct {
 }
 
 // leave returns the index of the replica that is ahead, and clears that result.
-func (e *elsewhere) leave() (index int) {
+func (e *staleCheck) leave() (index int) {
 	index, e.ahead = e.ahead.index, place{}
 	return index
 }
@@ -46,7 +46,7 @@ func (e *elsewhere) leave() (index int) {
 // has. follow calls it regularly. It never waits: it starts a check in the background when one is
 // due, and uses the result in a later call.
 func (r *stream) behind(ctx context.Context, address string) bool {
-	e := &r.elsewhere
+	e := &r.staleCheck
 	select {
 	case p := <-e.found:
 		e.found, e.looked = nil, time.Now()
@@ -55,26 +55,26 @@ func (r *stream) behind(ctx context.Context, address string) bool {
 	}
 	if e.ahead.next > 0 {
 		if r.silent.Before(e.since) && e.ahead.next > r.core.NextNumber() {
-			return time.Since(e.since) > aMoment
+			return time.Since(e.since) > staleGrace
 		}
 		e.ahead = place{} // the connected replica has sent new messages too
 	}
-	if len(r.soup.Addresses) > 1 && e.found == nil && time.Since(r.silent) > lookAfter &&
-		time.Since(e.looked) > lookAfter {
+	if len(r.soup.Addresses) > 1 && e.found == nil && time.Since(r.silent) > staleCheckAfter &&
+		time.Since(e.looked) > staleCheckAfter {
 		e.found = make(chan place, 1)
-		go r.soup.look(ctx, address, r.core.Session(), r.core.NextNumber(), e.found)
+		go r.soup.findReplicaAhead(ctx, address, r.core.Session(), r.core.NextNumber(), e.found)
 	}
 	return false
 }
 
-// look searches for another replica that serves the same session and whose next feed number is
-// above number. It sends that replica to found, or the zero place if there is none.
-func (s *Soup) look(ctx context.Context, except string, session soupbin.Session, number uint64, found chan<- place) {
+// findReplicaAhead searches for another replica that serves the same session and whose next feed
+// number is above number. It sends that replica to found, or the zero place if there is none.
+func (s *Soup) findReplicaAhead(ctx context.Context, except string, session soupbin.Session, number uint64, found chan<- place) {
 	for i, address := range s.Addresses {
 		if address == except {
 			continue
 		}
-		if there, next, err := s.where(ctx, address, 0); err == nil && there == session && next > number {
+		if there, next, err := s.queryPosition(ctx, address, 0); err == nil && there == session && next > number {
 			found <- place{i, next}
 			return
 		}
@@ -85,22 +85,22 @@ func (s *Soup) look(ctx context.Context, except string, session soupbin.Session,
 // inAnotherSession reports whether the replica at address serves another session than this Run. It
 // is called after the replicas have rejected the next feed number.
 func (r *stream) inAnotherSession(ctx context.Context, address string) bool {
-	if !r.met {
+	if !r.sessionSeen {
 		return false // the requested session may not have begun yet
 	}
-	there, _, err := r.soup.where(ctx, address, 0)
+	there, _, err := r.soup.queryPosition(ctx, address, 0)
 	if err != nil {
-		there, _, err = r.soup.where(ctx, address, 1) // a replica with an empty feed rejects a login for 0
+		there, _, err = r.soup.queryPosition(ctx, address, 1) // a replica with an empty feed rejects a login for 0
 	}
 	return err == nil && there != r.core.Session()
 }
 
-// where logs in at a replica with a blank session id and the given feed number, and logs out again.
-// It returns the session id and the feed number from Login Accepted. If number is 0, these are the
-// replica's current session and its next feed number.
-func (s *Soup) where(ctx context.Context, address string, number uint64) (session soupbin.Session, next uint64,
+// queryPosition logs in at a replica with a blank session id and the given feed number, and logs
+// out again. It returns the session id and the feed number from Login Accepted. If number is 0,
+// these are the replica's current session and its next feed number.
+func (s *Soup) queryPosition(ctx context.Context, address string, number uint64) (session soupbin.Session, next uint64,
 	err error) {
-	ctx, cancel := context.WithTimeout(ctx, loginPatience)
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	core := soupbin.MakeClient(soupbin.Session{}, number)
 	conn, hangUp, err := logIn(ctx, address, s.TLS, core.Login(nil, s.Username, s.Password, 0))

@@ -17,10 +17,10 @@ type placed struct {
 }
 
 const (
-	// together is the number of consecutive references that hash to adjacent slots. It must be a
-	// power of two.
-	together    = 4
-	fewestSlots = 64
+	// refsPerGroup is the number of consecutive references that hash to adjacent slots. It must be
+	// a power of two.
+	refsPerGroup = 4
+	fewestSlots  = 64
 )
 
 func makePlaces() (p places) {
@@ -44,7 +44,7 @@ func (p *places) resize(slots int) {
 // home returns the slot at which the search for a reference starts.
 func (p *places) home(ref uint64) uint64 {
 	const golden = 0x9e3779b97f4a7c15
-	return (ref/together*golden)>>p.shift&^(together-1) | ref%together
+	return (ref/refsPerGroup*golden)>>p.shift&^(refsPerGroup-1) | ref%refsPerGroup
 }
 
 func (p *places) get(ref uint64) (at uint32, known bool) {

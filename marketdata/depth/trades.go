@@ -82,24 +82,24 @@ func (t *Trades) brokenBefore(m *itch.Message) (match uint64) {
 func (t *Trades) corrects(match uint64) {
 	for i := range t.last {
 		if t.last[i].Match == match {
-			match = t.placeOf(i)
+			match = t.orderingMatch(i)
 		}
 	}
 	t.aliases[(t.seen-1)%TradesKept] = match
 }
 
-// placeOf returns the match number that gives the position of last[i] in time, for LastPrice. A
-// correction has the position of the original trade.
-func (t *Trades) placeOf(i int) uint64 {
+// orderingMatch returns the match number that gives the position of last[i] in time, for LastPrice.
+// A correction has the position of the original trade.
+func (t *Trades) orderingMatch(i int) uint64 {
 	if t.last[i].Auction {
 		return t.last[i].Match
 	}
 	return cmp.Or(t.aliases[i], t.last[i].Match)
 }
 
-// printOf returns the index in last of the auction whose current Cross Trade has this match number.
-// It returns -1 if there is no such auction.
-func (t *Trades) printOf(match uint64) int {
+// auctionIndex returns the index in last of the auction whose current Cross Trade has this match
+// number. It returns -1 if there is no such auction.
+func (t *Trades) auctionIndex(match uint64) int {
 	for i := range t.last {
 		if t.last[i].Auction && cmp.Or(t.aliases[i], t.last[i].Match) == match {
 			return i
@@ -111,7 +111,7 @@ func (t *Trades) printOf(match uint64) int {
 // reprint restores an auction whose Cross Trade, with the match number broken, was just cancelled.
 // match and shares are those of the new Cross Trade. If shares is 0, the auction stays cancelled.
 func (t *Trades) reprint(broken, match, shares uint64) {
-	if i := t.printOf(broken); i >= 0 && shares > 0 {
+	if i := t.auctionIndex(broken); i >= 0 && shares > 0 {
 		a := &t.last[i]
 		a.Broken, a.Shares = false, shares
 		t.aliases[i] = match
@@ -139,7 +139,7 @@ func (t *Trades) LastPrice() (price uint32, ok bool) {
 	latest := uint64(0)
 	for back := range min(t.seen, TradesKept) {
 		i := int((t.seen - 1 - back) % TradesKept)
-		if trade, place := &t.last[i], t.placeOf(i); !trade.Broken {
+		if trade, place := &t.last[i], t.orderingMatch(i); !trade.Broken {
 			if !ok || place > latest {
 				price, ok, latest = trade.Price, true, place
 			}
@@ -187,7 +187,7 @@ func (t *Trades) bust(match uint64) {
 			b = c
 		}
 	}
-	if i := t.printOf(match); i >= 0 {
+	if i := t.auctionIndex(match); i >= 0 {
 		b, match = &t.last[i], t.last[i].Match
 	}
 	if b == nil || b.Broken || b.Shares == 0 {

@@ -20,9 +20,9 @@ const (
 
 	chunkBytes    = 1 << 20
 	chunkMessages = 1 << 15
-	// chunksAtLeast is the minimum capacity of a store, however low its memory limit is. It allows
+	// minChunks is the minimum capacity of a store, however low its memory limit is. It allows
 	// one full chunk and the chunk that is being filled.
-	chunksAtLeast = 2
+	minChunks = 2
 )
 
 // ChunkSize is the memory of one chunk, in bytes. A store allocates and drops whole chunks.
@@ -105,7 +105,7 @@ type Store struct {
 // ChunkSize. When the store is full, it drops its oldest chunk. Reading a dropped message returns
 // ErrDropped.
 func NewStore(maxBytes int64) *Store {
-	s := &Store{maxChunks: int(max(chunksAtLeast, maxBytes/ChunkSize))}
+	s := &Store{maxChunks: int(max(minChunks, maxBytes/ChunkSize))}
 	s.followers.Store(new([]*Follower))
 	s.days.Store(new([]day))
 	s.begin(1, hashStart)
@@ -160,7 +160,7 @@ func (s *Store) Append(number uint64, message []byte) {
 // extend publishes the current chunk and starts a new chunk. If the store is full, it drops the
 // oldest chunk.
 func (s *Store) extend() {
-	s.show()
+	s.makeVisible()
 	s.wake()
 	c := newChunk(s.last.first+uint64(s.written), s.hash)
 	chunks := s.dir.Load().chunks
@@ -184,15 +184,15 @@ func (s *Store) Publish() {
 // PublishQuietly makes the appended messages visible, but wakes no follower until the next Publish.
 // It makes no system call.
 func (s *Store) PublishQuietly() {
-	s.show()
+	s.makeVisible()
 	if next := s.next.Load(); s.whole.Load() != next {
 		s.whole.Store(next)
 		s.owesWake = true
 	}
 }
 
-// show makes the appended messages visible to readers, without marking the end of a batch.
-func (s *Store) show() {
+// makeVisible makes the appended messages visible to readers, without marking the end of a batch.
+func (s *Store) makeVisible() {
 	if next := s.last.first + uint64(s.written); next != s.next.Load() {
 		s.last.count.Store(s.written)
 		s.next.Store(next)

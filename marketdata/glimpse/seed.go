@@ -96,7 +96,7 @@ func (k *Keeper) takeSeed() {
 	if s.err == nil && s.next >= k.store.First() && (k.books == nil || s.next > k.reader.Number()) {
 		k.books = s.books
 		k.reader = k.store.NewArchiveReader(s.next)
-		k.fleeting.end = 0
+		k.shortLived.end = 0
 	}
 }
 

@@ -41,12 +41,12 @@ type ServerConfig struct {
 const (
 	defaultMaxConnections = 64
 	defaultSlowestReader  = 256 << 10
-	// patience is how long a connection waits for the Keeper to provide an image.
-	patience = 30 * time.Second
-	// piece is the number of bytes in one write to a socket.
-	piece = 64 << 10
-	// farewell is how long the server waits for the client to close after End of Session.
-	farewell = 5 * time.Second
+	// imageTimeout is how long a connection waits for the Keeper to provide an image.
+	imageTimeout = 30 * time.Second
+	// writeSize is the number of bytes in one write to a socket.
+	writeSize = 64 << 10
+	// closeTimeout is how long the server waits for the client to close after End of Session.
+	closeTimeout = 5 * time.Second
 )
 
 // These errors are the reasons why a connection ends, as passed to ServerConfig.Closed.
@@ -151,7 +151,7 @@ func (c *connection) Run() error {
 	if _, ok := login.Decide(s.config.Session, 1, 1); !ok {
 		return c.refuse(errors.New(soupbin.SessionNotAvailable.String()))
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, patience)
+	ctx, cancel := context.WithTimeout(s.ctx, imageTimeout)
 	defer cancel()
 	image, err := s.keeper.Image(ctx)
 	if err != nil {
@@ -166,7 +166,7 @@ func (c *connection) Run() error {
 	if half, ok := c.conn.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
 	}
-	_ = c.conn.SetReadDeadline(time.Now().Add(farewell))
+	_ = c.conn.SetReadDeadline(time.Now().Add(closeTimeout))
 	_, _ = io.Copy(io.Discard, c.conn)
 	return ErrServed
 }
@@ -199,7 +199,7 @@ func (c *connection) send(packets []byte) error {
 	}
 	slowest := time.Duration(float64(len(packets)) / float64(s.config.SlowestReader) * float64(time.Second))
 	until := time.Now().Add(s.port.WriteTimeout + slowest)
-	for next := range slices.Chunk(packets, piece) {
+	for next := range slices.Chunk(packets, writeSize) {
 		until = until.Add(bulk.Send(len(next)))
 		if err := c.write(next); err != nil {
 			return err

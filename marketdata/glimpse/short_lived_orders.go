@@ -7,11 +7,11 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// fleeting finds the short-lived orders in a window, which is a range of feed messages. An order is
-// short-lived if the window has its Add Order, its Order Delete, and no other message about it.
-// Most orders are short-lived, and they do not affect the books at the window's end. The Keeper
-// skips their messages, because applying them takes several times as long as finding them.
-type fleeting struct {
+// shortLivedOrders finds the short-lived orders in a window, which is a range of feed messages. An
+// order is short-lived if the window has its Add Order, its Order Delete, and no other message
+// about it. Most orders are short-lived, and they do not affect the books at the window's end. The
+// Keeper skips their messages, because applying them takes several times as long as finding them.
+type shortLivedOrders struct {
 	end   uint64  // feed number after the window's last message
 	first uint64  // order reference of the first order that the window adds
 	fates []uint8 // indexed by order reference minus first; references are consecutive
@@ -35,7 +35,7 @@ const scanAtOnce = 1 << 14
 // scan starts a new window at the reader's position, and finds its short-lived orders. The window
 // ends at feed number to, after maxWindow messages, or when giveWay returns true. giveWay may be
 // nil. If a message is not in memory, scan finds no further short-lived orders in this window.
-func (f *fleeting) scan(r feed.Reader, to uint64, giveWay func() bool) {
+func (f *shortLivedOrders) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	f.end, f.first = min(to, r.Number()+maxWindow), 0
 	f.fates = append(f.fates[:0], make([]uint8, f.end-r.Number())...)
 	for scanned := 1; r.Number() < f.end; scanned++ {
@@ -70,7 +70,7 @@ func (f *fleeting) scan(r feed.Reader, to uint64, giveWay func() bool) {
 }
 
 // has reports whether a message of the window is about a short-lived order.
-func (f *fleeting) has(message []byte) bool {
+func (f *shortLivedOrders) has(message []byte) bool {
 	at := reference(message) - f.first
 	return at < uint64(len(f.fates)) && f.fates[at] == deleted
 }

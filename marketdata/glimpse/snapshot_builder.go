@@ -49,11 +49,12 @@ const (
 	defaultMaxBehind = 1 << 17
 	defaultFresh     = 100 * time.Millisecond
 	defaultMaxImages = 4
-	// lookEvery is how often a Keeper decides whether to apply new messages.
-	lookEvery = 100 * time.Millisecond
-	// stretch is the number of messages that the Keeper applies before it yields the processor. The
-	// feed counts as quiet if it grows by at most this many messages between two checks.
-	stretch = 1024
+	// checkInterval is how often a Keeper decides whether to apply new messages.
+	checkInterval = 100 * time.Millisecond
+	// messagesPerYield is the number of messages that the Keeper applies before it yields the
+	// processor. The feed counts as quiet if it grows by at most this many messages between two
+	// checks.
+	messagesPerYield = 1024
 )
 
 // Keeper.Image returns these errors when it has no image.
@@ -78,9 +79,9 @@ type Keeper struct {
 	// Only the Keeper's goroutine uses the fields of this group.
 	books  *depth.Builder // nil if the books are lost and must be rebuilt; see seed.go
 	reader feed.Reader
-	// fleeting knows the short-lived orders that apply skips. So the books are complete only when
-	// the reader has reached the end of the scanned window.
-	fleeting fleeting
+	// shortLivedOrders knows the short-lived orders that apply skips. So the books are complete
+	// only when the reader has reached the end of the scanned window.
+	shortLived shortLivedOrders
 	// replayed is the time at which the last replay of the archive began.
 	replayed time.Time
 	seeding  *seeding // nil unless a request for another replica's books is in progress
@@ -179,7 +180,7 @@ func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 }
 
 func (k *Keeper) run() {
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(checkInterval)
 	defer look.Stop()
 	last := uint64(0)
 	for {
@@ -189,7 +190,7 @@ func (k *Keeper) run() {
 			reply <- answer{image, err}
 		case <-look.C:
 			next := k.store.Next()
-			if quiet := next-last <= stretch; quiet || next-k.reader.Number() > k.config.MaxBehind {
+			if quiet := next-last <= messagesPerYield; quiet || next-k.reader.Number() > k.config.MaxBehind {
 				k.catchUp(k.config.GiveWay)
 			}
 			last = next
@@ -257,12 +258,12 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 		if giveWay != nil && giveWay() {
 			break
 		}
-		if k.reader.Number() >= k.fleeting.end {
-			k.fleeting.scan(k.reader, to, giveWay)
+		if k.reader.Number() >= k.shortLived.end {
+			k.shortLived.scan(k.reader, to, giveWay)
 		}
-		switch err := k.apply(k.fleeting.end); {
+		switch err := k.apply(k.shortLived.end); {
 		case errors.Is(err, feed.ErrDropped):
-			k.books, k.fleeting.end = nil, 0
+			k.books, k.shortLived.end = nil, 0
 		case err != nil && !errors.Is(err, feed.ErrNotYet):
 			k.giveUp(err)
 		}
@@ -280,13 +281,13 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 // short-lived orders.
 func (k *Keeper) apply(to uint64) error {
 	var change depth.Change
-	for applied := 0; applied < stretch && k.reader.Number() < to; {
+	for applied := 0; applied < messagesPerYield && k.reader.Number() < to; {
 		number := k.reader.Number()
 		message, err := k.reader.Next()
 		if err != nil {
 			return err
 		}
-		if k.fleeting.has(message) {
+		if k.shortLived.has(message) {
 			continue
 		}
 		applied++

@@ -60,37 +60,37 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	case StockDirectory:
 		d := listedDirectory
 		d.SetDecimals(info.Decimals)
-		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info.Lot), &d)
+		return appendDirectory(append(dst, info.Symbol[:]...), lotsToShares(1, info.Lot), &d)
 	case TradingAction:
 		dst = append(dst, info.Symbol[:]...)
 		return append(append(dst, e.Code, ' '), actionReason(e)...)
 	case AddOrder:
-		return appendAdd(dst, e.Ref, sideLetter(e.Side), lots(shown(e, e.Leaves), info.Lot), info.Symbol,
-			ticks(e.Price, info.Tick))
+		return appendAdd(dst, e.Ref, sideLetter(e.Side), lotsToShares(shown(e, e.Leaves), info.Lot), info.Symbol,
+			ticksToPrice(e.Price, info.Tick))
 	case OrderExecuted:
-		return appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match)
+		return appendExecuted(dst, e.Ref, lotsToShares(e.LastQty, info.Lot), e.Match)
 	case ExecutedWithPrice:
 		printable := byte('Y')
 		if e.Code != 0 { // an auction fill is not printable, because the Cross Trade has its volume
 			printable = 'N'
 		}
-		dst = append(appendExecuted(dst, e.Ref, lots(shown(e, e.LastQty), info.Lot), e.Match), printable)
-		return binary.BigEndian.AppendUint32(dst, ticks(e.LastPrice, info.Tick))
+		dst = append(appendExecuted(dst, e.Ref, lotsToShares(shown(e, e.LastQty), info.Lot), e.Match), printable)
+		return binary.BigEndian.AppendUint32(dst, ticksToPrice(e.LastPrice, info.Tick))
 	case OrderCancel:
 		dst = binary.BigEndian.AppendUint64(dst, e.Ref)
-		return binary.BigEndian.AppendUint32(dst, lots(shown(e, e.LastQty), info.Lot))
+		return binary.BigEndian.AppendUint32(dst, lotsToShares(shown(e, e.LastQty), info.Lot))
 	case OrderDelete:
 		return binary.BigEndian.AppendUint64(dst, deletedRef(e))
 	case OrderReplace:
-		return appendReplace(dst, e.OldRef, e.Ref, lots(shown(e, e.Leaves), info.Lot), ticks(e.Price, info.Tick))
+		return appendReplace(dst, e.OldRef, e.Ref, lotsToShares(shown(e, e.Leaves), info.Lot), ticksToPrice(e.Price, info.Tick))
 	case Trade:
 		// This is a trade of an order that was not displayed, or a corrected trade. The order
 		// reference is 0 and the side is always B, as the specification has required since 2014.
-		dst = appendAdd(dst, 0, 'B', lots(e.LastQty, info.Lot), info.Symbol, ticks(e.LastPrice, info.Tick))
+		dst = appendAdd(dst, 0, 'B', lotsToShares(e.LastQty, info.Lot), info.Symbol, ticksToPrice(e.LastPrice, info.Tick))
 		return binary.BigEndian.AppendUint64(dst, e.Match)
 	case CrossTrade:
 		auction := e.Indication()
-		return appendCross(dst, uint64(auction.Volume*info.Lot), info.Symbol, ticks(auction.Price, info.Tick),
+		return appendCross(dst, uint64(auction.Volume*info.Lot), info.Symbol, ticksToPrice(auction.Price, info.Tick),
 			e.Match, e.Code)
 	case BrokenTrade:
 		return binary.BigEndian.AppendUint64(dst, e.Match)
@@ -98,8 +98,8 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 		return appendIndication(dst, e, &info)
 	case AuctionCollar:
 		call := e.CallTiming()
-		return appendCollar(dst, info.Symbol, ticks(call.Reference, info.Tick), ticks(call.High, info.Tick),
-			ticks(call.Low, info.Tick), uint32(call.Extensions))
+		return appendCollar(dst, info.Symbol, ticksToPrice(call.Reference, info.Tick), ticksToPrice(call.High, info.Tick),
+			ticksToPrice(call.Low, info.Tick), uint32(call.Extensions))
 	}
 	panic(fmt.Sprintf("itch: event of kind %d with feed type %q has no message", e.Kind, e.Feed))
 }
@@ -108,7 +108,7 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 // the far, near and reference prices are all the indicative price.
 func appendIndication(dst []byte, e *book.Event, info *InstrumentInfo) []byte {
 	auction := e.Indication()
-	price := ticks(auction.Price, info.Tick)
+	price := ticksToPrice(auction.Price, info.Tick)
 	m := Message{Stock: info.Symbol, Code: e.Code, Far: price, Near: price, Reference: price, Side: 'N', Variation: 'L',
 		Paired: uint64(auction.Volume * info.Lot), Unpaired: uint64(max(auction.Surplus, -auction.Surplus) * info.Lot)}
 	switch {
@@ -167,11 +167,11 @@ func sideLetter(s book.Side) byte {
 	return 'S'
 }
 
-// lots converts a quantity in lots to shares.
-func lots(quantity, lot int64) uint32 { return field32("shares", quantity, lot) }
+// lotsToShares converts a quantity in lots to shares.
+func lotsToShares(quantity, lot int64) uint32 { return field32("shares", quantity, lot) }
 
-// ticks converts a price in ticks to the feed's price units.
-func ticks(price, tick int64) uint32 { return field32("price", price, tick) }
+// ticksToPrice converts a price in ticks to the feed's price units.
+func ticksToPrice(price, tick int64) uint32 { return field32("price", price, tick) }
 
 // field32 returns n * unit for a 32-bit field, and panics if the product does not fit. The state
 // machine's limits on prices and quantities ensure that it fits.

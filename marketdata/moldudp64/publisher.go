@@ -130,7 +130,7 @@ func NewPublisher(store *feed.Store, config PublisherConfig) (*Publisher, error)
 	p.reader = store.NewReader(config.From)
 	p.next.Store(p.reader.Number())
 	p.buf = make([]byte, 0, HeaderLen+BlockLen+feed.MaxMessage+config.MaxPacket)
-	p.follower, err = store.FollowExpress(p.expressly, nil)
+	p.follower, err = store.FollowExpress(p.sendDirect, nil)
 	if err != nil {
 		sender.close()
 		return nil, err
@@ -230,7 +230,7 @@ func (p *Publisher) publish() {
 			}
 		}
 		if ended {
-			p.say(AppendEndOfSession)
+			p.sendControl(AppendEndOfSession)
 		}
 		select {
 		case <-p.follower.C:
@@ -240,7 +240,7 @@ func (p *Publisher) publish() {
 			if wait <= 0 {
 				wait = p.config.Heartbeat
 				if !ended && !p.quiet.Load() {
-					p.say(AppendHeartbeat)
+					p.sendControl(AppendHeartbeat)
 				}
 			}
 			idle.Reset(wait)
@@ -258,32 +258,32 @@ func (p *Publisher) finish() {
 	p.drain(p.store.Next())
 	for range endRepeats {
 		if p.ended.Load() {
-			p.say(AppendEndOfSession)
+			p.sendControl(AppendEndOfSession)
 		}
 	}
 }
 
-// say sends a packet without messages: a heartbeat or End of Session.
-func (p *Publisher) say(appendTo func(dst []byte, session Session, number uint64) []byte) {
+// sendControl sends a packet without messages: a heartbeat or End of Session.
+func (p *Publisher) sendControl(appendTo func(dst []byte, session Session, number uint64) []byte) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	p.send(appendTo(p.buf[:0], p.config.Session, p.reader.Number()), 0)
 }
 
-// expressMessages is the highest number of new messages that the store's writer sends itself, on
+// maxDirectMessages is the highest number of new messages that the store's writer sends itself, on
 // the fast path. They fill one or two packets.
-const expressMessages = 64
+const maxDirectMessages = 64
 
-// expressly is the fast path, which sends a few new messages on the thread of the store's writer.
+// sendDirect is the fast path, which sends a few new messages on the thread of the store's writer.
 // That is cheaper than the two wake-ups that are needed to run the line's goroutine. It reports
 // whether it sent all new messages.
-func (p *Publisher) expressly() bool {
+func (p *Publisher) sendDirect() bool {
 	if !p.sending.TryLock() {
 		return false
 	}
 	defer p.sending.Unlock()
 	next := p.store.Next()
-	if next-p.reader.Number() > expressMessages || p.pause() > 0 {
+	if next-p.reader.Number() > maxDirectMessages || p.pause() > 0 {
 		return false
 	}
 	for p.reader.Number() < next {
@@ -299,15 +299,15 @@ func (p *Publisher) expressly() bool {
 			return false
 		}
 		p.sendErrors.Add(uint64(failed))
-		p.told(next)
+		p.noteSent(next)
 	}
 	return true
 }
 
-// told updates the counters after a packet was sent. If the packet had no receiver, it starts a
+// noteSent updates the counters after a packet was sent. If the packet had no receiver, it starts a
 // pause, and skips the messages below feed number next. Those messages must have been published
 // before the packet was sent. The caller holds sending.
-func (p *Publisher) told(next uint64) {
+func (p *Publisher) noteSent(next uint64) {
 	p.packets.Add(1)
 	now := time.Since(p.start)
 	p.lastSent.Store(int64(now))
@@ -362,5 +362,5 @@ func (p *Publisher) drain(next uint64) (pause time.Duration) {
 // messages below feed number next, which must already be published. The caller holds sending.
 func (p *Publisher) send(packet []byte, next uint64) {
 	p.sendErrors.Add(uint64(p.sender.send(packet)))
-	p.told(next)
+	p.noteSent(next)
 }

@@ -159,9 +159,9 @@ func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 	}
 }
 
-// TestTheWriterSendsWhatIsLittle checks that up to expressMessages are sent before Publish returns,
-// without waking any goroutine. The line's goroutine must send a larger batch. Each message must be
-// sent once.
+// TestTheWriterSendsWhatIsLittle checks that up to maxDirectMessages are sent before Publish
+// returns, without waking any goroutine. The line's goroutine must send a larger batch. Each
+// message must be sent once.
 func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	raised := 0
@@ -197,16 +197,16 @@ func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 		}
 	}
 	before, raisedBefore := line.Status().Packets, raised
-	publish(expressMessages)
+	publish(maxDirectMessages)
 	if line.Status().Next != next || raised != raisedBefore {
 		t.Errorf("%d messages published, sent up to %d when Publish returned; woken %d times", next-1, line.Status().Next-1, raised-raisedBefore)
 	}
 	if packets := line.Status().Packets - before; packets < 2 {
-		t.Errorf("%d messages took %d packets of 300 bytes", expressMessages, packets)
+		t.Errorf("%d messages took %d packets of 300 bytes", maxDirectMessages, packets)
 	}
-	publish(expressMessages + 1)
+	publish(maxDirectMessages + 1)
 	if raised != raisedBefore+1 {
-		t.Errorf("woken %d times for %d messages", raised-raisedBefore, expressMessages+1)
+		t.Errorf("woken %d times for %d messages", raised-raisedBefore, maxDirectMessages+1)
 	}
 	buf := make([]byte, 2048)
 	for want := uint64(1); want < next; {

@@ -73,7 +73,7 @@ type Receiver struct {
 
 	gapSince int64
 	inGap    bool
-	asking   asking
+	asking   requestState
 
 	status ReceiverStatus
 }
@@ -188,12 +188,12 @@ func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 		number = r.next
 		message, _ = r.packet.Next()
 		if r.kept > 0 {
-			r.give(number)
+			r.freeSlot(number)
 		}
 	} else if r.kept > 0 && r.held(r.next) {
 		number = r.next
 		message = r.window[number%uint64(len(r.window))].message
-		r.give(number)
+		r.freeSlot(number)
 	} else {
 		return 0, nil, false
 	}
@@ -202,8 +202,8 @@ func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 	return number, message, true
 }
 
-// give frees the window's slot for a delivered message, if the message is in the window.
-func (r *Receiver) give(number uint64) {
+// freeSlot frees the window's slot for a delivered message, if the message is in the window.
+func (r *Receiver) freeSlot(number uint64) {
 	if slot := &r.window[number%uint64(len(r.window))]; slot.number == number {
 		slot.number = 0
 		r.kept--

@@ -28,9 +28,9 @@ type flight struct {
 	due      bool // true if the answer was short, so the rest must be requested at once
 }
 
-// asking tracks the requests of a receiver. Invariant: flights is sorted by feed number, and each
-// message below askedTo is delivered, in the window, or covered by a request in flights.
-type asking struct {
+// requestState tracks the requests of a receiver. Invariant: flights is sorted by feed number, and
+// each message below askedTo is delivered, in the window, or covered by a request in flights.
+type requestState struct {
 	flights []flight
 	askedTo uint64
 	// fits is the estimated number of messages in a full answer, or 0 if not yet known.
@@ -44,7 +44,7 @@ type asking struct {
 // answered updates the request that begins at the packet's first feed number, if there is such a
 // request. It does not matter whether the packet is an answer or comes from a line. far is true if
 // the receiver is far behind.
-func (a *asking) answered(p *Packet, far bool) {
+func (a *requestState) answered(p *Packet, far bool) {
 	i := slices.IndexFunc(a.flights, func(f flight) bool { return f.number == p.Number })
 	if i < 0 {
 		return

@@ -163,7 +163,7 @@ func TestAReceiverThatComesBack(t *testing.T) {
 		if conn, err = net.ListenUDP("udp4", net.UDPAddrFromAddrPort(address)); err != nil {
 			t.Fatal(err)
 		}
-		first = publish(expressMessages + 1) // too many for the fast path
+		first = publish(maxDirectMessages + 1) // too many for the fast path
 		continuous(t, conn, first, next-1)
 	}
 	conn.Close()
@@ -210,7 +210,7 @@ func TestWhatIsPublishedDuringAnAttemptIsKept(t *testing.T) {
 	p.sender.send([]byte("a packet"))
 	store.Append(11, messageOf(11))
 	store.Publish()
-	p.told(before)
+	p.noteSent(before)
 	if p.reader.Number() != 11 || p.Status().Next != 11 || p.Status().Unheard != 8 || p.pause() == 0 {
 		t.Errorf("it goes on with message %d: %+v", p.reader.Number(), p.Status())
 	}

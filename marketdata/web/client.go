@@ -103,7 +103,7 @@ func (c *client) survive(serve func()) {
 		if p := recover(); p != nil {
 			logPanic(c.feed.Log, "a WebSocket connection", p)
 			c.fail("internal error", "see the replica's log", ws.CloseInternal)
-			_ = c.raw.SetReadDeadline(time.Now().Add(goodbye))
+			_ = c.raw.SetReadDeadline(time.Now().Add(closeTimeout))
 		}
 	}()
 	serve()
@@ -114,7 +114,7 @@ func (c *client) survive(serve func()) {
 func (c *client) read() {
 	subscribed := false
 	alive := func(string) error {
-		if !c.mayspeak(time.Now()) {
+		if !c.allowMessage(time.Now()) {
 			return errRate
 		} else if c.full != nil { // pings do not extend the time on standby
 			return nil
@@ -144,7 +144,7 @@ func (c *client) read() {
 			c.ended(err, subscribed)
 			break
 		}
-		if !c.mayspeak(time.Now()) {
+		if !c.allowMessage(time.Now()) {
 			c.ended(errRate, subscribed)
 			break
 		}
@@ -187,7 +187,7 @@ func (c *client) read() {
 	}
 	// Discard input until the client closes. Closing a socket with unread input would reset the
 	// connection, and the client could lose the last frames.
-	_ = c.raw.SetReadDeadline(time.Now().Add(goodbye))
+	_ = c.raw.SetReadDeadline(time.Now().Add(closeTimeout))
 	_, _ = io.Copy(io.Discard, c.raw)
 }
 
@@ -232,8 +232,8 @@ func (c *client) ended(err error, subscribed bool) {
 	}
 }
 
-// mayspeak counts one message of the client, and reports whether the rate limit allows it.
-func (c *client) mayspeak(now time.Time) bool {
+// allowMessage counts one message of the client, and reports whether the rate limit allows it.
+func (c *client) allowMessage(now time.Time) bool {
 	return c.messages.Take(int64(now.Sub(c.opened)), 1, c.feed.cfg.Messages, c.feed.cfg.MessageBurst)
 }
 
@@ -249,7 +249,7 @@ func (c *client) send(frames []byte) {
 		return
 	}
 	if c.queued > c.given && c.queued-c.given+len(frames) > c.feed.cfg.MaxQueueBytes {
-		c.lastWords("slow consumer", "the connection's queue is full: read faster or subscribe to less; "+
+		c.queueFinalError("slow consumer", "the connection's queue is full: read faster or subscribe to less; "+
 			"use from_sequence to resume", ws.ClosePolicy)
 		return
 	}
@@ -262,12 +262,12 @@ func (c *client) send(frames []byte) {
 func (c *client) fail(message, reason string, code uint16) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lastWords(message, reason, code)
+	c.queueFinalError(message, reason, code)
 }
 
-// lastWords replaces the queued frames with an error message and a close frame. The caller holds
-// c.mu.
-func (c *client) lastWords(message, reason string, code uint16) {
+// queueFinalError replaces the queued frames with an error message and a close frame. The caller
+// holds c.mu.
+func (c *client) queueFinalError(message, reason string, code uint16) {
 	if c.closing || c.closed {
 		return
 	}
@@ -289,7 +289,7 @@ func (c *client) finish(frame []byte) {
 	}
 	c.queue = append(c.queue, frame)
 	c.closing = true
-	_ = c.raw.SetWriteDeadline(time.Now().Add(goodbye))
+	_ = c.raw.SetWriteDeadline(time.Now().Add(closeTimeout))
 	signal(c.wake)
 }
 
@@ -356,7 +356,7 @@ func (c *client) write() {
 			switch c.put(piece) {
 			case putCut:
 				return
-			case putLastWords:
+			case putFinalError:
 				taken = taken[:0]
 			}
 		}
@@ -414,13 +414,13 @@ type putResult int
 
 const (
 	putDone putResult = iota
-	putLastWords
+	putFinalError
 	putCut
 )
 
 // put writes a piece to the socket. It returns putCut if the connection has ended. It returns
-// putLastWords if a final error was queued meanwhile, and the writer must then drop the frames that
-// it has taken. Once the connection is closing, put does not extend the write deadline.
+// putFinalError if a final error was queued meanwhile, and the writer must then drop the frames
+// that it has taken. Once the connection is closing, put does not extend the write deadline.
 func (c *client) put(piece []byte) putResult {
 	c.mu.Lock()
 	switch {
@@ -429,7 +429,7 @@ func (c *client) put(piece []byte) putResult {
 		return putCut
 	case c.dropped:
 		c.mu.Unlock()
-		return putLastWords
+		return putFinalError
 	case !c.closing:
 		_ = c.raw.SetWriteDeadline(time.Now().Add(writeTimeout))
 	}
@@ -454,7 +454,7 @@ func (c *client) endWriting() {
 	if half, ok := innermost(c.raw).(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
 	}
-	_ = c.raw.SetReadDeadline(time.Now().Add(goodbye))
+	_ = c.raw.SetReadDeadline(time.Now().Add(closeTimeout))
 }
 
 // innermost unwraps a connection, to reach methods such as CloseWrite that its wrappers lack.

@@ -13,10 +13,10 @@ const (
 	// resumePrivate is added to the advice for subscribers of the private channel. That channel's
 	// sequence numbers continue across feed sessions.
 	resumePrivate = "; but resume the channel user with from_sequence, or you miss messages"
-	// endPatience is how long the end of a session waits for clients' snapshots and replays to
+	// endTimeout is how long the end of a session waits for clients' snapshots and replays to
 	// finish.
-	endPatience = 5 * time.Second
-	endLook     = 5 * time.Millisecond
+	endTimeout      = 5 * time.Second
+	endPollInterval = 5 * time.Millisecond
 )
 
 // endSession sends each client the rest of the feed session, and then the message that the session
@@ -25,8 +25,8 @@ const (
 func (w *market) endSession() {
 	w.stopFollowing()
 	w.readToEnd()
-	for until := time.Now().Add(endPatience); !w.tellEnd() && time.Now().Before(until); {
-		time.Sleep(endLook)
+	for until := time.Now().Add(endTimeout); !w.tellEnd() && time.Now().Before(until); {
+		time.Sleep(endPollInterval)
 	}
 	w.close(ws.ErrTooOld.Error(), "the session ended before all of it was sent: "+subscribeAnew)
 }

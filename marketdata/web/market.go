@@ -30,7 +30,7 @@ type market struct {
 	Source
 	cfg    Settings
 	ending sync.Once
-	// These are normally the constants subscribeWithin and aheadPatience. Tests shorten them.
+	// These are normally the constants subscribeWithin and aheadTimeout. Tests shorten them.
 	subscribeWithin, ahead time.Duration
 
 	mu       sync.Mutex
@@ -82,7 +82,7 @@ func newMarket(from Source, cfg Settings) *market {
 		from.OutOfDate = func() error { return nil }
 	}
 	return &market{
-		Source: from, cfg: cfg, subscribeWithin: subscribeWithin, ahead: aheadPatience,
+		Source: from, cfg: cfg, subscribeWithin: subscribeWithin, ahead: aheadTimeout,
 		places:   connlimit.Table{Most: cfg.MaxConnections, MostEach: cfg.MaxPerAddress},
 		standby:  connlimit.Table{Most: cmp.Or(cfg.MaxHTTPConnections, httpMaxPublic)},
 		products: map[*ws.Product]*product{}, status: map[*client]struct{}{}, clients: map[*client]struct{}{},
@@ -282,11 +282,11 @@ func (w *market) current() error {
 		w.mu.Unlock()
 		waited := time.Since(start)
 		switch {
-		case errors.Is(err, errNotOpen) && waited < beginPatience:
+		case errors.Is(err, errNotOpen) && waited < startTimeout:
 			time.Sleep(10 * time.Millisecond)
 		case err != nil:
 			return err
-		case waited > readPatience:
+		case waited > catchUpTimeout:
 			return errors.New("the market is being loaded: try again in a moment")
 		case !more:
 			time.Sleep(time.Millisecond) // wait for a batch that is still being published

@@ -263,7 +263,7 @@ func (p *Port) begin(c *portConn) {
 func (c *portConn) begin() (head []byte, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(httpReadTimeout))
 	head = make([]byte, 0, portHead)
-	for !decided(head) {
+	for !showsSide(head) {
 		n, err := c.Conn.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
 		if err != nil {
@@ -289,14 +289,14 @@ func (c *portConn) refuse(why string) {
 func (c *portConn) Close() error {
 	half, ok := innermost(c.Conn).(interface{ CloseWrite() error })
 	if ok && c.lingers.Swap(false) && half.CloseWrite() == nil {
-		_ = c.SetReadDeadline(time.Now().Add(goodbye))
+		_ = c.SetReadDeadline(time.Now().Add(closeTimeout))
 		_, _ = io.CopyN(io.Discard, c.Conn, lingerBytes)
 	}
 	return c.Conn.Close()
 }
 
-// decided reports whether head has enough of the request line to choose a side.
-func decided(head []byte) bool {
+// showsSide reports whether head has enough of the request line to choose a side.
+func showsSide(head []byte) bool {
 	at := bytes.IndexByte(head, ' ')
 	return len(head) == portHead || at >= 0 && len(head)-at-1 >= len(MetricsPath) || bytes.IndexByte(head, '\n') >= 0
 }

@@ -71,9 +71,9 @@ const (
 	clientSilence = 90 * time.Second
 	// writeTimeout is how long a write to a WebSocket client may block.
 	writeTimeout = 10 * time.Second
-	// goodbye is how long a client has to read the last message and close, before the server closes
-	// the socket.
-	goodbye = 3 * time.Second
+	// closeTimeout is how long a client has to read the last message and close, before the server
+	// closes the socket.
+	closeTimeout = 3 * time.Second
 	// tickEvery is how often the server checks for timed work: heartbeats (every heartbeatEvery),
 	// ticker batches (every tickerBatchEvery), pings and timeouts.
 	tickEvery        = 250 * time.Millisecond
@@ -90,17 +90,17 @@ const (
 	writeBuffer = 64 << 10
 	// socketBuffer is the size of the kernel's send buffer for a WebSocket connection.
 	socketBuffer = 256 << 10
-	// aheadPatience is how long a resuming client waits for this replica to reach its sequence
+	// aheadTimeout is how long a resuming client waits for this replica to reach its sequence
 	// number.
-	aheadPatience = 5 * time.Second
-	// readPatience is how long a request waits for the market to apply all messages that were
+	aheadTimeout = 5 * time.Second
+	// catchUpTimeout is how long a request waits for the market to apply all messages that were
 	// published before the request.
-	readPatience = 8 * time.Second
+	catchUpTimeout = 8 * time.Second
 	// readPaced is how long a request may read the feed at the slow pace of package bulk. After
 	// that it reads at full speed.
 	readPaced = 4 * time.Second
-	// beginPatience is how long a request waits for the market to start.
-	beginPatience = time.Second
+	// startTimeout is how long a request waits for the market to start.
+	startTimeout = time.Second
 	// readBuffer is the maximum size of a public request's header, in bytes.
 	readBuffer = 8 << 10
 )

@@ -6,8 +6,8 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// auctionNews is a product's state for the channel Auction.
-type auctionNews struct {
+// auctionState is a product's state for the channel Auction.
+type auctionState struct {
 	wanted bool
 	frames []byte
 	// changed is true if the current command has changed the phase, the indicative price or the

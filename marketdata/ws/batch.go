@@ -8,14 +8,14 @@ type levelBatch struct {
 	touched  []priceLevel
 }
 
-// tidyBatch is the number of collected price levels above which duplicates are removed.
-const tidyBatch = 4096
+// maxBatchLevels is the number of collected price levels above which duplicates are removed.
+const maxBatchLevels = 4096
 
 func (b *levelBatch) add(touched []priceLevel) {
 	if !b.wanted {
 		return
 	}
-	if len(b.touched)+len(touched) > tidyBatch {
+	if len(b.touched)+len(touched) > maxBatchLevels {
 		b.touched = distinct(b.touched)
 	}
 	b.touched = append(b.touched, touched...)

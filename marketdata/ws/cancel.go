@@ -87,7 +87,7 @@ func (f *Figures) cancel(locate uint16, e *book.Event, info *itch.InstrumentInfo
 		}
 	}
 	logged := log.trades(locate, e.Match, h.oldestInRing())
-	h.workOut(&c, func(yield func(Trade) bool) {
+	h.computeCancel(&c, func(yield func(Trade) bool) {
 		for t := range logged {
 			if size, cancelled := left[t.ID]; cancelled {
 				t.Size = size
@@ -114,16 +114,16 @@ func (m *Market) cancelOf(p *Product, match uint64) tradeCancel {
 	for t := range p.history.ringTrades {
 		if t.ID == match {
 			c.size = t.Size
-			p.history.workOut(&c, p.history.ringTrades)
+			p.history.computeCancel(&c, p.history.ringTrades)
 		}
 	}
 	return c
 }
 
-// workOut fills in c.trade and c.minute. It finds the cancelled trade in trades, which must come
-// oldest first, and recomputes the candle of its minute. If trades lacks a part of that minute, it
-// corrects only the candle's volume.
-func (h *history) workOut(c *tradeCancel, trades iter.Seq[Trade]) {
+// computeCancel fills in c.trade and c.minute. It finds the cancelled trade in trades, which must
+// come oldest first, and recomputes the candle of its minute. If trades lacks a part of that
+// minute, it corrects only the candle's volume.
+func (h *history) computeCancel(c *tradeCancel, trades iter.Seq[Trade]) {
 	var minute Candle
 	found := false
 	for t := range trades {

@@ -339,7 +339,7 @@ func (m *Market) publish(p *Product) {
 				&update{m.time, p.sequence, before, p.touched, p.book})
 		}
 		p.batch.add(p.touched)
-		p.lately, p.touched = p.touched, p.lately[:0]
+		p.lastTouched, p.touched = p.touched, p.lastTouched[:0]
 	}
 	if p.traded && p.wanted[Ticker] {
 		p.frames[Ticker] = m.AppendTicker(p.frames[Ticker], p)
@@ -372,7 +372,7 @@ func (m *Market) Want(p *Product, c Channel, wanted bool) {
 		return
 	}
 	if c == Auction {
-		p.auction = auctionNews{wanted: wanted}
+		p.auction = auctionState{wanted: wanted}
 		return
 	}
 	p.wanted[c] = wanted
@@ -409,7 +409,7 @@ func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 		for c := range streams {
 			if frames := p.frames[c]; len(frames) > 0 {
 				// Expect the next frames to need about as much space.
-				p.frames[c] = make([]byte, 0, min(len(frames)+len(frames)/8, largestRoom))
+				p.frames[c] = make([]byte, 0, min(len(frames)+len(frames)/8, maxPreallocation))
 			}
 		}
 		p.cuts, p.auction.frames = p.cuts[:0], nil
@@ -457,9 +457,9 @@ func (p *Product) mixed(set Set) (out []byte) {
 	return out
 }
 
-// largestRoom limits the capacity, in bytes, that is allocated in advance for a stream's next
+// maxPreallocation limits the capacity, in bytes, that is allocated in advance for a stream's next
 // frames.
-const largestRoom = 64 << 10
+const maxPreallocation = 64 << 10
 
 // StatusChanged reports whether a product was listed or may have changed its state since the last
 // call.

@@ -94,10 +94,10 @@ type Product struct {
 	dirty            bool
 	cuts             []frameCut   // where the frames of each command end
 	touched          []priceLevel // levels that the current command has changed
-	lately           []priceLevel // levels changed by the last complete command that had events
+	lastTouched      []priceLevel // levels changed by the last complete command that had events
 	batch            levelBatch
 	history          history
-	auction          auctionNews
+	auction          auctionState
 	// snapshot caches the frame of the snapshot message. It is valid while level2 equals
 	// snapshotOf.
 	snapshot   []byte

@@ -59,7 +59,7 @@ func (m *Market) Resume(p *Product, channel Channel, after uint64) (Cursor, erro
 // with that update, and gives after as its prev_sequence. If after is the product's newest sequence
 // number, the cursor does not repeat the update, and the caller must get it from CatchUp.
 func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
-	n, err := m.behind(p, after)
+	n, err := m.positionAfter(p, after)
 	c := Cursor{p: p, set: set, next: n, after: after}
 	switch {
 	case err != nil || !set.Has(Level2):
@@ -72,9 +72,9 @@ func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	return c, err
 }
 
-// behind returns the ring position of the product's first event after the given sequence number. If
-// there is no such event yet, it returns the ring's next position.
-func (m *Market) behind(p *Product, after uint64) (uint64, error) {
+// positionAfter returns the ring position of the product's first event after the given sequence
+// number. If there is no such event yet, it returns the ring's next position.
+func (m *Market) positionAfter(p *Product, after uint64) (uint64, error) {
 	if after > p.sequence {
 		return 0, fmt.Errorf("%w: %s is at sequence %d here, not at %d", ErrNotYet, p.ID, p.sequence, after)
 	}
@@ -157,10 +157,10 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 // may have seen the event in another channel, and lack its update. CatchUp appends nothing if that
 // command changed no level and no event followed.
 func (m *Market) CatchUp(dst []byte, p *Product, after uint64) ([]byte, error) {
-	if _, err := m.behind(p, after); err != nil {
+	if _, err := m.positionAfter(p, after); err != nil {
 		return dst, err
 	}
-	touched := p.lately
+	touched := p.lastTouched
 	if after < p.sequence {
 		n, err := m.beginOf(p, after)
 		if err != nil {

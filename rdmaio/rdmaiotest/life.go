@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-func (h *host) told(e rdmaio.AsyncEvent) bool { return slices.Contains(h.events, e) }
+func (h *host) hasEvent(e rdmaio.AsyncEvent) bool { return slices.Contains(h.events, e) }
 
 func death(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 3)
@@ -17,7 +17,7 @@ func death(t *testing.T, f *Fabric) {
 	f.Kill(hosts[2])
 	down := rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: 2, Incarnation: 1}
 	left := []*host{hosts[1], hosts[3]}
-	f.until(t, "the death is told", left, func() bool { return hosts[1].told(down) && hosts[3].told(down) })
+	f.until(t, "the death is told", left, func() bool { return hosts[1].hasEvent(down) && hosts[3].hasEvent(down) })
 	for _, h := range left {
 		for pd := range rdmaio.PD(2) {
 			qp := h.pairs[2][pd]
@@ -78,7 +78,7 @@ func newIncarnation(t *testing.T, f *Fabric) {
 	f.Kill(old)
 	again := startHost(t, f, 2, 2, 1)
 	up := rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 2}
-	f.until(t, "the new incarnation is told", hosts[1:2], func() bool { return h.told(up) })
+	f.until(t, "the new incarnation is told", hosts[1:2], func() bool { return h.hasEvent(up) })
 	want := []rdmaio.AsyncEvent{
 		{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: 1},
 		{Kind: rdmaio.PeerDown, Peer: 2, Incarnation: 1},
@@ -152,7 +152,7 @@ func eachDeath(t *testing.T, f *Fabric) {
 		down := rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: 2, Incarnation: incarnation}
 		want = append(want, rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: 2, Incarnation: incarnation}, down)
 		if incarnation != 2 {
-			f.until(t, "the death is told", []*host{h}, func() bool { return h.told(down) })
+			f.until(t, "the death is told", []*host{h}, func() bool { return h.hasEvent(down) })
 		}
 	}
 	if !slices.Equal(h.events, want) {
@@ -170,5 +170,5 @@ func closed(t *testing.T, f *Fabric) {
 	expectError(t, "register", errorOf(hosts[1].Register(2, 100)), rdmaio.ErrClosed)
 	expectError(t, "completion queue", errorOf(hosts[1].CreateCQ(2)), rdmaio.ErrClosed)
 	down := rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: 1, Incarnation: 1}
-	f.until(t, "the other is told", hosts[2:3], func() bool { return hosts[2].told(down) })
+	f.until(t, "the other is told", hosts[2:3], func() bool { return hosts[2].hasEvent(down) })
 }

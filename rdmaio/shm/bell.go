@@ -24,7 +24,7 @@ func (q *queuePair) Ring(offset uint64) {
 	}
 	// After this barrier, either the peer sees the WRITEs before it sleeps, or the load below sees
 	// that the bell is set.
-	q.owner.seen()
+	q.owner.flushWrites()
 	bell := unsafe.Pointer(&q.target.mem[offset])
 	if atomic.LoadUint64((*uint64)(bell)) == 0 {
 		return

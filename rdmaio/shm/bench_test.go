@@ -143,7 +143,7 @@ func BenchmarkDeathNotice(b *testing.B) {
 		if err := member.cmd.Process.Kill(); err != nil {
 			b.Fatal(err)
 		}
-		for !page.over() {
+		for !page.dead() {
 		}
 		marked = append(marked, time.Since(start))
 		for owner.PollAsync(events[:]) == 0 {

@@ -41,12 +41,12 @@ const afterDeath = 10 * time.Millisecond
 
 // caller is the goroutine that connects to one peer and serves the connection.
 type caller struct {
-	p      *Provider
-	peer   rdmaio.NodeID
-	wake   waker
-	wanted [rdmaio.MaxPDs]atomic.Bool // the domains for which Connect has been called
-	gone   []*link                    // links that have ended, but that the owner loop may still use
-	hidden bool                       // at the last refused attempt, the peer held its lock on the directory
+	p        *Provider
+	peer     rdmaio.NodeID
+	wake     waker
+	wanted   [rdmaio.MaxPDs]atomic.Bool // the domains for which Connect has been called
+	retired  []*link                    // links that have ended, but that the owner loop may still use
+	lockSeen bool                       // at the last refused attempt, the peer held its lock on the directory
 }
 
 // link is a connection to one incarnation of a peer.
@@ -56,11 +56,11 @@ type link struct {
 	socket      int
 	pidfd       int
 	lifeMem     []byte
-	life        *life
+	life        *lifePage
 	asked       [rdmaio.MaxPDs]bool
-	// heard is the peer's count of revocations that this process last acknowledged. Only the owner
+	// acked is the peer's count of revocations that this process last acknowledged. Only the owner
 	// loop uses it.
-	heard    uint64
+	acked    uint64
 	more     [rdmaio.MaxPDs]atomic.Bool // a WRITE is waiting, so msgMore must be sent
 	full     bool                       // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]
@@ -88,7 +88,7 @@ func (c *caller) run() {
 			c.wait(-1)
 			continue
 		}
-		l, err := c.reach()
+		l, err := c.connect()
 		c.p.setProblem(c.peer, err)
 		if err != nil {
 			c.wait(pause)
@@ -100,20 +100,20 @@ func (c *caller) run() {
 			untaken.released.Store(true)
 		}
 		c.startWatch(l)
-		c.hold(l)
-		if l.dead.Load() || l.life.over() {
+		c.serve(l)
+		if l.dead.Load() || l.life.dead() {
 			time.Sleep(afterDeath)
 		}
 		// Retire the link only after serving it, because a retired link may be unmapped at any
 		// time.
-		c.gone = append(c.gone, l)
-		c.tidy()
+		c.retired = append(c.retired, l)
+		c.closeUnusedLinks()
 	}
-	for _, l := range c.gone { // The transport is closing, so the owner loop has stopped.
+	for _, l := range c.retired { // The transport is closing, so the owner loop has stopped.
 		l.released.Store(true)
 	}
-	for c.tidy(); len(c.gone) > 0; c.tidy() {
-		time.Sleep(watchSpell / 10)
+	for c.closeUnusedLinks(); len(c.retired) > 0; c.closeUnusedLinks() {
+		time.Sleep(watchInterval / 10)
 	}
 }
 
@@ -121,12 +121,13 @@ func (c *caller) wait(milliseconds int) {
 	var ready [1]bool
 	await(milliseconds, ready[:], int(c.wake))
 	c.wake.clear()
-	c.tidy()
+	c.closeUnusedLinks()
 }
 
-// tidy closes the retired links that neither the owner loop nor a watch thread still uses.
-func (c *caller) tidy() {
-	c.gone = slices.DeleteFunc(c.gone, func(l *link) bool {
+// closeUnusedLinks closes the retired links that neither the owner loop nor a watch thread still
+// uses.
+func (c *caller) closeUnusedLinks() {
+	c.retired = slices.DeleteFunc(c.retired, func(l *link) bool {
 		unused := l.released.Load() && !l.watched.Load()
 		if unused {
 			l.close()
@@ -154,8 +155,8 @@ func (l *link) close() {
 	}
 }
 
-// reach connects to the peer's listener and exchanges greetings.
-func (c *caller) reach() (*link, error) {
+// connect connects to the peer's listener and exchanges greetings.
+func (c *caller) connect() (*link, error) {
 	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, fmt.Errorf("socket: %w", err)
@@ -172,12 +173,12 @@ func (c *caller) greet(l *link) error {
 	switch err := unix.Connect(l.socket, c.p.cluster.hash.name(c.peer)); err {
 	case nil:
 	case unix.ECONNREFUSED:
-		was := c.hidden
+		was := c.lockSeen
 		// A peer that holds its lock but has no socket here is in another network namespace. A
 		// process that is exiting looks the same for a moment, so report this only when it happens
 		// twice in a row.
-		c.hidden = c.p.cluster.has(c.peer)
-		if c.hidden && was {
+		c.lockSeen = c.p.cluster.has(c.peer)
+		if c.lockSeen && was {
 			return errElsewhere
 		}
 		return errNobody
@@ -221,7 +222,7 @@ func (c *caller) greet(l *link) error {
 	case m.kind == msgRefused:
 		return m.refusal
 	case m.kind != msgWelcome || m.id != c.peer || m.incarnation == 0 ||
-		fd < 0 || m.size < uint64(lifeSize) || !holds(fd, m.size):
+		fd < 0 || m.size < uint64(lifeSize) || !hasSealedSize(fd, m.size):
 		return refusedProtocol
 	}
 	l.incarnation = m.incarnation
@@ -233,8 +234,9 @@ func (c *caller) greet(l *link) error {
 	return nil
 }
 
-// holds reports whether a memfd has the given size, and is sealed so that the size cannot change.
-func holds(memfd int, size uint64) bool {
+// hasSealedSize reports whether a memfd has the given size, and is sealed so that the size cannot
+// change.
+func hasSealedSize(memfd int, size uint64) bool {
 	is, sealed := sealedSize(memfd)
 	return sealed && uint64(is) == size
 }
@@ -250,8 +252,8 @@ func sealedSize(memfd int) (size int, sealed bool) {
 	return int(st.Size), err == nil && seals&sealRegion == sealRegion
 }
 
-// hold serves a link until the peer dies, the connection is lost, or the transport closes.
-func (c *caller) hold(l *link) {
+// serve serves a link until the peer dies, the connection is lost, or the transport closes.
+func (c *caller) serve(l *link) {
 	var ready [3]bool
 	for silence := 0; !c.p.closing.Load(); {
 		if !l.broken.Load() && (!c.attachWanted(l) || !c.askForMore(l)) {
@@ -270,14 +272,14 @@ func (c *caller) hold(l *link) {
 		if ready[1] {
 			l.dead.Store(true)
 		}
-		if ready[2] && !c.hear(l) {
+		if ready[2] && !c.handleMessage(l) {
 			l.broken.Store(true)
 		}
-		if l.dead.Load() || l.broken.Load() && (l.life.over() || silence >= brokenFor) {
+		if l.dead.Load() || l.broken.Load() && (l.life.dead() || silence >= brokenFor) {
 			c.p.news.Store(1)
 			return
 		}
-		c.tidy()
+		c.closeUnusedLinks()
 	}
 }
 
@@ -301,7 +303,7 @@ func (c *caller) askForMore(l *link) bool {
 	l.full = false
 	for pd := range rdmaio.PD(rdmaio.MaxPDs) {
 		if l.more[pd].Swap(false) {
-			want, acked := atomic.LoadUint64(&c.p.life.wants[c.peer][pd]), atomic.LoadUint64(&c.p.life.heard[c.peer])
+			want, acked := atomic.LoadUint64(&c.p.life.wants[c.peer][pd]), atomic.LoadUint64(&c.p.life.acked[c.peer])
 			switch send(l.socket, message{kind: msgMore, pd: pd, address: want, size: acked}, -1) {
 			case nil:
 			case unix.EAGAIN: // The socket is full, because the peer's listener is slow. Retry later.
@@ -315,9 +317,9 @@ func (c *caller) askForMore(l *link) bool {
 	return true
 }
 
-// hear handles one message from the peer's listener. It returns false if the connection has failed
-// or the message cannot be handled.
-func (c *caller) hear(l *link) bool {
+// handleMessage handles one message from the peer's listener. It returns false if the connection
+// has failed or the message cannot be handled.
+func (c *caller) handleMessage(l *link) bool {
 	m, fd, err := receive(l.socket)
 	if fd >= 0 {
 		// The mapping does not need the descriptor, and a write through the descriptor would bypass

@@ -145,7 +145,7 @@ func TestPorterRests(t *testing.T) {
 	until(t, "both were to let somebody in, several times", func() bool { return tries.Load() >= 8 })
 	p.Close()
 	accept = unix.Accept4
-	if most := 2 * (int64(time.Since(began)/shortage) + 2); tries.Load() > most {
+	if most := 2 * (int64(time.Since(began)/shortagePause) + 2); tries.Load() > most {
 		t.Errorf("tried %d times in %v", tries.Load(), time.Since(began))
 	}
 }

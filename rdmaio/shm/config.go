@@ -53,5 +53,5 @@ const (
 	// WholeRegion and has no huge pages.
 	DefaultWindow = 1 << 20
 
-	maxVisitors = 2 * rdmaio.MaxNodes // the most connections that the listener serves at once
+	maxInbound = 2 * rdmaio.MaxNodes // the most connections that the listener serves at once
 )

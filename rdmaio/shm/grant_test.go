@@ -72,8 +72,8 @@ func TestStoreOfAnEarlierGrant(t *testing.T) {
 // another incarnation of the owner. That count must not put a new grant into effect.
 func TestHeardOfAnEarlierOwner(t *testing.T) {
 	writer, owner := twoEnds(t)
-	atomic.StoreUint64(&writer.life.follows[2], 99)
-	atomic.StoreUint64(&writer.life.heard[2], 1000)
+	atomic.StoreUint64(&writer.life.ackedIncarnation[2], 99)
+	atomic.StoreUint64(&writer.life.acked[2], 1000)
 	owner.setAccess(t, 0)
 	owner.setAccess(t, rdmaio.RemoteWrite)
 	owner.PollAsync(nil)

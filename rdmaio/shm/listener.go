@@ -21,9 +21,9 @@ import (
 //     fence. When the loop has taken the fence, the listener sends msgReady.
 //  4. It moves a window when the peer asks, so that a writer need not wait for the owner loop.
 
-// visitor is a connection from a peer to this process's listener. Provider.mu guards ready, which
+// inbound is a connection from a peer to this process's listener. Provider.mu guards ready, which
 // the owner loop sets. Only the listener uses the other fields.
-type visitor struct {
+type inbound struct {
 	socket      int
 	id          rdmaio.NodeID // 0 until the peer's hello has been accepted
 	incarnation uint64
@@ -45,7 +45,7 @@ func listen(c *cluster, id rdmaio.NodeID) (int, error) {
 			"stop it first, or give this one another id or directory", id, c.path)
 	}
 	if err == nil {
-		err = unix.Listen(socket, maxVisitors)
+		err = unix.Listen(socket, maxInbound)
 	}
 	if err != nil {
 		unix.Close(socket)
@@ -57,9 +57,9 @@ func listen(c *cluster, id rdmaio.NodeID) (int, error) {
 // accept is a variable so that a test can simulate a shortage of descriptors.
 var accept = unix.Accept4
 
-// runPorter accepts and serves the peers' connections until the transport closes.
-func (p *Provider) runPorter() {
-	var conns []*visitor
+// runListener accepts and serves the peers' connections until the transport closes.
+func (p *Provider) runListener() {
+	var conns []*inbound
 	defer func() {
 		for _, v := range conns {
 			unix.Close(v.socket)
@@ -67,8 +67,8 @@ func (p *Provider) runPorter() {
 	}()
 	var rest time.Time // after a shortage of resources, accept is not called until this time
 	for !p.closing.Load() {
-		fds, wait := []int{int(p.porterWake), p.listener}, -1
-		if len(conns) == maxVisitors {
+		fds, wait := []int{int(p.listenerWake), p.listener}, -1
+		if len(conns) == maxInbound {
 			fds[1] = -1
 		}
 		// Do not poll the listening socket during the pause. A pending connection keeps it
@@ -82,11 +82,11 @@ func (p *Provider) runPorter() {
 		ready := make([]bool, len(fds))
 		await(wait, ready, fds...)
 		if ready[0] {
-			p.porterWake.clear()
+			p.listenerWake.clear()
 		}
 		served := conns[:0]
 		for i, v := range conns {
-			if ready[i+2] && !p.hear(v) || !p.answer(v) {
+			if ready[i+2] && !p.handleMessage(v) || !p.sendReplies(v) {
 				unix.Close(v.socket)
 				continue
 			}
@@ -96,16 +96,16 @@ func (p *Provider) runPorter() {
 		conns = served
 		if ready[1] {
 			if socket, _, err := accept(p.listener, unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK); err == nil {
-				conns = append(conns, &visitor{socket: socket})
+				conns = append(conns, &inbound{socket: socket})
 			} else if err != unix.EAGAIN && err != unix.EINTR && err != unix.ECONNABORTED {
-				rest = time.Now().Add(shortage)
+				rest = time.Now().Add(shortagePause)
 			}
 		}
 	}
 }
 
-// hear handles one message from a peer. It returns false if the connection must be closed.
-func (p *Provider) hear(v *visitor) bool {
+// handleMessage handles one message from a peer. It returns false if the connection must be closed.
+func (p *Provider) handleMessage(v *inbound) bool {
 	m, fd, err := receive(v.socket)
 	if err == unix.EAGAIN {
 		return true
@@ -137,14 +137,14 @@ func (p *Provider) hear(v *visitor) bool {
 	return keep
 }
 
-func (p *Provider) refuse(v *visitor, why refusal) bool {
+func (p *Provider) refuse(v *inbound, why refusal) bool {
 	_ = send(v.socket, message{kind: msgRefused, id: p.cfg.Local, refusal: why}, -1)
 	return false
 }
 
 // greet checks a peer's hello, and answers with a refusal or with this process's life page. It
 // returns false if the connection must be closed.
-func (p *Provider) greet(v *visitor, m *message) bool {
+func (p *Provider) greet(v *inbound, m *message) bool {
 	cred, err := unix.GetsockoptUcred(v.socket, unix.SOL_SOCKET, unix.SO_PEERCRED)
 	switch {
 	case err != nil:
@@ -164,10 +164,10 @@ func (p *Provider) greet(v *visitor, m *message) bool {
 
 // offerFence wraps the userfaultfd that a peer has sent in a fence, and leaves the fence for the
 // owner loop.
-func (p *Provider) offerFence(v *visitor, m *message, uffd int) {
+func (p *Provider) offerFence(v *inbound, m *message, uffd int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	f := &fence{uffd: uffd, address: m.address, length: m.size, incarnation: v.incarnation, visitor: v}
+	f := &fence{uffd: uffd, address: m.address, length: m.size, incarnation: v.incarnation, inbound: v}
 	f.served = &p.life.served[v.id][m.pd]
 	atomic.StoreUint64(f.served, 0) // the old value belongs to the peer's previous mapping
 	if r := p.regions[m.pd]; r != nil {
@@ -182,9 +182,9 @@ func (p *Provider) offerFence(v *visitor, m *message, uffd int) {
 	p.news.Store(1)
 }
 
-// answer sends the replies that are due: each requested region that has been registered, and
+// sendReplies sends the replies that are due: each requested region that has been registered, and
 // msgReady for each fence that the owner loop has taken. It returns false if sending fails.
-func (p *Provider) answer(v *visitor) bool {
+func (p *Provider) sendReplies(v *inbound) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for pd := range rdmaio.PD(rdmaio.MaxPDs) {

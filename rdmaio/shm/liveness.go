@@ -13,10 +13,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// life is the layout of a process's life page. The page shows whether the process is alive, which
-// permissions it has granted, and which revocations it has acknowledged. Only that process writes
-// the page, and its peers map it read-only.
-type life struct {
+// lifePage is the layout of a process's life page. The page shows whether the process is alive,
+// which permissions it has granted, and which revocations it has acknowledged. Only that process
+// writes the page, and its peers map it read-only.
+type lifePage struct {
 	// word is a robust futex. While the process lives, it has the holder's thread id and
 	// futexWaiters. The kernel sets ownerDied when that thread dies, and so does Close.
 	word uint32
@@ -30,11 +30,12 @@ type life struct {
 	// revoked counts, for each peer, how often this process has revoked its RemoteWrite in any
 	// domain.
 	revoked [rdmaio.MaxNodes + 1]uint64
-	// heard has, for each peer, the count of that peer's revocations that this process has
+	// acked has, for each peer, the count of that peer's revocations that this process has
 	// acknowledged. It is updated only while no WRITE is being copied: see fence.grant.
-	heard [rdmaio.MaxNodes + 1]uint64
-	// follows has, for each peer, the incarnation whose revocations this process is acknowledging.
-	follows [rdmaio.MaxNodes + 1]uint64
+	acked [rdmaio.MaxNodes + 1]uint64
+	// ackedIncarnation has, for each peer, the incarnation whose revocations this process is
+	// acknowledging.
+	ackedIncarnation [rdmaio.MaxNodes + 1]uint64
 	// served has the peer's last window request that this process has served. It is indexed by peer
 	// and domain.
 	served [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
@@ -46,12 +47,12 @@ type life struct {
 
 const (
 	ownerDied = 0x40000000 // FUTEX_OWNER_DIED
-	lifeSize  = int(unsafe.Sizeof(life{}))
+	lifeSize  = int(unsafe.Sizeof(lifePage{}))
 )
 
-func (l *life) over() bool { return atomic.LoadUint32(&l.word)&ownerDied != 0 }
+func (l *lifePage) dead() bool { return atomic.LoadUint32(&l.word)&ownerDied != 0 }
 
-func lifeIn(mem []byte) *life { return (*life)(unsafe.Pointer(&mem[0])) }
+func lifeIn(mem []byte) *lifePage { return (*lifePage)(unsafe.Pointer(&mem[0])) }
 
 // robustList is the list of futexes that the kernel marks when a thread dies. It consists of a
 // struct robust_list_head and one struct robust_list. It is allocated outside Go's heap.
@@ -72,7 +73,7 @@ type holder struct {
 
 // holdLife starts the holder. It returns when the life word is registered with the kernel and shows
 // that the process is alive.
-func holdLife(page *life) (*holder, error) {
+func holdLife(page *lifePage) (*holder, error) {
 	list, err := unix.Mmap(-1, 0, pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
 		return nil, fmt.Errorf("map the robust list: %w", err)
@@ -87,7 +88,7 @@ func holdLife(page *life) (*holder, error) {
 	return h, nil
 }
 
-func (h *holder) hold(page *life, started chan<- error) {
+func (h *holder) hold(page *lifePage, started chan<- error) {
 	defer close(h.gone)
 	runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 	list := (*robustList)(unsafe.Pointer(&h.list[0]))
@@ -105,8 +106,8 @@ func (h *holder) hold(page *life, started chan<- error) {
 	list.next = head // empty the list, because the page may be unmapped before the thread exits
 }
 
-// letGo marks the life page as dead, and stops the holder.
-func (h *holder) letGo(page *life) {
+// markDead marks the life page as dead, and stops the holder.
+func (h *holder) markDead(page *lifePage) {
 	atomic.StoreUint32(&page.word, ownerDied)
 	// Wake one waiter, as the kernel does at a death. That waiter wakes the others.
 	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&page.word)), futexWake, 1, 0, 0, 0)

@@ -171,9 +171,9 @@ func (w waker) clear() {
 	_, _ = unix.Read(int(w), b[:])
 }
 
-// shortage is the pause before retrying a system call that failed for lack of descriptors or
+// shortagePause is the pause before retrying a system call that failed for lack of descriptors or
 // memory.
-const shortage = 50 * time.Millisecond
+const shortagePause = 50 * time.Millisecond
 
 // await waits until one of the descriptors is readable or closed, and sets ready[i] for each such
 // fds[i]. It ignores negative descriptors. The timeout is in milliseconds, and -1 means no timeout.
@@ -188,7 +188,7 @@ func await(milliseconds int, ready []bool, fds ...int) {
 			continue
 		}
 		if err != nil { // most likely, the system is out of memory
-			time.Sleep(shortage)
+			time.Sleep(shortagePause)
 		}
 		for i := range set {
 			ready[i] = n > 0 && set[i].Revents != 0

@@ -34,14 +34,14 @@ type queuePair struct {
 	cq          *completionQueue
 	target      *target
 	link        *link
-	life        *life   // the peer's life page
-	mayWrite    *uint64 // the word in that page with this process's grant, which is 0 if there is none
+	life        *lifePage // the peer's life page
+	mayWrite    *uint64   // the word in that page with this process's grant, which is 0 if there is none
 	fence       *fence
 	incarnation uint64
 	unfenced    bool   // the last revocation failed
 	unretired   int    // the number of unsignaled requests since the last signaled request
 	slidTo      uint64 // the peer's last window request that slideWindows has served
-	line               // the requests that wait for the peer to unprotect its memory
+	waitQueue          // the requests that wait for the peer to unprotect its memory
 	piece       []byte // the block of local memory that a request used last; it saves a search
 }
 
@@ -131,7 +131,7 @@ func (q *queuePair) finish(id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, 
 	switch {
 	case status != rdmaio.Success:
 		q.complete(id, op, status)
-		q.cutOff(rdmaio.Flushed)
+		q.fail(rdmaio.Flushed)
 	case flags&rdmaio.Unsignaled != 0:
 		q.unretired++
 	default:
@@ -155,7 +155,7 @@ func (q *queuePair) notReady() error {
 // perform checks that the peer is alive and allows the request, and then copies the bytes.
 func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmaio.Status {
 	t := q.target
-	if q.life.over() {
+	if q.life.dead() {
 		q.owner.news.Store(1) // so that the owner loop processes the death at its next poll
 		return rdmaio.RetryExceeded
 	}
@@ -167,13 +167,13 @@ func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmai
 		if q.grant == 0 {
 			return rdmaio.RemoteAccessError
 		}
-		q.owner.unseen = true
+		q.owner.unflushed = true
 		return t.store(offset, local)
 	}
 	if atomic.LoadUint32(&q.life.mayRead[q.owner.cfg.Local][q.pd]) == 0 {
 		return rdmaio.RemoteAccessError
 	}
-	q.owner.seen()
+	q.owner.flushWrites()
 	load(t.mem, offset, local)
 	orderLoads() // so that the next READ cannot return older data
 	return rdmaio.Success
@@ -182,23 +182,23 @@ func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmai
 // fits reports whether n bytes at the offset lie in the region.
 func (t *target) fits(offset, n uint64) bool { return contract.Fits(offset, n, t.size) }
 
-// seen executes a memory barrier if there has been a WRITE since the last barrier. All earlier
-// WRITEs are then visible to any READ that starts later.
-func (p *Provider) seen() {
-	if p.unseen {
-		p.unseen = false
-		barrier(&p.fenceW)
+// flushWrites executes a memory barrier if there has been a WRITE since the last barrier. All
+// earlier WRITEs are then visible to any READ that starts later.
+func (p *Provider) flushWrites() {
+	if p.unflushed {
+		p.unflushed = false
+		barrier(&p.barrierWord)
 	}
 }
 
-// cutOff puts a ready pair into StateError. It completes the oldest queued request with the status
+// fail puts a ready pair into StateError. It completes the oldest queued request with the status
 // first, and the others as Flushed.
-func (q *queuePair) cutOff(first rdmaio.Status) {
+func (q *queuePair) fail(first rdmaio.Status) {
 	if q.state == rdmaio.StateReady {
 		q.state = rdmaio.StateError
 	}
 	for status := first; q.queued > 0; status = rdmaio.Flushed {
-		w := q.leave()
+		w := q.dequeue()
 		q.complete(w.id, w.opcode, status)
 	}
 	q.target, q.link, q.life, q.mayWrite = nil, nil, nil, nil
@@ -212,7 +212,7 @@ func (q *queuePair) Reset() error {
 		return rdmaio.ErrClosed
 	}
 	if q.state != rdmaio.StateInit {
-		q.cutOff(rdmaio.Flushed)
+		q.fail(rdmaio.Flushed)
 		q.state = rdmaio.StateInit
 		q.owner.news.Store(1)
 	}
@@ -236,12 +236,12 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	case q.fence == nil && a != 0:
 		return rdmaio.ErrNotReady
 	case q.access&^a&rdmaio.RemoteWrite != 0:
-		if err := q.revoke(); err != nil && !errors.Is(err, unix.ESRCH) && !q.closedItself(err) {
+		if err := q.revoke(); err != nil && !errors.Is(err, unix.ESRCH) && !q.peerClosed(err) {
 			q.unfenced = true
 			return rdmaio.ErrNotFenced
 		}
 	case a&rdmaio.RemoteWrite != 0 && (q.access&rdmaio.RemoteWrite == 0 || q.unfenced):
-		if q.give() != nil {
+		if q.grantWrite() != nil {
 			return rdmaio.ErrNotReady
 		}
 		q.access &^= rdmaio.RemoteWrite // so that setAccess publishes a new grant
@@ -256,21 +256,21 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 func (q *queuePair) revoke() error {
 	life := q.owner.life
 	atomic.StoreUint64(&life.mayWrite[q.peer][q.pd], 0)
-	return q.fence.take(atomic.AddUint64(&life.revoked[q.peer], 1))
+	return q.fence.revoke(atomic.AddUint64(&life.revoked[q.peer], 1))
 }
 
-// give grants the peer write permission. If the peer has not yet acknowledged the last revocation,
+// grant grants the peer write permission. If the peer has not yet acknowledged the last revocation,
 // the pair is added to p.deferred, and the grant takes effect later.
-func (q *queuePair) give() error {
+func (q *queuePair) grantWrite() error {
 	p, acked := q.owner, uint64(0)
 	if l := p.peers[q.peer].link; l != nil && l.incarnation == q.incarnation {
-		acked = p.heardBy(l)
+		acked = p.ackedBy(l)
 	}
-	q.fence.learn(acked)
-	if err := q.fence.give(); err != nil {
+	q.fence.recordAck(acked)
+	if err := q.fence.grant(); err != nil {
 		return err
 	}
-	if !q.fence.learn(acked) && !slices.Contains(p.deferred, q) {
+	if !q.fence.recordAck(acked) && !slices.Contains(p.deferred, q) {
 		p.deferred = append(p.deferred, q)
 	}
 	return nil
@@ -280,17 +280,17 @@ func (q *queuePair) give() error {
 // owner loop executes WRITEs, and only it calls acknowledge. So no copy from before those
 // revocations can still be in progress.
 func (p *Provider) acknowledge(l *link) {
-	if revoked := atomic.LoadUint64(&l.life.revoked[p.cfg.Local]); revoked != l.heard {
-		l.heard = revoked
-		atomic.StoreUint64(&p.life.heard[l.peer], revoked)
+	if revoked := atomic.LoadUint64(&l.life.revoked[p.cfg.Local]); revoked != l.acked {
+		l.acked = revoked
+		atomic.StoreUint64(&p.life.acked[l.peer], revoked)
 	}
 }
 
-// closedItself reports whether a revocation failed only because the peer has called Close, and so
+// peerClosed reports whether a revocation failed only because the peer has called Close, and so
 // has already unmapped the region.
-func (q *queuePair) closedItself(err error) bool {
+func (q *queuePair) peerClosed(err error) bool {
 	l := q.owner.peers[q.peer].link
-	return errors.Is(err, unix.ENOENT) && l != nil && l.life.over()
+	return errors.Is(err, unix.ENOENT) && l != nil && l.life.dead()
 }
 
 func (q *queuePair) setAccess(a rdmaio.Access) {
@@ -336,6 +336,6 @@ func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 	if c.done.Len() == 0 {
 		return 0
 	}
-	c.owner.seen()
+	c.owner.flushWrites()
 	return c.done.Take(dst)
 }

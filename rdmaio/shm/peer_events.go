@@ -42,8 +42,8 @@ func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	for _, id := range p.linked {
 		switch l := p.peers[id].link; {
 		case l == nil:
-		case l.life.over():
-			p.lose(id)
+		case l.life.dead():
+			p.reportDeath(id)
 		default:
 			p.acknowledge(l)
 		}
@@ -62,8 +62,8 @@ func (p *Provider) takeNews() {
 	p.news.Store(0) // clear the flag first, so that anything that arrives meanwhile sets it again
 	for _, id := range p.cfg.Peers {
 		known := &p.peers[id]
-		if l := known.link; l != nil && (l.dead.Load() || l.life.over()) {
-			p.lose(id)
+		if l := known.link; l != nil && (l.dead.Load() || l.life.dead()) {
+			p.reportDeath(id)
 		}
 		p.takeLink(id)
 		if known.link != nil {
@@ -90,7 +90,7 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 		switch {
 		case l.incarnation == known.incarnation && old.broken.Load():
 			p.unlink(id) // the same incarnation has reconnected
-		case l.incarnation != known.incarnation && p.lose(id):
+		case l.incarnation != known.incarnation && p.reportDeath(id):
 		default:
 			p.news.Store(1) // the old link has not ended yet, so try again at the next poll
 			return
@@ -113,8 +113,8 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 		*known = peerState{incarnation: l.incarnation}
 		p.async.Add(rdmaio.PeerUp, id, l.incarnation)
 	}
-	atomic.StoreUint64(&p.life.heard[id], 0)
-	atomic.StoreUint64(&p.life.follows[id], l.incarnation)
+	atomic.StoreUint64(&p.life.acked[id], 0)
+	atomic.StoreUint64(&p.life.ackedIncarnation[id], l.incarnation)
 	known.link = l
 	p.linked = append(p.linked, id)
 }
@@ -124,7 +124,7 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 func (p *Provider) unlink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	for _, q := range p.pairs[id] {
-		q.cutOff(rdmaio.RetryExceeded)
+		q.fail(rdmaio.RetryExceeded)
 	}
 	known.link.released.Store(true)
 	known.link = nil
@@ -132,19 +132,19 @@ func (p *Provider) unlink(id rdmaio.NodeID) {
 	p.callers[id].wake.wake()
 }
 
-// lose revokes a dead peer's write permissions, fails its pairs, and queues PeerDown. If a
+// reportDeath revokes a dead peer's write permissions, fails its pairs, and queues PeerDown. If a
 // revocation fails, it returns false, and the next poll tries again.
 //
 // The revocation is needed because a marked life page proves only that one thread has died. The
 // peer's other threads may still write for a moment.
-func (p *Provider) lose(id rdmaio.NodeID) bool {
+func (p *Provider) reportDeath(id rdmaio.NodeID) bool {
 	known := &p.peers[id]
 	if known.link == nil {
 		return true
 	}
 	gone := known.link.dead.Load()
 	for _, q := range p.pairs[id] {
-		if !q.fencedForGood(gone) {
+		if !q.fenceOldMapping(gone) {
 			p.news.Store(1) // try again at the next poll
 			return false
 		}
@@ -158,10 +158,10 @@ func (p *Provider) lose(id rdmaio.NodeID) bool {
 	return true
 }
 
-// fencedForGood revokes the write permission of a peer that is dying or has reconnected. It reports
-// whether the peer is certainly unable to write through its old mapping. gone is true if the
-// process has already exited.
-func (q *queuePair) fencedForGood(gone bool) bool {
+// fenceOldMapping revokes the write permission of a peer that is dying or has reconnected. It
+// reports whether the peer is certainly unable to write through its old mapping. gone is true if
+// the process has already exited.
+func (q *queuePair) fenceOldMapping(gone bool) bool {
 	if gone || q.fence == nil {
 		return true
 	}
@@ -210,19 +210,19 @@ func (p *Provider) advance(q *queuePair) {
 // The same incarnation keeps its permissions, and a new incarnation starts without any.
 func (q *queuePair) adopt(f *fence) {
 	p := q.owner
-	if f.take(0) != nil || !q.fencedForGood(false) {
+	if f.revoke(0) != nil || !q.fenceOldMapping(false) {
 		f.close() // the peer has died or cannot be fenced, so do not use this mapping
 		return
 	}
 	access := q.access
 	q.dropFence()
 	q.fence = f
-	if q.incarnation == f.incarnation && access != 0 && (access&rdmaio.RemoteWrite == 0 || q.give() == nil) {
+	if q.incarnation == f.incarnation && access != 0 && (access&rdmaio.RemoteWrite == 0 || q.grantWrite() == nil) {
 		q.setAccess(access)
 	}
 	q.incarnation = f.incarnation
 	p.mu.Lock()
-	f.visitor.ready[q.pd] = true
+	f.inbound.ready[q.pd] = true
 	p.mu.Unlock()
-	p.porterWake.wake()
+	p.listenerWake.wake()
 }

@@ -159,13 +159,13 @@ func TestNoticeWithoutPidfd(t *testing.T) {
 	member := startChild(t, "member", dir, 2, 1, 1)
 	owner.untilReady(t)
 	page := owner.peers[2].link.life
-	if page.over() {
+	if page.dead() {
 		t.Fatal("marked dead while it lives")
 	}
 	if err := member.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the kernel has marked the life page", page.over)
+	until(t, "the kernel has marked the life page", page.dead)
 }
 
 // TestStoppedPeerStaysUp checks that a stopped process is not reported as dead, and that WRITEs to

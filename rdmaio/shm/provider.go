@@ -16,19 +16,19 @@ import (
 
 // Provider is this process's instance of the shm transport. It implements rdmaio.Provider.
 type Provider struct {
-	cfg        Config
-	cluster    *cluster
-	listener   int
-	lifeFD     int
-	lifeMem    []byte
-	life       *life
-	holder     *holder
-	porterWake waker
-	callers    [rdmaio.MaxNodes + 1]*caller
-	listed     [rdmaio.MaxNodes + 1]atomic.Bool // true while the id is in the list of peers
-	running    sync.WaitGroup
-	closing    atomic.Bool
-	closeOnce  sync.Once
+	cfg          Config
+	cluster      *cluster
+	listener     int
+	lifeFD       int
+	lifeMem      []byte
+	life         *lifePage
+	holder       *holder
+	listenerWake waker
+	callers      [rdmaio.MaxNodes + 1]*caller
+	listed       [rdmaio.MaxNodes + 1]atomic.Bool // true while the id is in the list of peers
+	running      sync.WaitGroup
+	closing      atomic.Bool
+	closeOnce    sync.Once
 
 	// The listener and the caller goroutines leave their results for the owner loop in these
 	// fields. mu guards them, except for news, which is 1 when the owner loop has something to
@@ -41,17 +41,17 @@ type Provider struct {
 	news     atomic.Uint32
 
 	// Only the owner loop uses these fields.
-	setup    contract.Setup
-	peers    [rdmaio.MaxNodes + 1]peerState
-	linked   []rdmaio.NodeID // the connected peers, whose life pages PollAsync checks
-	pairs    [rdmaio.MaxNodes + 1][]*queuePair
-	locals   [][]byte
-	async    contract.Events
-	unseen   bool // a WRITE has been executed since the last memory barrier
-	fenceW   uint32
-	grants   uint64       // the number of write permissions granted so far
-	windowed []*queuePair // the pairs whose local region has a window
-	deferred []*queuePair // the pairs whose grant waits for an acknowledgement: see fence.grant
+	setup       contract.Setup
+	peers       [rdmaio.MaxNodes + 1]peerState
+	linked      []rdmaio.NodeID // the connected peers, whose life pages PollAsync checks
+	pairs       [rdmaio.MaxNodes + 1][]*queuePair
+	locals      [][]byte
+	async       contract.Events
+	unflushed   bool // a WRITE has been executed since the last memory barrier
+	barrierWord uint32
+	grants      uint64       // the number of write permissions granted so far
+	windowed    []*queuePair // the pairs whose local region has a window
+	deferred    []*queuePair // the pairs whose grant waits for an acknowledgement: see fence.grant
 }
 
 // peerState is what the owner loop knows about one peer.
@@ -83,7 +83,7 @@ func Open(cfg Config) (*Provider, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Provider{cfg: cfg, cluster: cluster, listener: -1, lifeFD: -1, porterWake: -1}
+	p := &Provider{cfg: cfg, cluster: cluster, listener: -1, lifeFD: -1, listenerWake: -1}
 	p.setup = contract.Setup{
 		Name: p.Name(), Local: cfg.Local, Peers: cfg.Peers, MaxRegion: MaxRegion, Closed: p.closing.Load,
 	}
@@ -91,7 +91,7 @@ func Open(cfg Config) (*Provider, error) {
 		p.free()
 		return nil, err
 	}
-	p.running.Go(p.runPorter)
+	p.running.Go(p.runListener)
 	for _, id := range cfg.Peers {
 		p.running.Go(p.callers[id].run)
 	}
@@ -123,7 +123,7 @@ func (p *Provider) open() (err error) {
 		return fmt.Errorf("shm: life page: %w", err)
 	}
 	p.life = lifeIn(p.lifeMem)
-	p.porterWake, err = newWaker()
+	p.listenerWake, err = newWaker()
 	if err != nil {
 		return fmt.Errorf("shm: eventfd: %w", err)
 	}
@@ -187,11 +187,11 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 			return nil, err
 		}
 		r := &region{fd: fd, mem: mem, size: size, huge: huge}
-		r.part = p.cfg.partOf(r)
+		r.part = p.cfg.partSize(r)
 		p.mu.Lock()
 		p.regions[pd] = r
 		p.mu.Unlock()
-		p.porterWake.wake()
+		p.listenerWake.wake()
 		return mem, nil
 	})
 }
@@ -273,7 +273,7 @@ func (p *Provider) Close() error {
 			}
 			p.callers[id].wake.wake()
 		}
-		p.porterWake.wake()
+		p.listenerWake.wake()
 		p.running.Wait()
 		p.free()
 	})
@@ -285,7 +285,7 @@ func (p *Provider) Close() error {
 // peer's regions.
 func (p *Provider) free() {
 	if p.holder != nil {
-		p.holder.letGo(p.life)
+		p.holder.markDead(p.life)
 	}
 	for _, id := range p.cfg.Peers {
 		for _, f := range p.fences[id] {
@@ -309,7 +309,7 @@ func (p *Provider) free() {
 		_ = unix.Munmap(p.lifeMem)
 	}
 	p.cluster.leave()
-	fds := []int{p.listener, p.lifeFD, int(p.porterWake)}
+	fds := []int{p.listener, p.lifeFD, int(p.listenerWake)}
 	for _, c := range p.callers {
 		if c != nil {
 			fds = append(fds, int(c.wake))

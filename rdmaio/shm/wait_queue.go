@@ -30,10 +30,10 @@ type waitingRequest struct {
 	inline [rdmaio.MaxInline]byte // a copy of an inline WRITE's data; local then points into it
 }
 
-// line holds the unfinished requests of one pair, and the state of the pair's last window request.
-// A revocation fails the queued WRITEs, even if the permission is granted again, because a WRITE
-// must never take effect under a later grant.
-type line struct {
+// waitQueue holds the unfinished requests of one pair, and the state of the pair's last window
+// request. A revocation fails the queued WRITEs, even if the permission is granted again, because a
+// WRITE must never take effect under a later grant.
+type waitQueue struct {
 	waiting []waitingRequest // a ring buffer of SendQueueDepth requests, allocated on first use
 	first   int
 	queued  int
@@ -55,8 +55,8 @@ func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
 		q.grant = atomic.LoadUint64(q.mayWrite)
 		at := wr.RemoteOffset - uint64(uint32(q.want))*t.part // the offset within the part; avoids a slow division
 		if q.grant != 0 && q.want != 0 && at < t.part && n <= t.part-at &&
-			q.target.fits(wr.RemoteOffset, n) && !q.life.over() {
-			q.owner.unseen = true
+			q.target.fits(wr.RemoteOffset, n) && !q.life.dead() {
+			q.owner.unflushed = true
 			if t.store(wr.RemoteOffset, wr.Local) == rdmaio.Success {
 				q.finish(wr.ID, wr.Opcode, wr.Flags, rdmaio.Success)
 				return
@@ -81,8 +81,8 @@ func (q *queuePair) enqueue(wr *rdmaio.WorkRequest, ours bool) {
 	q.cq.reserved++
 }
 
-// leave removes the first request from the wait queue and returns it.
-func (q *queuePair) leave() *waitingRequest {
+// dequeue removes the first request from the wait queue and returns it.
+func (q *queuePair) dequeue() *waitingRequest {
 	w := &q.waiting[q.first]
 	q.first = (q.first + 1) % SendQueueDepth
 	q.queued--
@@ -104,7 +104,7 @@ func (q *queuePair) serve() {
 		} else {
 			status = q.perform(w.opcode, w.offset, w.local)
 		}
-		q.leave()
+		q.dequeue()
 		q.finish(w.id, w.opcode, w.flags, status)
 	}
 }
@@ -131,17 +131,17 @@ func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done 
 		part := at / t.part
 		n := min(len(w.local)-w.done, int((part+1)*t.part-at))
 		switch {
-		case life.over():
+		case life.dead():
 			p.news.Store(1) // so that the owner loop processes the death at its next poll
 			return rdmaio.RetryExceeded, true
 		case q.grant == 0 || atomic.LoadUint64(q.mayWrite) != q.grant:
 			return rdmaio.RemoteAccessError, true
 		case uint32(q.want) != uint32(part) || q.want == 0:
-			q.tellWant(part)
+			q.publishWant(part)
 		case q.stalled && atomic.LoadUint64(&life.served[p.cfg.Local][q.pd]) != q.want:
 			return 0, false
 		}
-		p.unseen = true
+		p.unflushed = true
 		if t.store(at, w.local[w.done:w.done+n]) == rdmaio.Success {
 			w.done += n
 			q.stalled = false
@@ -151,7 +151,7 @@ func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done 
 			return rdmaio.RemoteAccessError, true
 		}
 		if q.stalled { // The owner served the request, but the part is protected again. Ask again.
-			q.tellWant(part)
+			q.publishWant(part)
 		}
 		q.stalled = true
 		q.link.more[q.pd].Store(true)
@@ -161,9 +161,9 @@ func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done 
 	return rdmaio.Success, true
 }
 
-// tellWant publishes a new window request in this process's life page, so that the owner moves its
-// window to the part.
-func (q *queuePair) tellWant(part uint64) {
+// publishWant publishes a new window request in this process's life page, so that the owner moves
+// its window to the part.
+func (q *queuePair) publishWant(part uint64) {
 	word := &q.owner.life.wants[q.peer][q.pd]
 	q.want = (*word>>32+1)<<32 | part
 	q.stalled = false

@@ -18,8 +18,8 @@ const (
 	futexWait    = 0          // FUTEX_WAIT, shared between processes
 	futexWake    = 1          // FUTEX_WAKE
 	everybody    = 1 << 16
-	// watchSpell is how often a watch thread wakes up to check whether it is still needed.
-	watchSpell = 100 * time.Millisecond
+	// watchInterval is how often a watch thread wakes up to check whether it is still needed.
+	watchInterval = 100 * time.Millisecond
 	// watchLinger is how long a watch thread sleeps after a death, before it exits. It is longer
 	// than a failover takes.
 	watchLinger = 3 * time.Millisecond
@@ -34,7 +34,7 @@ func (c *caller) watch(l *link) {
 	runtime.LockOSThread()
 	c.p.cfg.Watch.Begin()
 	word := &l.life.word
-	for spell := unix.NsecToTimespec(int64(watchSpell)); ; {
+	for spell := unix.NsecToTimespec(int64(watchInterval)); ; {
 		alive := atomic.LoadUint32(word)
 		if alive&ownerDied != 0 {
 			// The kernel wakes only one waiter, so wake the waiters in the other processes.
@@ -58,7 +58,7 @@ func (c *caller) watch(l *link) {
 
 // startWatch starts a watch thread for the link, if Config.Watch is set and the peer is alive.
 func (c *caller) startWatch(l *link) {
-	if c.p.cfg.Watch != nil && !l.life.over() {
+	if c.p.cfg.Watch != nil && !l.life.dead() {
 		l.watched.Store(true)
 		c.p.running.Go(func() { c.watch(l) })
 	}

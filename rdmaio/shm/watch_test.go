@@ -54,7 +54,7 @@ func TestWatchIsWokenByADeath(t *testing.T) {
 	member := startChild(t, "member", dir, 2, 1, 1)
 	watch := openWatched(t, dir, 1, 2)
 	member.stop()
-	time.Sleep(2 * watchSpell) // long enough for the watch thread's futex wait to time out
+	time.Sleep(2 * watchInterval) // long enough for the watch thread's futex wait to time out
 	select {
 	case <-watch.died:
 		t.Fatal("notified of a death while the process lived")
@@ -78,7 +78,7 @@ func TestWatchesAreAllWoken(t *testing.T) {
 	first, second := openWatched(t, dir, 1, 3), openWatched(t, dir, 2, 3)
 	// Give both threads time to start waiting. A thread that is not waiting yet would see the mark
 	// by itself, and the test would prove less.
-	time.Sleep(watchSpell / 10)
+	time.Sleep(watchInterval / 10)
 	p.Close()
 	first.awaitDeath(t, 3)
 	second.awaitDeath(t, 3)

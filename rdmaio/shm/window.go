@@ -30,9 +30,9 @@ const (
 	partsAhead  = 3
 )
 
-// partOf returns the size in bytes of one part of the region's window, or 0 if the region has no
+// partSize returns the size in bytes of one part of the region's window, or 0 if the region has no
 // window. A region with huge pages needs no window, because it has few pages to protect.
-func (cfg *Config) partOf(r *region) uint64 {
+func (cfg *Config) partSize(r *region) uint64 {
 	window := cfg.Window
 	if window == 0 && r.size > WholeRegion {
 		window = DefaultWindow
@@ -46,7 +46,7 @@ func (cfg *Config) partOf(r *region) uint64 {
 // slideWindows serves the new window requests of all peers that have write permission.
 func (p *Provider) slideWindows() {
 	for _, q := range p.windowed {
-		if want, acked, ok := q.peerShows(); ok && want != q.slidTo && q.fence.slide(want, acked) {
+		if want, acked, ok := q.readPeerPage(); ok && want != q.slidTo && q.fence.slide(want, acked) {
 			q.slidTo = want
 		}
 	}
@@ -56,28 +56,28 @@ func (p *Provider) slideWindows() {
 // revocation. It drops the grants that have been revoked meanwhile.
 func (p *Provider) openDeferred() {
 	p.deferred = slices.DeleteFunc(p.deferred, func(q *queuePair) bool {
-		want, acked, ok := q.peerShows()
+		want, acked, ok := q.readPeerPage()
 		return ok && q.fence.slide(want, acked) || q.access&rdmaio.RemoteWrite == 0
 	})
 }
 
-// peerShows reads the peer's window request, and its count of acknowledged revocations, from its
+// readPeerPage reads the peer's window request, and its count of acknowledged revocations, from its
 // life page. ok is false if the peer has no write permission or is not connected.
-func (q *queuePair) peerShows() (want, acked uint64, ok bool) {
+func (q *queuePair) readPeerPage() (want, acked uint64, ok bool) {
 	l := q.owner.peers[q.peer].link
 	if q.access&rdmaio.RemoteWrite == 0 || l == nil || q.incarnation != l.incarnation {
 		return 0, 0, false
 	}
-	return atomic.LoadUint64(&l.life.wants[q.owner.cfg.Local][q.pd]), q.owner.heardBy(l), true
+	return atomic.LoadUint64(&l.life.wants[q.owner.cfg.Local][q.pd]), q.owner.ackedBy(l), true
 }
 
-// heardBy returns how many of this process's revocations the peer has acknowledged. It returns 0 if
+// ackedBy returns how many of this process's revocations the peer has acknowledged. It returns 0 if
 // the peer's count refers to an earlier incarnation of this process.
-func (p *Provider) heardBy(l *link) uint64 {
-	if atomic.LoadUint64(&l.life.follows[p.cfg.Local]) != p.cfg.Incarnation {
+func (p *Provider) ackedBy(l *link) uint64 {
+	if atomic.LoadUint64(&l.life.ackedIncarnation[p.cfg.Local]) != p.cfg.Incarnation {
 		return 0
 	}
-	return atomic.LoadUint64(&l.life.heard[p.cfg.Local])
+	return atomic.LoadUint64(&l.life.acked[p.cfg.Local])
 }
 
 // fence controls the write protection of one peer's mapping of a local region. The owner loop
@@ -86,7 +86,7 @@ type fence struct {
 	uffd            int
 	address, length uint64 // the mapping's range in the peer's address space
 	incarnation     uint64 // the peer's incarnation
-	visitor         *visitor
+	inbound         *inbound
 	part            uint64         // the size of one part in bytes, or 0 if there is no window
 	written         *atomic.Uint32 // the part that any peer requested last; a new grant starts there
 	served          *uint64        // the word in the life page that shows the last request served
@@ -94,7 +94,7 @@ type fence struct {
 	mu       sync.Mutex
 	closed   bool
 	revoked  uint64 // the count of revocations just after this permission was last revoked
-	heard    uint64 // the count of revocations that the peer has acknowledged
+	acked    uint64 // the count of revocations that the peer has acknowledged
 	granted  bool
 	writable bool // the grant is in effect, because the peer has acknowledged that revocation
 	// open lists the parts that may be unprotected, with the least recently requested part first.
@@ -103,14 +103,14 @@ type fence struct {
 	done uint64 // the last window request that was served
 }
 
-// take revokes the write permission. revocation is the count that the peer must acknowledge before
-// a new grant takes effect. The errors are those of protect. After an error, f.open still lists
-// every part that may be unprotected.
+// revoke revokes the write permission. revocation is the count that the peer must acknowledge
+// before a new grant takes effect. The errors are those of protect. After an error, f.open still
+// lists every part that may be unprotected.
 //
 // With a window, only the parts in f.open are protected, because the kernel needs about 60 ns for
 // each page that was ever written, even if the page is already protected. That is enough: arm
 // protected the whole mapping, and a part leaves f.open only after it is protected again.
-func (f *fence) take(revocation uint64) error {
+func (f *fence) revoke(revocation uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.granted, f.writable = false, false
@@ -141,18 +141,18 @@ func (f *fence) closeAll() error {
 	return nil
 }
 
-// give grants the write permission. If it returns an error, nothing is granted.
+// grant grants the write permission. If it returns an error, nothing is granted.
 //
 // A WRITE must not continue under a later grant. But the owner cannot see whether the peer was
 // stopped in the middle of a WRITE when the permission was revoked. So the mapping stays protected
 // until the peer has acknowledged the last revocation. The peer acknowledges only while it is not
 // copying, and it checks its grant before each copy. Until the mapping is opened, the peer's WRITEs
 // stay in its wait queue.
-func (f *fence) give() error {
+func (f *fence) grant() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.done = 0
-	if f.heard >= f.revoked {
+	if f.acked >= f.revoked {
 		if err := f.openUp(); err != nil {
 			return err
 		}
@@ -161,12 +161,12 @@ func (f *fence) give() error {
 	return nil
 }
 
-// learn records how many revocations the peer has acknowledged, and reports whether the grant is in
-// effect.
-func (f *fence) learn(acked uint64) (open bool) {
+// recordAck records how many revocations the peer has acknowledged, and reports whether the grant
+// is in effect.
+func (f *fence) recordAck(acked uint64) (open bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard = max(f.heard, acked)
+	f.acked = max(f.acked, acked)
 	return f.writable
 }
 
@@ -201,11 +201,11 @@ func (f *fence) openUp() error {
 func (f *fence) slide(want, acked uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard = max(f.heard, acked)
-	if !f.granted || !f.writable && (f.heard < f.revoked || f.openUp() != nil) {
+	f.acked = max(f.acked, acked)
+	if !f.granted || !f.writable && (f.acked < f.revoked || f.openUp() != nil) {
 		return false
 	}
-	if !after(want, f.done) {
+	if !isNewer(want, f.done) {
 		return true
 	}
 	if f.part != 0 {
@@ -222,10 +222,10 @@ func (f *fence) slide(want, acked uint64) bool {
 	return true
 }
 
-// after reports whether the window request want is newer than done. 0 means no request. The owner
+// isNewer reports whether the window request want is newer than done. 0 means no request. The owner
 // loop and the listener may see requests in any order. If an older request were served last, the
 // peer would wait for ever to see its newest request served.
-func after(want, done uint64) bool {
+func isNewer(want, done uint64) bool {
 	return done == 0 && want != 0 || int32(want>>32-done>>32) > 0
 }
 

@@ -33,7 +33,7 @@ func TestPartsOfARegion(t *testing.T) {
 		{1 << 20, 1, false, uint64(pageSize)},
 	} {
 		cfg := Config{Window: c.window}
-		if got := cfg.partOf(&region{size: c.size, huge: c.huge}); got != c.want {
+		if got := cfg.partSize(&region{size: c.size, huge: c.huge}); got != c.want {
 			t.Errorf("%+v: parts of %d bytes", c, got)
 		}
 	}
@@ -67,10 +67,10 @@ func TestWindowIsWhatItSays(t *testing.T) {
 		switch n := random.IntN(20); {
 		case n == 0:
 			what, given = "take", false
-			err = f.take(0)
+			err = f.revoke(0)
 		case n == 1:
 			what, given = "give", true
-			err = f.give()
+			err = f.grant()
 		default:
 			part := uint32(random.IntN(parts + 2)) // the two highest values are outside the region
 			want := uint64(step+1)<<32 | uint64(part)
@@ -131,7 +131,7 @@ func TestPorterFarBehind(t *testing.T) {
 	}
 	defer unix.Close(ends[0])
 	defer unix.Close(ends[1])
-	c := &caller{p: &Provider{life: new(life)}, peer: 2}
+	c := &caller{p: &Provider{life: new(lifePage)}, peer: 2}
 	l := &link{socket: ends[0]}
 	for asked := 0; !l.full; asked++ {
 		l.more[1].Store(true)

@@ -31,7 +31,7 @@ func (n *Network) LoseCompletions(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool 
 	if q.placed != q.tail {
 		n.schedulePlacing(q, q.at(q.placed).due)
 	}
-	n.armRetry(q, max(q.at(q.answered).deadline, q.heard+n.cfg.RetryTime))
+	n.armRetry(q, max(q.at(q.answered).deadline, q.lastAnswered+n.cfg.RetryTime))
 	return true
 }
 

@@ -67,7 +67,9 @@ func (n *Network) SetDelay(from, to rdmaio.NodeID, delay int64) { n.delay[from][
 
 // Unfence makes owner's revocations of peer's RemoteWrite fail with rdmaio.ErrNotFenced, so that
 // peer keeps the permission. A call with unfenced set to false ends the fault.
-func (n *Network) Unfence(owner, peer rdmaio.NodeID, unfenced bool) { n.unfenc[owner][peer] = unfenced }
+func (n *Network) Unfence(owner, peer rdmaio.NodeID, unfenced bool) {
+	n.unfenced[owner][peer] = unfenced
+}
 
 func (n *Network) living(id rdmaio.NodeID) *Provider {
 	p := n.procs[id]
@@ -87,15 +89,15 @@ func (n *Network) end(p *Provider, notice bool) {
 			}
 		}
 	}
-	p.dead, p.silent = true, !notice
-	p.silentAt = n.now + n.cfg.MaxNotice
+	p.dead, p.unnoticed = true, !notice
+	p.noticedAt = n.now + n.cfg.MaxNotice
 	if !notice {
 		return
 	}
 	for _, other := range n.procs {
 		if other != nil && !other.dead {
 			at := n.now + n.between(n.cfg.MinNotice, n.cfg.MaxNotice)
-			p.silentAt = min(p.silentAt, at)
+			p.noticedAt = min(p.noticedAt, at)
 			n.noticeDown(at, p, other)
 		}
 	}
@@ -109,7 +111,7 @@ func (n *Network) Writers(owner rdmaio.NodeID, pd rdmaio.PD) (all []rdmaio.NodeI
 		return nil
 	}
 	for peer := range p.pairs {
-		if q := p.pairs[peer][pd]; q != nil && q.met != nil && !q.met.dead && q.access&rdmaio.RemoteWrite != 0 {
+		if q := p.pairs[peer][pd]; q != nil && q.remote != nil && !q.remote.dead && q.access&rdmaio.RemoteWrite != 0 {
 			all = append(all, q.peer)
 		}
 	}

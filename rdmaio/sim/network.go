@@ -64,7 +64,7 @@ type Network struct {
 	delay   [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]int64
 	// torn and refused count the torn and the refused WRITEs in each protection domain, for Placed.
 	torn, refused [rdmaio.MaxPDs]uint64
-	unfenc        [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
+	unfenced      [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
 }
 
 // New returns a network without processes, at time 0. It panics if the configuration is invalid.

@@ -24,7 +24,7 @@ func (n *Network) overtake(q *QueuePair) bool {
 			// posted.
 			break
 		}
-		if !r.early && !r.half && q.apart(i) && q.target(r.opcode, r.grant, r.remote, len(r.local)) != nil {
+		if !r.early && !r.half && q.overlapsNoEarlier(i) && q.target(r.opcode, r.grant, r.remote, len(r.local)) != nil {
 			able[found] = i
 			found++
 		}
@@ -41,9 +41,9 @@ func (n *Network) overtake(q *QueuePair) bool {
 	return true
 }
 
-// apart reports whether the request at position i overlaps none of the earlier requests that are
-// not yet placed.
-func (q *QueuePair) apart(i uint64) bool {
+// overlapsNoEarlier reports whether the request at position i overlaps none of the earlier requests
+// that are not yet placed.
+func (q *QueuePair) overlapsNoEarlier(i uint64) bool {
 	r := q.at(i)
 	for k := q.placed; k != i; k++ {
 		if o := q.at(k); o.remote < r.remote+uint64(len(r.local)) && r.remote < o.remote+uint64(len(o.local)) {

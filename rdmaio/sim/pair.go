@@ -21,7 +21,7 @@ type QueuePair struct {
 	cq    *completionQueue
 
 	state  rdmaio.QPState
-	met    *Provider // the peer's incarnation that this end last connected to; access applies to it
+	remote *Provider // the peer's incarnation that this end last connected to; access applies to it
 	access rdmaio.Access
 	// revoked counts how often this end has revoked RemoteWrite. Each WRITE carries the count from
 	// when it was posted, so that it is refused after a revocation even if the permission was
@@ -37,7 +37,7 @@ type QueuePair struct {
 	tail      uint64
 
 	lastDue, lastAnswer            int64 // latest arrival times, which keep each direction in order
-	heard                          int64 // when the last answer arrived
+	lastAnswered                   int64 // when the last answer arrived
 	placing, answering, retryArmed bool  // true while that step is scheduled
 	refused                        bool  // the peer refused a request, so no later request is placed
 	seeking                        bool
@@ -83,10 +83,10 @@ func (q *QueuePair) State() rdmaio.QPState { return q.state }
 
 // PeerIncarnation returns the incarnation of the peer that this end last connected to, or 0.
 func (q *QueuePair) PeerIncarnation() uint64 {
-	if q.met == nil {
+	if q.remote == nil {
 		return 0
 	}
-	return q.met.incarnation
+	return q.remote.incarnation
 }
 
 // RemoteSize returns the size of the peer's region, or 0 if the pair is not ready.
@@ -94,7 +94,7 @@ func (q *QueuePair) RemoteSize() uint64 {
 	if q.state != rdmaio.StateReady {
 		return 0
 	}
-	return uint64(len(q.met.regions[q.pd]))
+	return uint64(len(q.remote.regions[q.pd]))
 }
 
 // Access returns the permissions of the peer's current incarnation for this process's region.
@@ -110,12 +110,12 @@ func (q *QueuePair) ModifyAccess(a rdmaio.Access) error {
 	if a&^(rdmaio.RemoteRead|rdmaio.RemoteWrite) != 0 {
 		return rdmaio.ErrBadRequest
 	}
-	gone := q.met == nil || p.peers[q.peer].incarnation == q.met.incarnation && p.peers[q.peer].down
+	gone := q.remote == nil || p.peers[q.peer].incarnation == q.remote.incarnation && p.peers[q.peer].down
 	if a&^q.access != 0 && gone {
 		return rdmaio.ErrNotReady
 	}
 	if q.access&^a&rdmaio.RemoteWrite != 0 {
-		if p.net.unfenc[p.id][q.peer] {
+		if p.net.unfenced[p.id][q.peer] {
 			return rdmaio.ErrNotFenced
 		}
 		q.revoked++
@@ -136,10 +136,10 @@ func (q *QueuePair) Reset() error {
 		q.fail(rdmaio.Flushed)
 	}
 	q.state = rdmaio.StateInit
-	q.owner.net.seek(q)
+	q.owner.net.scheduleConnect(q)
 	if other := q.owner.net.procs[q.peer]; other != nil && !other.dead {
 		if end := other.pairs[q.owner.id][q.pd]; end != nil {
-			q.owner.net.seek(end)
+			q.owner.net.scheduleConnect(end)
 		}
 	}
 	return nil
@@ -171,7 +171,7 @@ func (q *QueuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	q.lastDue = due
 	*r = request{id: wr.ID, opcode: wr.Opcode, flags: wr.Flags, remote: wr.RemoteOffset, local: wr.Local, inline: !ours,
 		fetched: r.fetched[:0], due: due, deadline: n.now + n.cfg.RetryTime}
-	if end := q.met.pairs[p.id][q.pd]; end != nil {
+	if end := q.remote.pairs[p.id][q.pd]; end != nil {
 		r.grant = end.revoked
 	}
 	if r.inline {
@@ -196,7 +196,7 @@ func (q *QueuePair) grow() {
 // first, and all later requests as Flushed.
 func (q *QueuePair) fail(first rdmaio.Status) {
 	if !q.refused {
-		q.owner.net.strand(q)
+		q.owner.net.makeStrays(q)
 	}
 	q.retire(q.answered)
 	for status := first; q.head != q.tail; q.head++ {

@@ -35,10 +35,10 @@ func (n *Network) reunite(from, to rdmaio.NodeID) {
 		n.noticeUp(at, p, other)
 		for _, q := range other.pairs[from] {
 			if q != nil {
-				n.seek(q)
+				n.scheduleConnect(q)
 			}
 		}
-	case !p.silent:
+	case !p.unnoticed:
 		n.noticeDown(at, p, other)
 	}
 }
@@ -47,7 +47,7 @@ func (n *Network) reunite(from, to rdmaio.NodeID) {
 func (n *Network) noticeUp(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !p.dead && !to.dead && n.connected(p.id, to.id) {
-			to.learn(p)
+			to.reportStart(p)
 		}
 	})
 }
@@ -56,35 +56,35 @@ func (n *Network) noticeUp(at int64, p, to *Provider) {
 func (n *Network) noticeDown(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !to.dead && !n.cut[p.id][to.id] {
-			to.lose(p.id, p.incarnation)
+			to.reportDeath(p.id, p.incarnation)
 		}
 	})
 }
 
-// learn queues PeerUp for a new incarnation of a peer. If the death of the previous incarnation has
-// not been reported yet, it reports that death first.
-func (p *Provider) learn(of *Provider) {
+// reportStart queues PeerUp for a new incarnation of a peer. If the death of the previous
+// incarnation has not been reported yet, it reports that death first.
+func (p *Provider) reportStart(of *Provider) {
 	known := &p.peers[of.id]
 	if known.incarnation >= of.incarnation {
 		return
 	}
 	if known.incarnation != 0 {
-		p.lose(of.id, known.incarnation)
+		p.reportDeath(of.id, known.incarnation)
 	}
 	*known = peerKnowledge{incarnation: of.incarnation}
 	p.async.Add(rdmaio.PeerUp, of.id, of.incarnation)
 }
 
-// lose queues PeerDown, once for each incarnation. It revokes the dead process's permissions, and
-// fails the pairs that are connected to it.
-func (p *Provider) lose(id rdmaio.NodeID, incarnation uint64) {
+// reportDeath queues PeerDown, once for each incarnation. It revokes the dead process's
+// permissions, and fails the pairs that are connected to it.
+func (p *Provider) reportDeath(id rdmaio.NodeID, incarnation uint64) {
 	known := &p.peers[id]
 	if known.incarnation != incarnation || known.down {
 		return
 	}
 	known.down = true
 	for _, q := range p.pairs[id] {
-		if q == nil || q.met == nil || q.met.incarnation != incarnation {
+		if q == nil || q.remote == nil || q.remote.incarnation != incarnation {
 			continue
 		}
 		q.access = 0
@@ -95,17 +95,17 @@ func (p *Provider) lose(id rdmaio.NodeID, incarnation uint64) {
 	p.async.Add(rdmaio.PeerDown, id, incarnation)
 }
 
-// seek schedules an attempt to connect q to the other end, one round trip from now.
-func (n *Network) seek(q *QueuePair) {
+// scheduleConnect schedules an attempt to connect q to the other end, one round trip from now.
+func (n *Network) scheduleConnect(q *QueuePair) {
 	if q.state == rdmaio.StateInit && !q.seeking {
 		q.seeking = true
-		n.Schedule(n.now+n.latency(q.owner.id, q.peer)+n.latency(q.peer, q.owner.id), func() { n.meet(q) })
+		n.Schedule(n.now+n.latency(q.owner.id, q.peer)+n.latency(q.peer, q.owner.id), func() { n.tryConnect(q) })
 	}
 }
 
-// meet makes q ready if the other end exists and can be reached. A failed attempt needs no timer:
-// Connect, Reset and Heal each schedule a new attempt.
-func (n *Network) meet(q *QueuePair) {
+// tryConnect makes q ready if the other end exists and can be reached. A failed attempt needs no
+// timer: Connect, Reset and Heal each schedule a new attempt.
+func (n *Network) tryConnect(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]
 	if p.dead || q.state != rdmaio.StateInit || other == nil || other.dead ||
@@ -113,21 +113,21 @@ func (n *Network) meet(q *QueuePair) {
 		return
 	}
 	end := other.pairs[p.id][q.pd]
-	if end == nil || end.met != p && end.state != rdmaio.StateInit {
+	if end == nil || end.remote != p && end.state != rdmaio.StateInit {
 		return
 	}
-	p.learn(other)
-	other.learn(p)
+	p.reportStart(other)
+	other.reportStart(p)
 	q.adopt(other)
 	end.adopt(p)
 	q.gen++
 	q.state = rdmaio.StateReady
-	n.seek(end)
+	n.scheduleConnect(end)
 }
 
 // adopt records p as the process at the other end. A new incarnation starts without permissions.
 func (q *QueuePair) adopt(p *Provider) {
-	if q.met != p {
-		q.met, q.access = p, 0
+	if q.remote != p {
+		q.remote, q.access = p, 0
 	}
 }

@@ -19,9 +19,9 @@ type Provider struct {
 	peers       [rdmaio.MaxNodes + 1]peerKnowledge
 	async       contract.Events
 
-	dead     bool
-	silent   bool  // peers learn of the death only when a new incarnation appears
-	silentAt int64 // when a peer is first notified of the death; no stray WRITE is placed from then on
+	dead      bool
+	unnoticed bool  // peers learn of the death only when a new incarnation appears
+	noticedAt int64 // when a peer is first notified of the death; no stray WRITE is placed from then on
 }
 
 // peerKnowledge is what a process knows about one peer.
@@ -78,7 +78,7 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	p.setup.AddPair(peer, pd)
 	qp := &QueuePair{owner: p, peer: peer, pd: pd, cq: queue}
 	p.pairs[peer][pd] = qp
-	p.net.seek(qp)
+	p.net.scheduleConnect(qp)
 	return qp, nil
 }
 

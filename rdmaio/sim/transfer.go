@@ -36,7 +36,7 @@ func (n *Network) retransmitAt() int64 {
 
 func (n *Network) placeHead(q *QueuePair) {
 	q.placing = false
-	if q.met.dead {
+	if q.remote.dead {
 		return // the retry timeout or the notice of the peer's death will fail the request
 	}
 	if n.cut[q.owner.id][q.peer] || n.blocked[q.owner.id][q.peer] {
@@ -91,18 +91,18 @@ func (n *Network) placeTorn(q *QueuePair, r *request, dst []byte) bool {
 // target returns the bytes of the peer's region that a request accesses, or nil if the peer does
 // not allow the request.
 func (q *QueuePair) target(op rdmaio.Opcode, grant, offset uint64, length int) []byte {
-	end := q.met.pairs[q.owner.id][q.pd]
+	end := q.remote.pairs[q.owner.id][q.pd]
 	need := rdmaio.RemoteWrite
 	if op == rdmaio.Read {
 		need = rdmaio.RemoteRead
 	}
-	if end == nil || end.met != q.owner || end.access&need == 0 {
+	if end == nil || end.remote != q.owner || end.access&need == 0 {
 		return nil
 	}
 	if op == rdmaio.Write && end.revoked != grant && !q.owner.net.cfg.LateWrites {
 		return nil
 	}
-	mem := q.met.regions[q.pd]
+	mem := q.remote.regions[q.pd]
 	if !contract.Fits(offset, uint64(length), uint64(len(mem))) {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (n *Network) answerHead(q *QueuePair) {
 		n.scheduleAnswer(q, n.retransmitAt())
 		return
 	}
-	q.heard = n.now
+	q.lastAnswered = n.now
 	r := q.at(q.answered)
 	if r.status != rdmaio.Success {
 		q.fail(r.status)
@@ -140,7 +140,7 @@ func (n *Network) retryExpired(q *QueuePair) {
 	if q.answered == q.tail {
 		return
 	}
-	if deadline := max(q.at(q.answered).deadline, q.heard+n.cfg.RetryTime); deadline > n.now {
+	if deadline := max(q.at(q.answered).deadline, q.lastAnswered+n.cfg.RetryTime); deadline > n.now {
 		n.armRetry(q, deadline)
 		return
 	}
@@ -160,11 +160,11 @@ type stray struct {
 	words  wordSet
 }
 
-// strand turns the unplaced WRITEs of a failing pair into strays, up to a random position. The last
-// stray may write only some of its words. The remaining requests are lost.
-func (n *Network) strand(q *QueuePair) {
+// makeStrays turns the unplaced WRITEs of a failing pair into strays, up to a random position. The
+// last stray may write only some of its words. The remaining requests are lost.
+func (n *Network) makeStrays(q *QueuePair) {
 	waiting := q.tail - q.placed
-	if waiting == 0 || q.met == nil || q.met.dead {
+	if waiting == 0 || q.remote == nil || q.remote.dead {
 		return
 	}
 	live := n.rng.Uint64N(waiting + 1)
@@ -190,7 +190,7 @@ func (n *Network) strand(q *QueuePair) {
 			continue
 		}
 		s := &stray{
-			pair: q, gen: q.gen + 1, to: q.met, grant: r.grant, remote: r.remote,
+			pair: q, gen: q.gen + 1, to: q.remote, grant: r.grant, remote: r.remote,
 			data: append([]byte(nil), r.source()...), tear: r.tear, words: words,
 		}
 		n.Schedule(r.due, func() { n.placeStray(s) })
@@ -200,7 +200,7 @@ func (n *Network) strand(q *QueuePair) {
 func (n *Network) placeStray(s *stray) {
 	q := s.pair
 	writer := q.owner
-	if s.gen != q.gen || s.to != q.met || s.to.dead || s.gen == q.strayLost {
+	if s.gen != q.gen || s.to != q.remote || s.to.dead || s.gen == q.strayLost {
 		return
 	}
 	if n.cut[writer.id][q.peer] || n.blocked[writer.id][q.peer] {
@@ -209,7 +209,7 @@ func (n *Network) placeStray(s *stray) {
 		q.strayLost = s.gen
 		return
 	}
-	if writer.dead && (!writer.silent && n.now >= writer.silentAt || n.procs[writer.id] != writer) {
+	if writer.dead && (!writer.unnoticed && n.now >= writer.noticedAt || n.procs[writer.id] != writer) {
 		return
 	}
 	if dst := q.target(rdmaio.Write, s.grant, s.remote, len(s.data)); dst != nil {

@@ -25,7 +25,7 @@ func (c *completionQueue) Poll(dst []rdmaio.Completion) int {
 		if q.outstanding() {
 			q.exchange()
 			if q.outstanding() && q.state == rdmaio.StateReady {
-				q.watch(q.owner.now())
+				q.checkSilence(q.owner.now())
 			}
 		}
 	}

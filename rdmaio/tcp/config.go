@@ -67,14 +67,14 @@ const (
 
 	maxClusterName   = 64
 	maxMemoryName    = maxClusterName + 21 // leaves room for "#" and the epoch
-	handshakePatient = 2 * time.Second
+	handshakeTimeout = 2 * time.Second
 	backOffFirst     = time.Millisecond
 	backOffMost      = 100 * time.Millisecond
 	probeLast        = 128 * time.Millisecond // the longest pause between the dials of one probe
 	// An idle pair sends a ping after Config.Unreachable / pingAfter of silence.
 	pingAfter        = 3
-	looksPerLimit    = 6 // a gap between two checks counts for at most this fraction of the timeout
-	lookEvery        = int64(time.Millisecond)
+	checksPerTimeout = 6 // a gap between two checks counts for at most this fraction of the timeout
+	checkEvery       = int64(time.Millisecond)
 	leastUnreachable = time.Millisecond
 )
 
@@ -83,16 +83,16 @@ func MemberName(id rdmaio.NodeID, cluster string) string {
 	return fmt.Sprintf("replica-%d.%s", id, cluster)
 }
 
-// memory returns the cluster's name as it is sent in a hello. After the first epoch the name
+// nameWithEpoch returns the cluster's name as it is sent in a hello. After the first epoch the name
 // includes the epoch, so that processes of different epochs refuse each other.
-func (c *Config) memory() string {
+func (c *Config) nameWithEpoch() string {
 	if c.Epoch > 1 {
 		return fmt.Sprintf("%s#%d", c.Cluster, c.Epoch)
 	}
 	return c.Cluster
 }
 
-func (c *Config) complete() error {
+func (c *Config) validate() error {
 	if err := contract.CheckIDs("tcp", c.Local, c.Incarnation, slices.Sorted(maps.Keys(c.Peers))); err != nil {
 		return err
 	}

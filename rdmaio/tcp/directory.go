@@ -30,11 +30,11 @@ func (p *Provider) RemovePeer(peer rdmaio.NodeID) {
 // readdress sets a peer's address, where "" removes the peer. If the address has changed, the ready
 // pairs to the peer fail, and the pairs that are still connecting dial the new address.
 func (p *Provider) readdress(peer id, address string) {
-	if p.listed(peer) == address || p.closing.Load() {
+	if p.configuredAddress(peer) == address || p.closing.Load() {
 		return
 	}
 	p.mu.Lock()
-	p.peers[peer].address, p.peers[peer].at = address, ""
+	p.peers[peer].address, p.peers[peer].dialedAddress = address, ""
 	p.mu.Unlock()
 	for _, q := range p.pairs {
 		if q.peer != peer {
@@ -42,13 +42,14 @@ func (p *Provider) readdress(peer id, address string) {
 		}
 		q.end(rdmaio.RetryExceeded)
 		if q.state == rdmaio.StateInit {
-			p.seek(q)
+			p.startDial(q)
 		}
 	}
 }
 
-// listed returns the configured address of a peer, or "" if the id is not in the list of peers.
-func (p *Provider) listed(peer id) string {
+// configuredAddress returns the configured address of a peer, or "" if the id is not in the list of
+// peers.
+func (p *Provider) configuredAddress(peer id) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if peer > rdmaio.MaxNodes {

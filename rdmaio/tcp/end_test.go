@@ -77,12 +77,12 @@ func (s *side) wasTold(k rdmaio.EventKind, peer rdmaio.NodeID, incarnation uint6
 	return false
 }
 
-// patience is the timeout for waits in tests. Only a failing test waits that long.
-const patience = time.Minute
+// testTimeout is the timeout for waits in tests. Only a failing test waits that long.
+const testTimeout = time.Minute
 
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(20 * time.Microsecond) {
+	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(20 * time.Microsecond) {
 		if time.Now().After(end) {
 			t.Fatalf("waited in vain until %s", what)
 		}

@@ -30,9 +30,9 @@ func (c *Config) clusterID() string {
 	return c.ClusterID()
 }
 
-// showID sends the cluster's id on a new outbound connection, and checks the answer. It does
+// sendClusterID sends the cluster's id on a new outbound connection, and checks the answer. It does
 // nothing if the id is not known.
-func (p *Provider) showID(conn io.ReadWriter) error {
+func (p *Provider) sendClusterID(conn io.ReadWriter) error {
 	h := hello{from: p.cfg.Local, cluster: p.cfg.clusterID()}
 	if h.cluster == "" {
 		return nil

@@ -39,7 +39,7 @@ type inbound struct {
 	from        rdmaio.NodeID
 	incarnation uint64
 	done        uint64 // the number of work requests completed on this connection
-	toldAt      int64  // when the last response was sent
+	respondedAt int64  // when the last response was sent
 	in, out     []byte
 
 	writing sync.Mutex
@@ -59,7 +59,7 @@ func (p *Provider) serve(conn net.Conn) {
 	p.update(in.from, in.incarnation, func(of *peer) { of.inbound++ })
 	defer p.update(in.from, in.incarnation, func(of *peer) {
 		of.inbound--
-		p.add(news{kind: newsEnded, peer: in.from, incarnation: in.incarnation})
+		p.postNewsLocked(news{kind: newsEnded, peer: in.from, incarnation: in.incarnation})
 	})
 	in.serve()
 }
@@ -68,7 +68,7 @@ func (p *Provider) serve(conn net.Conn) {
 // nil and no error.
 func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	tune(conn)
-	_ = conn.SetDeadline(time.Now().Add(handshakePatient))
+	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	secure := conn
 	if p.cfg.TLS != nil {
 		c := p.cfg.TLS.Clone()
@@ -84,10 +84,10 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &inbound{owner: p, conn: secure, from: h.from, incarnation: h.incarnation, toldAt: p.now()}
+	in := &inbound{owner: p, conn: secure, from: h.from, incarnation: h.incarnation, respondedAt: p.now()}
 	in.writing.Lock() // a new write epoch must not be sent before the answer to the hello
 	defer in.writing.Unlock()
-	a := p.judge(&h, secure, in)
+	a := p.checkHello(&h, secure, in)
 	if a.verdict == refused {
 		p.notice(h.from, fmt.Sprintf("%v was refused: %s", conn.RemoteAddr(), a.text))
 	}
@@ -97,14 +97,14 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	return in, conn.SetDeadline(time.Time{})
 }
 
-// judge checks a hello and returns the answer. If it accepts the hello, it makes in the pair's
+// checkHello checks a hello and returns the answer. If it accepts the hello, it makes in the pair's
 // current connection, and closes the previous connection.
-func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
+func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	a := answer{verdict: refused, incarnation: p.cfg.Incarnation}
-	member := p.listed(h.from) != ""
+	member := p.configuredAddress(h.from) != ""
 	switch {
-	case h.cluster != p.cfg.memory():
-		a.text = fmt.Sprintf("it belongs to cluster %q, this process to %q", h.cluster, p.cfg.memory())
+	case h.cluster != p.cfg.nameWithEpoch():
+		a.text = fmt.Sprintf("it belongs to cluster %q, this process to %q", h.cluster, p.cfg.nameWithEpoch())
 		return a
 	case h.to != p.cfg.Local:
 		a.text = fmt.Sprintf("it wants to reach member %d, this is %d: check the addresses", h.to, p.cfg.Local)
@@ -119,11 +119,11 @@ func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 			return a
 		}
 	}
-	if !p.meet(h.from, h.incarnation) {
+	if !p.recordIncarnation(h.from, h.incarnation) {
 		a.text = fmt.Sprintf("a later incarnation than %d of member %d has connected before", h.incarnation, h.from)
 		return a
 	}
-	region, ok := p.open(h)
+	region, ok := p.regionFor(h)
 	if !ok {
 		a.verdict = notYet
 		return a
@@ -154,10 +154,10 @@ func (in *inbound) serve() {
 			(*wake)()
 		}
 		if now := in.owner.now(); len(in.out) > 0 {
-			in.toldAt = now
-		} else if err == nil && len(in.in) > 0 && now-in.toldAt >= int64(progressEvery) {
-			in.tell(response{kind: tellDone, value: in.done})
-			in.toldAt = now
+			in.respondedAt = now
+		} else if err == nil && len(in.in) > 0 && now-in.respondedAt >= int64(progressEvery) {
+			in.respond(response{kind: tellDone, value: in.done})
+			in.respondedAt = now
 		}
 		if e := in.flush(); err != nil || e != nil {
 			return
@@ -195,9 +195,9 @@ func (in *inbound) work() (rest []byte, err error) {
 	}
 	switch {
 	case errors.Is(err, errDenied):
-		in.tell(response{kind: tellDenied, value: in.done})
+		in.respond(response{kind: tellDenied, value: in.done})
 	case err == nil && answered != in.done:
-		in.tell(response{kind: tellDone, value: in.done})
+		in.respond(response{kind: tellDone, value: in.done})
 	}
 	return rest, err
 }
@@ -249,7 +249,7 @@ func (in *inbound) read(q *request) error {
 	return nil
 }
 
-func (in *inbound) tell(r response) {
+func (in *inbound) respond(r response) {
 	if len(in.out)+responseBytes > cap(in.out) {
 		_ = in.flush() // if this fails, the next flush reports the error
 	}
@@ -272,12 +272,12 @@ func (in *inbound) flush() error {
 	return nil
 }
 
-// tellEpoch notifies the writer of the new write epoch after a revocation. The writer's WRITEs are
-// refused until they carry that epoch.
+// announceEpoch notifies the writer of the new write epoch after a revocation. The writer's WRITEs
+// are refused until they carry that epoch.
 //
 // The owner loop calls it, so it must not block. If the connection's goroutine is writing, that
 // goroutine sends the epoch afterwards. If the socket's buffer is full, the connection is closed.
-func (in *inbound) tellEpoch(epoch uint64) {
+func (in *inbound) announceEpoch(epoch uint64) {
 	in.epoch.Store(epoch)
 	in.sendEpoch(true)
 }

@@ -32,7 +32,7 @@ func TestARevocationOnABusyMachineKeepsTheConnection(t *testing.T) {
 	}
 	defer owner.Close()
 	in := inbound{owner: &Provider{cfg: Config{Unreachable: time.Minute}}, conn: preempted{owner}}
-	in.tellEpoch(7)
+	in.announceEpoch(7)
 	var b [responseBytes]byte
 	if _, err := io.ReadFull(writer, b[:]); err != nil || takeResponse(b[:]) != (response{kind: tellEpoch, value: 7}) {
 		t.Errorf("the writer got %+v, error %v", takeResponse(b[:]), err)

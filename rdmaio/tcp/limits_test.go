@@ -25,7 +25,7 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 	}
 	w.post(t, 2, 0, w.local)
 	// After each piece, the test pretends that the peer has been silent for half the timeout.
-	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(patience)/2, true, 0
+	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(testTimeout)/2, true, 0
 	var c [1]rdmaio.Completion
 	until(t, "the write is done", func() bool {
 		w.poll()
@@ -71,13 +71,13 @@ func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 	q := w.pairs[2].(*queuePair)
 	w.post(t, 2, 0, []byte("lost"))
 	now := q.owner.now() + int64(time.Hour)
-	q.watch(now)
+	q.checkSilence(now)
 	if q.state != rdmaio.StateReady {
 		t.Fatal("given up after a pause of our own")
 	}
-	for range looksPerLimit {
+	for range checksPerTimeout {
 		now += int64(time.Minute)
-		q.watch(now)
+		q.checkSilence(now)
 	}
 	if q.state != rdmaio.StateError {
 		t.Error("a silent peer is not given up")
@@ -119,7 +119,7 @@ func answeringAll(t *testing.T, size uint64) (w *side, asked <-chan request) {
 		}
 	}()
 	w = makeSide(t, Config{
-		Cluster: "test", Local: 1, Incarnation: 1, Listen: "127.0.0.1:0", Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, Unreachable: patience,
+		Cluster: "test", Local: 1, Incarnation: 1, Listen: "127.0.0.1:0", Peers: map[rdmaio.NodeID]string{2: l.Addr().String()}, Unreachable: testTimeout,
 	})
 	until(t, "the pair is ready", func() bool { return w.ready(2) })
 	return w, requests
@@ -174,8 +174,8 @@ func TestConnectionsOfTheDeadSayNothing(t *testing.T) {
 func TestRefusalOfAnotherAddress(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	there, elsewhere := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2), Port: 7}, &net.TCPAddr{IP: net.IPv6loopback, Port: 7}
-	p.meet(2, 1)
-	p.update(2, 1, func(of *peer) { of.at = there.String() })
+	p.recordIncarnation(2, 1)
+	p.update(2, 1, func(of *peer) { of.dialedAddress = there.String() })
 	refusal := func(at net.Addr) error {
 		return fmt.Errorf("dial: %w", &net.OpError{Op: "dial", Net: "tcp", Addr: at, Err: syscall.ECONNREFUSED})
 	}
@@ -200,7 +200,7 @@ func TestRefusalBeforeThePeerStarted(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	refusal := &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{Port: 7}, Err: syscall.ECONNREFUSED}
 	for known := range uint64(2) { // test the peer's first start, and then a restart
-		p.meet(2, known+1)
+		p.recordIncarnation(2, known+1)
 		p.queue = nil
 		p.judgeRefusal(2, known, refusal)
 		if len(p.queue) != 0 {
@@ -289,7 +289,7 @@ func TestCloseWhileConnecting(t *testing.T) {
 	go func() {
 		defer p.background.Done()
 		<-p.closed
-		p.tell(news{kind: newsLinked, link: &link{stream: s}})
+		p.postNews(news{kind: newsLinked, link: &link{stream: s}})
 	}()
 	p.Close()
 	if !s.closed.Load() {

@@ -103,9 +103,9 @@ func (r *relay) drop() {
 func relayed(t *testing.T) (w, o *side, net *relay) {
 	at := freeAddresses(t, 2)
 	net = newRelay(t, at[2])
-	o = makeSide(t, Config{Cluster: "test", Local: 2, Incarnation: 1, Listen: at[2], Peers: at, Unreachable: patience})
+	o = makeSide(t, Config{Cluster: "test", Local: 2, Incarnation: 1, Listen: at[2], Peers: at, Unreachable: testTimeout})
 	w = makeSide(t, Config{
-		Cluster: "test", Local: 1, Incarnation: 1, Listen: at[1], Peers: map[rdmaio.NodeID]string{2: net.listener.Addr().String()}, Unreachable: patience,
+		Cluster: "test", Local: 1, Incarnation: 1, Listen: at[1], Peers: map[rdmaio.NodeID]string{2: net.listener.Addr().String()}, Unreachable: testTimeout,
 	})
 	until(t, "both are ready", func() bool { return w.ready(2) && o.ready(1) })
 	if err := o.pairs[1].ModifyAccess(rdmaio.RemoteWrite | rdmaio.RemoteRead); err != nil {
@@ -208,7 +208,7 @@ func TestIdlePairStays(t *testing.T) {
 	for range 10 {
 		q := w.silence(2)
 		q.silent /= 2 // long enough for a ping, but shorter than the timeout
-		until(t, "it has answered", func() bool { return !w.ready(2) || q.silent < int64(patience)/pingAfter })
+		until(t, "it has answered", func() bool { return !w.ready(2) || q.silent < int64(testTimeout)/pingAfter })
 		if q.state != rdmaio.StateReady {
 			t.Fatal("an idle pair failed")
 		}
@@ -280,7 +280,7 @@ func TestGarbage(t *testing.T) {
 	if _, err := c.Write([]byte("GET / HTTP/1.1\r\nHost: exchange\r\n\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(testTimeout))
 	if _, err := io.ReadAll(c); err != nil && strings.Contains(err.Error(), "timeout") {
 		t.Error("the connection was not closed")
 	}

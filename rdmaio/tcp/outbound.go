@@ -31,14 +31,14 @@ const soonTries = 100
 // back-off until it succeeds, the attempt is abandoned, or the peer is removed.
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
-	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.listed(q.peer) != ""; {
+	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.configuredAddress(q.peer) != ""; {
 		l, again, err := p.connect(q, true)
 		if errors.Is(err, errNoIDs) {
 			l, again, err = p.connect(q, false)
 		}
 		if err == nil && l != nil {
 			l.serial = serial
-			p.tell(news{kind: newsLinked, peer: q.peer, incarnation: l.incarnation, link: l})
+			p.postNews(news{kind: newsLinked, peer: q.peer, incarnation: l.incarnation, link: l})
 			return
 		}
 		if err != nil && !p.closing.Load() {
@@ -60,7 +60,7 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 // connect makes one attempt to dial the peer and complete the handshake. If the peer is running but
 // its end of the pair is not ready, connect returns no link and no error, and again is true.
 func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err error) {
-	address := p.listed(q.peer)
+	address := p.configuredAddress(q.peer)
 	conn, err := p.reach(q.peer, address)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s cannot be reached: %w", address, err)
@@ -71,7 +71,7 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 		}
 	}()
 	tune(conn)
-	_ = conn.SetDeadline(time.Now().Add(handshakePatient))
+	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	var secure *tls.Conn
 	talk := conn
 	if p.cfg.TLS != nil {
@@ -81,11 +81,11 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 		talk = secure
 	}
 	if withID {
-		if err := p.showID(talk); err != nil {
+		if err := p.sendClusterID(talk); err != nil {
 			return nil, false, fmt.Errorf("%s: greeting: %w", address, err)
 		}
 	}
-	h := hello{from: p.cfg.Local, to: q.peer, pd: q.pd, incarnation: p.cfg.Incarnation, cluster: p.cfg.memory()}
+	h := hello{from: p.cfg.Local, to: q.peer, pd: q.pd, incarnation: p.cfg.Incarnation, cluster: p.cfg.nameWithEpoch()}
 	if _, err := talk.Write(h.encode()); err != nil {
 		return nil, false, fmt.Errorf("%s: greeting: %w", address, err)
 	}
@@ -96,12 +96,12 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	switch {
 	case a.verdict == refused:
 		return nil, false, fmt.Errorf("%s refused this process: %s", address, a.text)
-	case !p.meet(q.peer, a.incarnation):
+	case !p.recordIncarnation(q.peer, a.incarnation):
 		return nil, false, fmt.Errorf("%s: an earlier incarnation answered", address)
 	case a.verdict != welcome:
 		return nil, true, nil
 	}
-	p.update(q.peer, a.incarnation, func(of *peer) { of.at = conn.RemoteAddr().String() })
+	p.update(q.peer, a.incarnation, func(of *peer) { of.dialedAddress = conn.RemoteAddr().String() })
 	_ = conn.SetDeadline(time.Time{})
 	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: distance.Allowance(conn)}
 	if secure != nil {
@@ -120,7 +120,7 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 func (p *Provider) addressOf(peer id) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return cmp.Or(p.peers[peer].at, p.peers[peer].address)
+	return cmp.Or(p.peers[peer].dialedAddress, p.peers[peer].address)
 }
 
 // reach opens a TCP connection to a peer. If that fails, it checks whether the error shows that the
@@ -152,10 +152,10 @@ func (p *Provider) judgeRefusal(peer id, incarnation uint64, err error) {
 	p.mu.Lock()
 	of := &p.peers[peer]
 	dead := incarnation != 0 && of.incarnation == incarnation && of.inbound == 0 && !of.dead &&
-		(of.at == "" || of.at == dial.Addr.String())
+		(of.dialedAddress == "" || of.dialedAddress == dial.Addr.String())
 	p.mu.Unlock()
 	if dead {
-		p.tell(news{kind: newsRefused, peer: peer, incarnation: incarnation})
+		p.postNews(news{kind: newsRefused, peer: peer, incarnation: incarnation})
 	}
 }
 

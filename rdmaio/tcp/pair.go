@@ -38,33 +38,33 @@ type queuePair struct {
 	epoch       uint64
 	piece       []byte // the block of local memory that a request used last; it saves a search
 
-	stream  stream
-	ring    [SendQueueDepth]pending
-	posted  uint64
-	encoded uint64
-	cut     int // the bytes of a partly encoded WRITE that have been copied so far
-	done    uint64
-	retired uint64
-	reading uint64 // the position of the oldest request that may still receive READ data
-	filled  int    // the bytes that this READ has received so far
-	out     []byte // encoded requests, kept until all of them have been sent
-	sent    int    // the bytes at the start of out that have been sent
-	in      []byte // received bytes that have not been parsed yet
+	stream       stream
+	ring         [SendQueueDepth]pending
+	posted       uint64
+	encoded      uint64
+	encodedBytes int // the bytes of a partly encoded WRITE that have been copied so far
+	done         uint64
+	retired      uint64
+	reading      uint64 // the position of the oldest request that may still receive READ data
+	filled       int    // the bytes that this READ has received so far
+	out          []byte // encoded requests, kept until all of them have been sent
+	sent         int    // the bytes at the start of out that have been sent
+	in           []byte // received bytes that have not been parsed yet
 
 	silent    int64 // how long the peer has been silent, in nanoseconds
-	lookedAt  int64
+	checkedAt int64
 	pinged    bool  // a ping has been sent, and nothing has been received since
 	allowance int64 // extra timeout for a distant peer, in nanoseconds
 }
 
 // pending is a posted request. For a short WRITE, local points to a copy of the data in inline.
 type pending struct {
-	id       uint64
-	remote   uint64
-	local    []byte
-	opcode   rdmaio.Opcode
-	unsigned bool
-	inline   [rdmaio.MaxInline]byte
+	id         uint64
+	remote     uint64
+	local      []byte
+	opcode     rdmaio.Opcode
+	unsignaled bool
+	inline     [rdmaio.MaxInline]byte
 }
 
 // outBytes and inBytes are the capacities of a pair's output and input buffers.
@@ -126,11 +126,11 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		if q.state != rdmaio.StateReady {
 			return q.notReady()
 		}
-		q.heardFrom()
+		q.resetSilence()
 	}
 	r := &q.ring[q.posted%SendQueueDepth]
 	r.id, r.remote, r.opcode = wr.ID, wr.RemoteOffset, wr.Opcode
-	r.unsigned = wr.Flags&rdmaio.Unsignaled != 0
+	r.unsignaled = wr.Flags&rdmaio.Unsignaled != 0
 	r.local = wr.Local
 	if wr.Opcode == rdmaio.Write && len(wr.Local) <= rdmaio.MaxInline {
 		r.local = r.inline[:copy(r.inline[:], wr.Local)]
@@ -155,7 +155,7 @@ func (q *queuePair) encode() {
 		r := &q.ring[q.encoded%SendQueueDepth]
 		piece := len(r.local)
 		if r.opcode == rdmaio.Write {
-			piece = min(len(r.local)-q.cut, MaxPiece)
+			piece = min(len(r.local)-q.encodedBytes, MaxPiece)
 			if len(q.out)+requestBytes+piece > outBytes {
 				return
 			}
@@ -166,13 +166,13 @@ func (q *queuePair) encode() {
 		q.out = q.out[:at+requestBytes]
 		ask := request{kind: askRead, last: 1, length: uint64(piece), offset: r.remote, epoch: q.epoch}
 		if r.opcode == rdmaio.Write {
-			ask.kind, ask.offset = askWrite, r.remote+uint64(q.cut)
-			q.out = append(q.out, r.local[q.cut:q.cut+piece]...)
-			q.cut += piece
-			if q.cut < len(r.local) {
+			ask.kind, ask.offset = askWrite, r.remote+uint64(q.encodedBytes)
+			q.out = append(q.out, r.local[q.encodedBytes:q.encodedBytes+piece]...)
+			q.encodedBytes += piece
+			if q.encodedBytes < len(r.local) {
 				ask.last = 0
 			} else {
-				q.cut = 0
+				q.encodedBytes = 0
 			}
 		}
 		ask.put(q.out[at:])
@@ -224,17 +224,17 @@ func (q *queuePair) receive() {
 			return
 		}
 		q.in = q.in[:had+n]
-		q.heardFrom()
-		q.takeApart()
+		q.resetSilence()
+		q.parseResponses()
 		if had+n < cap(q.in) {
 			return // a short read means that no more data is waiting
 		}
 	}
 }
 
-// takeApart handles the complete responses in q.in, and keeps an incomplete response for the next
-// call.
-func (q *queuePair) takeApart() {
+// parseResponses handles the complete responses in q.in, and keeps an incomplete response for the
+// next call.
+func (q *queuePair) parseResponses() {
 	rest := q.in
 	for len(rest) >= responseBytes && q.state == rdmaio.StateReady {
 		r := takeResponse(rest)
@@ -249,7 +249,7 @@ func (q *queuePair) takeApart() {
 		if len(rest) < whole {
 			break
 		}
-		q.heard(r, rest[responseBytes:whole])
+		q.handleResponse(r, rest[responseBytes:whole])
 		rest = rest[whole:]
 	}
 	if q.state == rdmaio.StateReady {
@@ -257,7 +257,7 @@ func (q *queuePair) takeApart() {
 	}
 }
 
-func (q *queuePair) heard(r response, data []byte) {
+func (q *queuePair) handleResponse(r response, data []byte) {
 	switch r.kind {
 	case tellDone:
 		q.completed(r.value)
@@ -309,7 +309,7 @@ func (q *queuePair) completed(n uint64) {
 			q.broken(errBadFrame)
 			return
 		}
-		if !r.unsigned {
+		if !r.unsignaled {
 			q.complete(r, rdmaio.Success)
 			q.cq.held -= int(q.done - q.retired) // free the slots of the preceding unsignaled requests
 			q.retired = q.done + 1
@@ -361,9 +361,9 @@ func (q *queuePair) linked(l *link) {
 	q.remoteSize = l.size
 	q.epoch = l.epoch
 	q.allowance = int64(l.allowance)
-	q.posted, q.encoded, q.cut, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0
+	q.posted, q.encoded, q.encodedBytes, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0
 	q.out, q.sent, q.in = q.out[:0], 0, q.in[:0]
-	q.heardFrom()
+	q.resetSilence()
 	q.state = rdmaio.StateReady
 }
 
@@ -380,18 +380,19 @@ func (q *queuePair) Reset() error {
 		q.abandon(rdmaio.Flushed)
 	}
 	q.state = rdmaio.StateInit
-	q.owner.seek(q)
+	q.owner.startDial(q)
 	return nil
 }
 
-// look is the periodic check of a pair, also of an idle pair. It notices a closed connection, fails
-// the pair if the peer has timed out, and pings a peer that has been silent for a while.
-func (q *queuePair) look(now int64) {
+// checkConnection is the periodic check of a pair, also of an idle pair. It notices a closed
+// connection, fails the pair if the peer has timed out, and pings a peer that has been silent for a
+// while.
+func (q *queuePair) checkConnection(now int64) {
 	q.exchange()
 	if q.state != rdmaio.StateReady {
 		return
 	}
-	q.watch(now)
+	q.checkSilence(now)
 	if q.state == rdmaio.StateReady && !q.outstanding() && !q.pinged &&
 		q.silent > int64(q.owner.cfg.Unreachable)/pingAfter {
 		q.out = q.out[:requestBytes]
@@ -401,16 +402,16 @@ func (q *queuePair) look(now int64) {
 	}
 }
 
-// heardFrom restarts the timeout for the peer's silence.
-func (q *queuePair) heardFrom() { q.silent, q.pinged, q.lookedAt = 0, false, q.owner.now() }
+// resetSilence restarts the timeout for the peer's silence.
+func (q *queuePair) resetSilence() { q.silent, q.pinged, q.checkedAt = 0, false, q.owner.now() }
 
-// watch fails the pair if the peer owes a response and has been silent for Config.Unreachable. Call
-// it after receive. A long gap between two calls counts only in part, so that a pause of this
-// process's own loop is not mistaken for the peer's silence.
-func (q *queuePair) watch(now int64) {
+// checkSilence fails the pair if the peer owes a response and has been silent for
+// Config.Unreachable. Call it after receive. A long gap between two calls counts only in part, so
+// that a pause of this process's own loop is not mistaken for the peer's silence.
+func (q *queuePair) checkSilence(now int64) {
 	limit := int64(q.owner.cfg.Unreachable)
-	q.silent += min(now-q.lookedAt, limit/looksPerLimit)
-	q.lookedAt = now
+	q.silent += min(now-q.checkedAt, limit/checksPerTimeout)
+	q.checkedAt = now
 	if q.silent > limit+q.allowance && (q.outstanding() || q.pinged) {
 		q.broken(errSilent)
 	}
@@ -437,6 +438,6 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 func (q *queuePair) setAccess(a rdmaio.Access) {
 	q.access = a
 	if in, epoch := q.region.set(q.peer, q.incarnation, a); in != nil {
-		in.tellEpoch(epoch)
+		in.announceEpoch(epoch)
 	}
 }

@@ -17,14 +17,14 @@ type id = rdmaio.NodeID
 // peer is what the background goroutines know about another process. Provider.mu guards it. The
 // facts about an incarnation are cleared when a new incarnation appears.
 type peer struct {
-	address     string // the configured address, or "" if the id is not in the list of peers
-	incarnation uint64 // the highest incarnation seen so far
-	dead        bool   // that incarnation is known to be dead
-	inbound     int    // the number of open inbound connections from that incarnation
-	at          string // the address at which that incarnation accepted a connection, or ""
-	probing     bool
-	suspected   bool   // another probe must follow the probe in progress
-	said        string // the last text passed to Config.Notice
+	address       string // the configured address, or "" if the id is not in the list of peers
+	incarnation   uint64 // the highest incarnation seen so far
+	dead          bool   // that incarnation is known to be dead
+	inbound       int    // the number of open inbound connections from that incarnation
+	dialedAddress string // the address at which that incarnation accepted a connection, or ""
+	probing       bool
+	suspected     bool   // another probe must follow the probe in progress
+	lastNotice    string // the last text passed to Config.Notice
 }
 
 // news is a message from a background goroutine to the owner loop.
@@ -47,21 +47,21 @@ const (
 	newsEnded // an inbound connection has ended, so the peer may have died
 )
 
-func (p *Provider) tell(n news) {
+func (p *Provider) postNews(n news) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.add(n)
+	p.postNewsLocked(n)
 }
 
-// add queues news for the owner loop. The caller must hold p.mu.
-func (p *Provider) add(n news) {
+// postNewsLocked queues news for the owner loop. The caller must hold p.mu.
+func (p *Provider) postNewsLocked(n news) {
 	p.queue = append(p.queue, n)
 	p.waiting.Store(true)
 }
 
-// meet records that an incarnation of the peer is alive. It returns false if the incarnation is 0,
-// or older than one that has already been seen.
-func (p *Provider) meet(peer id, incarnation uint64) bool {
+// recordIncarnation records that an incarnation of the peer is alive. It returns false if the
+// incarnation is 0, or older than one that has already been seen.
+func (p *Provider) recordIncarnation(peer id, incarnation uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	of := &p.peers[peer]
@@ -72,11 +72,11 @@ func (p *Provider) meet(peer id, incarnation uint64) bool {
 		// Do not count the old incarnation's connections. They may stay open for a long time, for
 		// example if its host lost power, and they do not show that the new incarnation is alive.
 		of.incarnation = incarnation
-		of.dead, of.inbound, of.at, of.said = false, 0, "", ""
-		p.add(news{kind: newsMet, peer: peer, incarnation: incarnation})
+		of.dead, of.inbound, of.dialedAddress, of.lastNotice = false, 0, "", ""
+		p.postNewsLocked(news{kind: newsMet, peer: peer, incarnation: incarnation})
 	case of.dead: // The peer was wrongly reported dead.
 		of.dead = false
-		p.add(news{kind: newsMet, peer: peer, incarnation: incarnation})
+		p.postNewsLocked(news{kind: newsMet, peer: peer, incarnation: incarnation})
 	}
 	return true
 }
@@ -96,7 +96,7 @@ func (p *Provider) saidBye(who id, incarnation uint64) {
 	p.update(who, incarnation, func(of *peer) {
 		if !of.dead {
 			of.dead = true
-			p.add(news{kind: newsDead, peer: who, incarnation: incarnation})
+			p.postNewsLocked(news{kind: newsDead, peer: who, incarnation: incarnation})
 		}
 	})
 }
@@ -142,8 +142,8 @@ func (p *Provider) notice(peer id, what string) {
 		return
 	}
 	p.mu.Lock()
-	again := p.peers[peer].said == what
-	p.peers[peer].said = what
+	again := p.peers[peer].lastNotice == what
+	p.peers[peer].lastNotice = what
 	p.mu.Unlock()
 	if !again {
 		p.cfg.Notice(peer, what)
@@ -167,11 +167,11 @@ func (p *Provider) takeNews() {
 		case newsDead:
 			p.down(n.peer, n.incarnation)
 		case newsRefused:
-			p.refuses(n.peer, n.incarnation)
+			p.handleRefusal(n.peer, n.incarnation)
 		case newsLinked:
 			p.link(n.link)
 		case newsEnded:
-			p.lookAfter(n.peer)
+			p.checkPeer(n.peer)
 		}
 		n.link = nil
 	}
@@ -207,9 +207,9 @@ func (p *Provider) down(peer id, incarnation uint64) {
 	p.events = append(p.events, rdmaio.AsyncEvent{Kind: rdmaio.PeerDown, Peer: peer, Incarnation: incarnation})
 }
 
-// refuses handles the news that a peer's host refuses connections. It reports the peer as dead if
-// no connection to or from the peer still works.
-func (p *Provider) refuses(peer id, incarnation uint64) {
+// handleRefusal handles the news that a peer's host refuses connections. It reports the peer as
+// dead if no connection to or from the peer still works.
+func (p *Provider) handleRefusal(peer id, incarnation uint64) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {
 			q.receive()
@@ -228,9 +228,9 @@ func (p *Provider) refuses(peer id, incarnation uint64) {
 	}
 }
 
-// lookAfter is called when an inbound connection from a peer has ended. It checks the outbound
+// checkPeer is called when an inbound connection from a peer has ended. It checks the outbound
 // connections to that peer, and starts a probe.
-func (p *Provider) lookAfter(peer id) {
+func (p *Provider) checkPeer(peer id) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {
 			q.exchange()
@@ -246,7 +246,7 @@ func (p *Provider) link(l *link) {
 	if !p.wanted(q, l.serial) || q.state != rdmaio.StateInit || p.isDead(q.peer, l.incarnation) {
 		l.stream.close()
 		if q.state == rdmaio.StateInit && p.wanted(q, l.serial) {
-			p.seek(q)
+			p.startDial(q)
 		}
 		return
 	}

@@ -26,13 +26,13 @@ type Provider struct {
 	listener net.Listener
 
 	// Only the owner loop uses these fields.
-	setup   contract.Setup
-	regions [rdmaio.MaxPDs]*region
-	pairs   []*queuePair
-	events  contract.Events             // filled by append, not by Add, so that no event is dropped
-	known   [rdmaio.MaxNodes + 1]uint64 // each peer's incarnation in its last PeerUp
-	alive   [rdmaio.MaxNodes + 1]bool   // no PeerDown has followed that PeerUp
-	looked  int64
+	setup     contract.Setup
+	regions   [rdmaio.MaxPDs]*region
+	pairs     []*queuePair
+	events    contract.Events             // filled by append, not by Add, so that no event is dropped
+	known     [rdmaio.MaxNodes + 1]uint64 // each peer's incarnation in its last PeerUp
+	alive     [rdmaio.MaxNodes + 1]bool   // no PeerDown has followed that PeerUp
+	checkedAt int64
 
 	// The owner loop shares these fields with the background goroutines, under mu. waiting is true
 	// while queue is not empty.
@@ -60,7 +60,7 @@ type end struct {
 // Open starts the transport and begins to accept peers. Requests are sent only when the owner loop
 // polls.
 func Open(cfg Config) (*Provider, error) {
-	if err := cfg.complete(); err != nil {
+	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
 	l, err := names.Listen(cfg.Listen)
@@ -145,13 +145,13 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	p.mu.Lock()
 	p.ends[peer][pd].region = p.regions[pd]
 	p.mu.Unlock()
-	p.seek(q)
+	p.startDial(q)
 	return q, nil
 }
 
-// seek starts a new attempt to connect a pair, and abandons any earlier attempt. The pair then
+// startDial starts a new attempt to connect a pair, and abandons any earlier attempt. The pair then
 // accepts any incarnation of the peer.
-func (p *Provider) seek(q *queuePair) {
+func (p *Provider) startDial(q *queuePair) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := &p.ends[q.peer][q.pd]
@@ -175,9 +175,9 @@ func (p *Provider) wanted(q *queuePair, serial uint64) bool {
 	return p.ends[q.peer][q.pd].serial == serial
 }
 
-// open returns the region that a hello asks for. It returns false if Connect has not been called
-// for the pair, or if the pair is tied to another incarnation of the peer.
-func (p *Provider) open(h *hello) (*region, bool) {
+// regionFor returns the region that a hello asks for. It returns false if Connect has not been
+// called for the pair, or if the pair is tied to another incarnation of the peer.
+func (p *Provider) regionFor(h *hello) (*region, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := &p.ends[h.from][h.pd]
@@ -191,10 +191,10 @@ func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 		return 0
 	}
 	p.takeNews()
-	if now := p.now(); now-p.looked >= lookEvery {
-		p.looked = now
+	if now := p.now(); now-p.checkedAt >= checkEvery {
+		p.checkedAt = now
 		for _, q := range p.pairs {
-			q.look(now)
+			q.checkConnection(now)
 		}
 	}
 	return p.events.Take(dst)

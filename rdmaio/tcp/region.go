@@ -17,12 +17,13 @@ type region struct {
 
 	wake atomic.Pointer[func()] // set by Provider.NotifyWrites
 
-	mu     sync.Mutex
-	rights [rdmaio.MaxNodes + 1]right
+	mu          sync.Mutex
+	permissions [rdmaio.MaxNodes + 1]permission
 }
 
-// right is one peer's permissions for a region, with the connection on which the peer may use them.
-type right struct {
+// permission is one peer's permissions for a region, with the connection on which the peer may use
+// them.
+type permission struct {
 	access      rdmaio.Access
 	incarnation uint64 // the peer's incarnation that has the permissions
 	epoch       uint64 // the write epoch: it counts the revocations of RemoteWrite
@@ -37,7 +38,7 @@ var (
 // allowed returns nil if the connection may access the range with the permission need. The caller
 // must hold r.mu.
 func (r *region) allowed(in *inbound, need rdmaio.Access, offset, length uint64) error {
-	t := &r.rights[in.from]
+	t := &r.permissions[in.from]
 	switch {
 	case t.via != in:
 		return errReplaced
@@ -55,7 +56,7 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 	if err := r.allowed(in, rdmaio.RemoteWrite, q.offset, uint64(len(src))); err != nil {
 		return err
 	}
-	if q.epoch != r.rights[in.from].epoch {
+	if q.epoch != r.permissions[in.from].epoch {
 		return errDenied
 	}
 	place(r.mem, q.offset, src)
@@ -83,7 +84,7 @@ func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &r.rights[in.from]
+	t := &r.permissions[in.from]
 	before, t.via = t.via, in
 	return t.epoch, before
 }
@@ -93,7 +94,7 @@ func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 func (r *region) set(peer rdmaio.NodeID, incarnation uint64, a rdmaio.Access) (tell *inbound, epoch uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &r.rights[peer]
+	t := &r.permissions[peer]
 	if t.access&rdmaio.RemoteWrite != 0 && (a&rdmaio.RemoteWrite == 0 || t.incarnation != incarnation) {
 		t.epoch++
 		tell = t.via

@@ -79,8 +79,8 @@ func (s *socket) close() { s.conn.Close() }
 type pump struct {
 	conn      net.Conn
 	mu        sync.Mutex
-	came      []byte
-	going     []byte
+	received  []byte
+	unsent    []byte
 	err       error
 	room, out *sync.Cond
 }
@@ -89,7 +89,7 @@ type pump struct {
 const pumpBytes = 256 << 10
 
 func newPump(c net.Conn) *pump {
-	p := &pump{conn: c, came: make([]byte, 0, pumpBytes), going: make([]byte, 0, pumpBytes)}
+	p := &pump{conn: c, received: make([]byte, 0, pumpBytes), unsent: make([]byte, 0, pumpBytes)}
 	p.room, p.out = sync.NewCond(&p.mu), sync.NewCond(&p.mu)
 	go p.readAll()
 	go p.writeAll()
@@ -109,10 +109,10 @@ func (p *pump) readAll() {
 	for {
 		n, err := p.conn.Read(b)
 		p.mu.Lock()
-		for len(p.came)+n > pumpBytes && p.err == nil {
+		for len(p.received)+n > pumpBytes && p.err == nil {
 			p.room.Wait()
 		}
-		p.came = append(p.came, b[:n]...)
+		p.received = append(p.received, b[:n]...)
 		p.mu.Unlock()
 		if err != nil {
 			p.fail(err)
@@ -125,15 +125,15 @@ func (p *pump) writeAll() {
 	b := make([]byte, 0, pumpBytes)
 	for {
 		p.mu.Lock()
-		for len(p.going) == 0 && p.err == nil {
+		for len(p.unsent) == 0 && p.err == nil {
 			p.out.Wait()
 		}
 		if p.err != nil {
 			p.mu.Unlock()
 			return
 		}
-		b = append(b[:0], p.going...)
-		p.going = p.going[:0]
+		b = append(b[:0], p.unsent...)
+		p.unsent = p.unsent[:0]
 		p.mu.Unlock()
 		if _, err := p.conn.Write(b); err != nil {
 			p.fail(err)
@@ -145,11 +145,11 @@ func (p *pump) writeAll() {
 func (p *pump) tryRead(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := copy(b, p.came)
+	n := copy(b, p.received)
 	if n == 0 {
 		return 0, p.err
 	}
-	p.came = append(p.came[:0], p.came[n:]...)
+	p.received = append(p.received[:0], p.received[n:]...)
 	p.room.Signal()
 	return n, nil
 }
@@ -160,8 +160,8 @@ func (p *pump) tryWrite(b []byte) (int, error) {
 	if p.err != nil {
 		return 0, p.err
 	}
-	n := min(len(b), pumpBytes-len(p.going))
-	p.going = append(p.going, b[:n]...)
+	n := min(len(b), pumpBytes-len(p.unsent))
+	p.unsent = append(p.unsent, b[:n]...)
 	if n > 0 {
 		p.out.Signal()
 	}

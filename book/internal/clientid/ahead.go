@@ -11,7 +11,7 @@ type askedTables struct {
 // allocated early. This includes the start of the spare table, which the next Seal will use. Ahead
 // leaves out memory that an earlier call has listed.
 func (s *Store) Ahead(a table.Ahead) table.Ahead {
-	a = s.now.ahead(a, s.now)
+	a = s.present.ahead(a, s.present)
 	if t := s.sealed; t != nil { // Carry still appends outcomes to the sealed table
 		a = table.Next(a, t.outcomes, len(t.outcomes), &t.asked.outcomes)
 	}
@@ -26,7 +26,7 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 func (t *Table) ahead(a table.Ahead, counts *Table) table.Ahead {
 	asked := &t.asked
 	a = table.Next(a, t.blocks, counts.used, &asked.blocks)
-	a = table.Next(a, t.behind, counts.used, &asked.behind)
+	a = table.Next(a, t.nextBlock, counts.used, &asked.behind)
 	a = table.Next(a, t.leads, counts.count, &asked.leads)
 	a = table.Next(a, t.outcomes, len(counts.outcomes), &asked.outcomes)
 	a = table.Next(a, t.chains.Heads, int(counts.chains.Count), &asked.chains)

@@ -99,7 +99,7 @@ func (t *Table) ofOrder(id uint64) *Outcome {
 // OfOrder returns the outcome of the order with an order id, from the present table or the sealed
 // table. It returns nil if it finds none. The result is valid until the next call.
 func (s *Store) OfOrder(id uint64) *Outcome {
-	if r := s.now.ofOrder(id); r != nil {
+	if r := s.present.ofOrder(id); r != nil {
 		return r
 	}
 	return s.foreignCopy(s.sealed.ofOrder(id))
@@ -119,13 +119,13 @@ func (s *Store) foreignCopy(r *Outcome) *Outcome {
 	if r == nil {
 		return nil
 	}
-	s.copy = r.foreign()
-	return &s.copy
+	s.outcomeCopy = r.foreign()
+	return &s.outcomeCopy
 }
 
 // SearchesAll reports whether OfOrder can still search all of today's outcomes. It returns false
 // once a table has been forgotten, or has more than searchedOutcomes outcomes.
 func (s *Store) SearchesAll() bool {
-	return len(s.forgotten) == 0 && len(s.now.outcomes) <= searchedOutcomes &&
+	return len(s.forgotten) == 0 && len(s.present.outcomes) <= searchedOutcomes &&
 		(s.sealed == nil || len(s.sealed.outcomes) <= searchedOutcomes)
 }

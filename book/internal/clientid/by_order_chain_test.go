@@ -21,7 +21,7 @@ func TestRequestsAboutOldOrdersMakeNoChainLonger(t *testing.T) {
 		_, over := s.Lead(1, &named)
 		s.AddOver(s.Look(1, &own), over)
 	}
-	now := s.now
+	now := s.present
 	for i, order := range orders {
 		if newest := &now.outcomes[requests-1+i]; s.OfOrder(uint64(order)) != newest {
 			t.Errorf("order %d has not its newest outcome", order)

@@ -24,7 +24,7 @@ func endOrders(s *Store, first, count int) {
 func TestNoSearchIndexesALargeDay(t *testing.T) {
 	const orders = 3*indexedFrom + 100
 	check := func(when string, s *Store, first int) {
-		if behind := len(s.now.outcomes) - s.now.byOrder.next; behind > indexedAtOnce {
+		if behind := len(s.present.outcomes) - s.present.byOrder.next; behind > indexedAtOnce {
 			t.Errorf("%s: a search has to index %d outcomes", when, behind)
 		}
 		for n := 1; n <= 2*orders; n++ {
@@ -38,9 +38,9 @@ func TestNoSearchIndexesALargeDay(t *testing.T) {
 	check("on the first day", &s, 1)
 
 	c := state.Codec{Format: pastFormat}
-	s.now.code(&c)
+	s.present.code(&c)
 	c.Reading = true
-	restored.now.code(&c)
+	restored.present.code(&c)
 	check("after a snapshot", &restored, 1)
 
 	s.NewDay()
@@ -57,10 +57,10 @@ func TestLargeDaysGoOnWithThreeTables(t *testing.T) {
 		if s.NeedsSpare() {
 			s.Spare(NewTable(size, nil))
 		}
-		tables[s.now] = true
+		tables[s.present] = true
 		s.Seal(day+1, 0, 0)
 		s.Forget(day + 1)
-		tables[s.now] = true
+		tables[s.present] = true
 		endOrders(&s, 1, smallDays+1)
 		s.EndDay(past, 0)
 		s.NewDay()
@@ -97,8 +97,8 @@ func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
 			s.Seal(1, 0, 0)
 		}
 		endOrders(&s, first, atOnce)
-		now := s.now
-		written := []unsafe.Pointer{unsafe.Pointer(&now.blocks[now.used]), unsafe.Pointer(&now.behind[now.used]),
+		now := s.present
+		written := []unsafe.Pointer{unsafe.Pointer(&now.blocks[now.used]), unsafe.Pointer(&now.nextBlock[now.used]),
 			unsafe.Pointer(&now.leads[now.count]), unsafe.Pointer(&now.outcomes[len(now.outcomes)-1])}
 		if x := &now.byOrder; x.next != 0 {
 			written = append(written, unsafe.Pointer(&x.heads[first]), unsafe.Pointer(&x.older[x.next-1]))

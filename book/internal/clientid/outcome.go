@@ -40,9 +40,9 @@ const (
 	// elsewhere is a flag in the Number of an Outcome that comes from another table than the
 	// present one.
 	elsewhere = 1 << 29
-	// lastNumber is the mask that extracts a table number, a slot or an outcome's position from a
+	// numberMask is the mask that extracts a table number, a slot or an outcome's position from a
 	// value with the flags ended, located or Amended.
-	lastNumber = 1<<30 - 1
+	numberMask = 1<<30 - 1
 )
 
 // Outcome records how an order ended. Snapshots and the files of older ids store its 64 bytes
@@ -61,11 +61,11 @@ type Outcome struct {
 	Kind uint64 // the session, instrument, side and so on, packed by levels.Kind.Word
 }
 
-// conclude appends an outcome, and makes the id with a table number lead to it. It returns the
+// addOutcome appends an outcome, and makes the id with a table number lead to it. It returns the
 // outcome, and the caller must set all its fields.
-func (t *Table) conclude(number uint32) *Outcome {
+func (t *Table) addOutcome(number uint32) *Outcome {
 	n := len(t.outcomes)
-	t.outcomes, t.leads[number&lastNumber].order = t.outcomes[:n+1], uint32(n)|ended
+	t.outcomes, t.leads[number&numberMask].order = t.outcomes[:n+1], uint32(n)|ended
 	return &t.outcomes[n]
 }
 
@@ -77,9 +77,9 @@ func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 		to = t.leads[to].order
 	}
 	if to&ended != 0 {
-		return 0, &t.outcomes[to&lastNumber]
+		return 0, &t.outcomes[to&numberMask]
 	} else if to&located != 0 {
-		return to & lastNumber, nil
+		return to & numberMask, nil
 	}
 	return 0, nil
 }

@@ -36,7 +36,7 @@ const (
 // EndDay adds today's ids to p, and drops the days that p no longer needs to keep. details is the
 // lowest details number that the next day's orders will have. The caller must call NewDay next.
 func (s *Store) EndDay(p *Past, details uint32) {
-	day := pastDay{Store{now: s.now, sealing: sealing{sealed: s.sealed, forgotten: s.forgotten}}, p.details}
+	day := pastDay{Store{present: s.present, sealing: sealing{sealed: s.sealed, forgotten: s.forgotten}}, p.details}
 	p.days, p.details = slices.Insert(p.days, 0, day), details
 	kept := 1
 	for later := day.weight(); kept < min(len(p.days), maxPastDays) && later <= smallDays; kept++ {
@@ -44,23 +44,23 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 	var freed *Table
 	for _, dropped := range p.days[kept:] {
-		if dropped.now.size() == s.now.size() {
-			freed = dropped.now
+		if dropped.present.size() == s.present.size() {
+			freed = dropped.present
 		}
 	}
 	p.days = slices.Delete(p.days, kept, len(p.days))
 	if s.spare == nil {
 		s.spare, freed = freed, nil
 	}
-	if s.now.count > smallDays || s.sealed != nil {
-		s.now, s.sealed = s.takeSpare(), nil
+	if s.present.count > smallDays || s.sealed != nil {
+		s.present, s.sealed = s.takeSpare(), nil
 		s.spare = freed // otherwise each large day would have to allocate a table for its first Seal
 		return
 	}
 	c := state.Codec{Format: pastFormat}
-	s.now.code(&c)
-	c.Reading, p.days[0].now = true, NewTable(s.now.needs(), nil)
-	p.days[0].now.code(&c)
+	s.present.code(&c)
+	c.Reading, p.days[0].present = true, NewTable(s.present.sizeForCopy(), nil)
+	p.days[0].present.code(&c)
 	if c.Err != nil {
 		panic("clientid: the day's table cannot be copied: " + c.Err.Error())
 	}
@@ -72,11 +72,12 @@ func (d *pastDay) weight() int {
 	if d.sealed != nil || len(d.forgotten) > 0 {
 		return smallDays + 1
 	}
-	return d.now.count
+	return d.present.count
 }
 
-// needs returns the size that a table must have to hold a copy of t. It returns 0 if t is nil.
-func (t *Table) needs() int {
+// sizeForCopy returns the size that a table must have to hold a copy of t. It returns 0 if t is
+// nil.
+func (t *Table) sizeForCopy() int {
 	if t == nil {
 		return 0
 	}
@@ -86,8 +87,8 @@ func (t *Table) needs() int {
 // EndNeedsSpare reports whether EndDay may soon have to allocate a table of full size. The caller
 // can prevent that delay with Spare.
 func (s *Store) EndNeedsSpare(p *Past) bool {
-	return s.NeedsSpare() && s.now.count > smallDays/2 &&
-		(len(p.days) == 0 || p.days[len(p.days)-1].now.size() != s.now.size())
+	return s.NeedsSpare() && s.present.count > smallDays/2 &&
+		(len(p.days) == 0 || p.days[len(p.days)-1].present.size() != s.present.size())
 }
 
 // Len returns the number of past days that are kept.
@@ -132,13 +133,13 @@ func (p *Past) Code(c *state.Codec) {
 	c.Values(&p.details)
 	for i := range state.Each[uint8](c, len(p.days), maxPastDays, "past days") {
 		d := state.Element(c, &p.days, i-1)
-		size := state.Count[uint32](c, max(d.now.needs(), d.sealed.needs()))
+		size := state.Count[uint32](c, max(d.present.sizeForCopy(), d.sealed.sizeForCopy()))
 		c.Values(&d.details)
 		if c.Reading && size > min(MostIDs, len(c.Bytes)) {
 			c.Fail("a past day of %d ids", size)
 			return
 		} else if c.Reading {
-			d.now = NewTable(size, nil)
+			d.present = NewTable(size, nil)
 		}
 		d.CodeOlder(c, noPass)
 		d.Store.Code(c)

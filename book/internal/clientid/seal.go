@@ -23,10 +23,10 @@ type sealing struct {
 	last uint64
 	left int
 	// carried counts the ids that were copied from the sealed table to the present table.
-	carried   int
-	forgotten []uint64 // the marks of the forgotten tables, oldest first; only ever appended to
-	recalled  []recalled
-	copy      Outcome // holds the copy that was last returned for an outcome of an older table
+	carried     int
+	forgotten   []uint64 // the marks of the forgotten tables, oldest first; only ever appended to
+	recalled    []recalled
+	outcomeCopy Outcome // holds the copy that was last returned for an outcome of an older table
 }
 
 // recalled is an id of a forgotten table that has been brought back for the next command.
@@ -48,7 +48,7 @@ func (s *sealing) newDay() { *s = sealing{spare: cmp.Or(s.sealed, s.spare)} }
 
 // New returns how many ids have been added since the last Seal, or since the day began if there was
 // no Seal. Ids that were carried over do not count.
-func (s *Store) New() int { return s.now.count - s.carried }
+func (s *Store) New() int { return s.present.count - s.carried }
 
 // Uncarried returns how many open orders must still be carried over from the sealed table.
 func (s *Store) Uncarried() int { return s.left }
@@ -68,14 +68,14 @@ func (s *Store) Spare(t *Table) { s.spare = t }
 
 // MaySeal reports whether Seal may be called now.
 func (s *Store) MaySeal() bool {
-	return s.sealed == nil && len(s.forgotten) < MaxForgotten && len(s.now.older) == 0
+	return s.sealed == nil && len(s.forgotten) < MaxForgotten && len(s.present.older) == 0
 }
 
 // Seal makes the present table the sealed table, and starts an empty present table. mark identifies
 // the sealed table, last is the highest order id so far, and open is the number of open orders.
 func (s *Store) Seal(mark, last uint64, open int) {
-	s.now.mark = mark
-	s.sealed, s.now = s.now, s.takeSpare()
+	s.present.mark = mark
+	s.sealed, s.present = s.present, s.takeSpare()
 	s.last, s.left, s.carried = last, open, 0
 }
 
@@ -85,7 +85,7 @@ func (s *Store) takeSpare() *Table {
 	t := s.spare
 	s.spare = nil
 	if t == nil || t.holders.Load() > 0 {
-		return NewTable(s.now.size(), nil)
+		return NewTable(s.present.size(), nil)
 	}
 	t.clear()
 	return t
@@ -94,8 +94,8 @@ func (s *Store) takeSpare() *Table {
 // CarryRequest copies the id of a mass cancel in progress from the sealed table to the present
 // table, so that KeepReport can store the answer later.
 func (s *Store) CarryRequest(session uint16, id *ID) {
-	if k := MakeKey(session, id); id[0] != 0 && s.sealed.number(k) != 0 && s.now.number(k) == 0 {
-		s.now.add(s.now.block(k), k, NotOrder, 0)
+	if k := MakeKey(session, id); id[0] != 0 && s.sealed.number(k) != 0 && s.present.number(k) == 0 {
+		s.present.add(s.present.block(k), k, NotOrder, 0)
 		s.carried++
 	}
 }
@@ -116,14 +116,14 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	if e.Number == 0 {
 		return false
 	}
-	*s.sealed.conclude(e.Number) = forwardTo(MakeKey(session, &e.Name))
+	*s.sealed.addOutcome(e.Number) = forwardTo(MakeKey(session, &e.Name))
 	s.sealed.keepIndexed()
 	amended := e.Number & Amended
 	s.TakeOver(session, e)
 	e.Number |= amended
 	s.carried++
 	if e.Name[0] == Numbered {
-		s.now.numbered++
+		s.present.numbered++
 	}
 	s.Locate(e, slot)
 	return true
@@ -158,7 +158,7 @@ func (s *Store) Forget(mark uint64) {
 // called. It does nothing if the id is still in memory, because the data in memory is newer.
 func (s *Store) Recall(session uint16, id *ID, r Outcome) {
 	k := MakeKey(session, id)
-	if len(s.forgotten) > 0 && len(s.recalled) < RecallsAtOnce && id[0] != 0 && s.now.number(k) == 0 && !s.knows(k) {
+	if len(s.forgotten) > 0 && len(s.recalled) < RecallsAtOnce && id[0] != 0 && s.present.number(k) == 0 && !s.knows(k) {
 		s.recalled = append(s.recalled, recalled{k, r.foreign()})
 	}
 }

@@ -9,7 +9,7 @@ import (
 const tooMany = "ids: raise limits.client_ids"
 
 // Code writes or reads the snapshot section of the present table.
-func (s *Store) Code(c *state.Codec) { s.now.code(c) }
+func (s *Store) Code(c *state.Codec) { s.present.code(c) }
 
 // code writes or reads a table in four parts: the blocks of the families, the ids from format 1,
 // the leads, and the outcomes. Each part keeps the order in which its elements were added. Formats
@@ -38,7 +38,7 @@ func (t *Table) code(c *state.Codec) {
 		w := l.word(number)
 		state.Value(c, &w)
 		if c.Reading && (!l.setWord(w, number) || l.order&(ended|located) == 0 && int(l.order) > t.count ||
-			l.order&ended != 0 && int(l.order&lastNumber) > t.size()) {
+			l.order&ended != 0 && int(l.order&numberMask) > t.size()) {
 			c.Fail("id %d of the day", last)
 		}
 	}
@@ -73,7 +73,7 @@ func (t *Table) codeBlocks(c *state.Codec) {
 		} else if b.seen == 0 || b.orders&^b.seen != 0 || t.block(k) != 0 || int(b.last) > t.size() {
 			c.Fail("family %d of the ids", i)
 		}
-		t.blocks[t.begin(k)] = b
+		t.blocks[t.addBlock(k)] = b
 	}
 }
 
@@ -168,13 +168,13 @@ func (s *Store) StoredNumber(order uint64, e *Entry) uint32 {
 func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *Entry, slot uint32) {
 	given := uint32(0)
 	return func(order uint64, session uint16, e *Entry, slot uint32) {
-		t := s.now
+		t := s.present
 		if e.Number&inSealed != 0 {
 			t, e.Number, s.left = s.sealed, e.Number&^inSealed, s.left+1
 		} else if s.sealed != nil {
 			e.carriedFrom = s.sealed.mark
 		}
-		switch number := e.Number & lastNumber; {
+		switch number := e.Number & numberMask; {
 		case c.Format < 4:
 			t.leadToOldOrder(c, MakeKey(session, &e.Name), e, &given)
 		case t == nil || t == s.sealed && order > s.last || int(number) > t.size():
@@ -214,7 +214,7 @@ func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 
 // SnapshotBytes estimates the size of the store's snapshot sections.
 func (s *Store) SnapshotBytes() (n int) {
-	for _, t := range [...]*Table{s.now, s.sealed} {
+	for _, t := range [...]*Table{s.present, s.sealed} {
 		if t != nil {
 			n += 8*t.count + 32*t.used + 64*len(t.outcomes)
 		}
@@ -228,7 +228,7 @@ func (s *Store) SnapshotBytes() (n int) {
 // the older ids. between writes a part of the state that belongs to the caller, and pass is as for
 // CodeOlder. Each of them is nil under cluster versions that do not have its part.
 func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() bool) (_ uint64, ok bool) {
-	h, families, ok := s.now.hash(h, stop)
+	h, families, ok := s.present.hash(h, stop)
 	if between != nil {
 		h = state.HashOf(h, between)
 	}
@@ -240,7 +240,7 @@ func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() boo
 		h, sealed, ok = t.hash(h, stop)
 		h = state.HashWords(h, sealed, uint64(t.numbered))
 	}
-	return state.HashWords(h, families, uint64(s.now.count), uint64(s.now.numbered)), ok
+	return state.HashWords(h, families, uint64(s.present.count), uint64(s.present.numbered)), ok
 }
 
 // hash adds the table's leads and outcomes to the rolling hash h. For the families, it returns the

@@ -12,7 +12,7 @@ type Store struct {
 	// Limit is how many ids the present table may have, not counting the OUCH ids that AddNumber
 	// adds. Places is the limit for all ids together.
 	Limit, Places int
-	now           *Table
+	present       *Table
 	sealing
 }
 
@@ -30,23 +30,23 @@ type Entry struct {
 // NewStore returns an empty store with room for size ids. It reuses the tables of old where it can.
 func NewStore(size int, old *Store) Store {
 	old.sealing.newDay()
-	return Store{now: NewTable(size, old.now), sealing: old.sealing}
+	return Store{present: NewTable(size, old.present), sealing: old.sealing}
 }
 
 // Touch writes to the memory for the given number of ids, so that those ids cause no page faults
 // later. The store must be empty.
 func (s *Store) Touch(ids int) {
-	t, ids := s.now, min(ids, len(s.now.leads))
+	t, ids := s.present, min(ids, len(s.present.leads))
 	clear(t.leads[:ids])
 	clear(t.blocks[:ids/4]) // most ids share a block with others, so fewer blocks are needed
-	clear(t.behind[:ids/4])
+	clear(t.nextBlock[:ids/4])
 	clear(t.chains.Heads[:ids/4])
 	clear(t.outcomes[:ids])
 }
 
 // NewDay forgets all ids. The caller must then call TakeOver for each open order.
 func (s *Store) NewDay() {
-	s.now.clear()
+	s.present.clear()
 	s.sealing.newDay()
 }
 
@@ -54,11 +54,11 @@ func (s *Store) NewDay() {
 // number. The table must not have the id yet.
 func (s *Store) TakeOver(session uint16, e *Entry) {
 	k := MakeKey(session, &e.Name)
-	e.Number = s.now.add(s.now.block(k), k, WasOrder, itself)
+	e.Number = s.present.add(s.present.block(k), k, WasOrder, newOrder)
 }
 
 // Noted returns how many ids in the present table count against Limit.
-func (s *Store) Noted() int { return s.now.count - s.now.numbered + len(s.now.older) }
+func (s *Store) Noted() int { return s.present.count - s.present.numbered + len(s.present.older) }
 
 // Left returns how many more ids Limit allows, after room is reserved for the open orders that must
 // still be carried over from the sealed table.
@@ -82,18 +82,18 @@ func (s *Store) Look(session uint16, id *ID) (p Place) {
 		return Place{Numbered: id[0] == Numbered}
 	}
 	k := MakeKey(session, id)
-	t := s.now
+	t := s.present
 	if t.older != nil || s.sealed != nil || len(s.recalled) > 0 {
 		return s.lookEverywhere(k, session, id)
 	}
-	at := t.along(*t.chains.Head(familyHash(k.Lo, k.Hi)), k) // t.block, inlined by hand to save two calls
+	at := t.searchChain(*t.chains.Head(familyHash(k.Lo, k.Hi)), k) // t.block, inlined by hand to save two calls
 	return Place{key: k, block: at, State: t.blocks[at].state(k.Member)}
 }
 
 // lookEverywhere is the general path of Look. Besides the present table's blocks, it searches the
 // ids from a snapshot of format 1, the sealed table and the recalled ids.
 func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
-	at, known := s.now.find(k, session, id)
+	at, known := s.present.find(k, session, id)
 	if known == NeverSeen && s.knows(k) {
 		known = NotOrder
 	}
@@ -102,19 +102,19 @@ func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
 
 // Foresee prefetches the head of the hash chain that Look will read for an id.
 func (s *Store) Foresee(session uint16, id *ID) {
-	table.PrefetchOne(s.now.home(MakeKey(session, id)))
+	table.PrefetchOne(s.present.chainHead(MakeKey(session, id)))
 }
 
 // AddOrder adds the id of a new order, and returns the order's table number. p must come from Look.
-func (s *Store) AddOrder(p Place) uint32 { return s.now.add(p.block, p.key, WasOrder, itself) }
+func (s *Store) AddOrder(p Place) uint32 { return s.present.add(p.block, p.key, WasOrder, newOrder) }
 
 // AddName adds a new id for an existing order, such as the id of a replacement. order is the
 // order's table number.
-func (s *Store) AddName(p Place, order uint32) { s.now.add(p.block, p.key, WasOrder, order) }
+func (s *Store) AddName(p Place, order uint32) { s.present.add(p.block, p.key, WasOrder, order) }
 
 // AddRequest adds the id of a request. order is the table number of the order that the request is
 // about, or 0 if there is no such order.
-func (s *Store) AddRequest(p Place, order uint32) { s.now.add(p.block, p.key, NotOrder, order) }
+func (s *Store) AddRequest(p Place, order uint32) { s.present.add(p.block, p.key, NotOrder, order) }
 
 // AddOver adds an id that leads to the outcome over. This is the id of a rejected order, or of a
 // request about an order that has ended. If the outcome is not in the present table yet, AddOver
@@ -124,11 +124,11 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 		s.AddRequest(p, over.Number)
 		return
 	}
-	number := s.now.add(p.block, p.key, NotOrder, itself)
-	r := s.now.conclude(number)
+	number := s.present.add(p.block, p.key, NotOrder, newOrder)
+	r := s.present.addOutcome(number)
 	*r = *over
 	r.Number = over.Number&Amended | number
-	s.now.keepIndexed()
+	s.present.keepIndexed()
 }
 
 // AddNumber adds the current id of an OUCH order that is about to be replaced. A request that was
@@ -137,12 +137,12 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	var id ID
 	copy(id[:8], e.Name[:])
-	t, k := s.now, MakeKey(session, &id)
+	t, k := s.present, MakeKey(session, &id)
 	if t.numbered+s.numbersToCarry() >= most || t.count+s.toCarry() >= s.Places {
 		return
 	}
 	if at, known := t.find(k, session, &id); known == NeverSeen {
-		number := t.add(at, k, WasOrder, cmp.Or(e.Number, itself))
+		number := t.add(at, k, WasOrder, cmp.Or(e.Number, newOrder))
 		e.Number = cmp.Or(e.Number, number)
 		t.numbered++
 		s.Locate(e, slot)
@@ -151,33 +151,33 @@ func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 
 // Numbers returns how many OUCH ids count against the limit of AddNumber. This includes the room
 // that is reserved for such ids from the sealed table.
-func (s *Store) Numbers() int { return s.now.numbered + s.numbersToCarry() }
+func (s *Store) Numbers() int { return s.present.numbered + s.numbersToCarry() }
 
 // Locate records an open order's slot, so that Lead finds the order by any of its ids. Without
 // Locate, only package levels can find the order, and only by its current id.
 func (s *Store) Locate(e *Entry, slot uint32) {
-	if number := e.Number & lastNumber; number != 0 {
-		s.now.leads[number].order = slot | located
+	if number := e.Number & numberMask; number != 0 {
+		s.present.leads[number].order = slot | located
 	}
 }
 
 // End adds an outcome for the order with a table number, and returns it. The caller must set all
 // its fields, and then call Ended.
-func (s *Store) End(number uint32) *Outcome { return s.now.conclude(number) }
+func (s *Store) End(number uint32) *Outcome { return s.present.addOutcome(number) }
 
 // Ended updates the index by order id, after the caller has filled in the outcome from End.
 func (s *Store) Ended() {
-	if len(s.now.outcomes) >= indexedFrom { // keepIndexed checks this too, but the check here saves a call
-		s.now.keepIndexed()
+	if len(s.present.outcomes) >= indexedFrom { // keepIndexed checks this too, but the check here saves a call
+		s.present.keepIndexed()
 	}
 }
 
 // KeepReport stores the answer to a mass cancel under the request's id, as an outcome whose Number
 // is 0. It does nothing if the present table does not have the id.
 func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
-	if number := s.now.number(MakeKey(session, id)); number != 0 {
-		*s.now.conclude(number) = r
-		s.now.keepIndexed()
+	if number := s.present.number(MakeKey(session, id)); number != 0 {
+		*s.present.addOutcome(number) = r
+		s.present.keepIndexed()
 	}
 }
 
@@ -186,8 +186,8 @@ func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
 // order.
 func (s *Store) WasOrderLongAgo(session uint16, id *ID) bool {
 	k := MakeKey(session, id)
-	_, known := s.now.find(k, session, id)
-	return id[0] != 0 && known == WasOrder && s.now.number(k) == 0
+	_, known := s.present.find(k, session, id)
+	return id[0] != 0 && known == WasOrder && s.present.number(k) == 0
 }
 
 // Lead looks up an id among the recalled ids, in the present table and in the sealed table. If the
@@ -206,16 +206,16 @@ func (s *Store) Lead(session uint16, id *ID) (slot uint32, r *Outcome) {
 			return 0, r
 		}
 	}
-	if t := s.sealed; t != nil && s.now.number(k) == 0 {
+	if t := s.sealed; t != nil && s.present.number(k) == 0 {
 		slot, r = t.follow(t.number(k))
 		if r == nil {
 			return slot, nil
 		}
 		k, next = r.Next()
 		if !next {
-			s.copy = r.foreign()
-			return 0, &s.copy
+			s.outcomeCopy = r.foreign()
+			return 0, &s.outcomeCopy
 		}
 	}
-	return s.now.follow(s.now.number(k))
+	return s.present.follow(s.present.number(k))
 }

@@ -26,11 +26,11 @@ import (
 // 87-bit hash of the session and the other bytes. With a million ids a day, two families collide by
 // chance about once in 10^14 days.
 type Table struct {
-	blocks []block      // one block for each family, from index 1
-	behind []uint32     // for each block, the next block in its hash chain, or 0 at the end
-	chains table.Chains // the heads of the hash chains of blocks
-	used   int          // how many blocks are in use
-	count  int          // how many ids the table has
+	blocks    []block      // one block for each family, from index 1
+	nextBlock []uint32     // for each block, the next block in its hash chain, or 0 at the end
+	chains    table.Chains // the heads of the hash chains of blocks
+	used      int          // how many blocks are in use
+	count     int          // how many ids the table has
 	// leads links each id to its order. It is indexed by the id's table number, which counts the
 	// ids from 1 as they are added.
 	leads []lead
@@ -96,7 +96,7 @@ func NewTable(size int, old *Table) *Table {
 		old = new(Table)
 	}
 	n := size + 1
-	t := &Table{blocks: table.Make(n, old.blocks), behind: table.Make(n, old.behind),
+	t := &Table{blocks: table.Make(n, old.blocks), nextBlock: table.Make(n, old.nextBlock),
 		chains: table.NewChains(n, old.chains),
 		leads:  table.Make(n, old.leads), outcomes: table.Make(n, old.outcomes[:cap(old.outcomes)]),
 		byOrder: newOutcomeIndex(n, old.byOrder)}
@@ -161,19 +161,19 @@ func familyHash(lo uint64, hi uint32) uint32 {
 	return uint32(state.Fold(lo^salt[0], uint64(hi>>lastBits)^salt[1])) + hi&31
 }
 
-// home returns a pointer to the head of the hash chain that a key's family belongs to.
-func (t *Table) home(k Key) *uint32 { return t.chains.Head(familyHash(k.Lo, k.Hi)) }
+// chainHead returns a pointer to the head of the hash chain that a key's family belongs to.
+func (t *Table) chainHead(k Key) *uint32 { return t.chains.Head(familyHash(k.Lo, k.Hi)) }
 
 // block returns the index of the block of a key's family, or 0 if the table does not have the
 // family.
 func (t *Table) block(k Key) (at uint32) {
-	return t.along(*t.home(k), k)
+	return t.searchChain(*t.chainHead(k), k)
 }
 
-// along searches a hash chain for a key's family, starting at the block at. It returns the index of
-// the family's block, or 0 if the chain does not have the family.
-func (t *Table) along(at uint32, k Key) uint32 {
-	for ; at != 0; at = t.behind[at] {
+// searchChain searches a hash chain for a key's family, starting at the block at. It returns the
+// index of the family's block, or 0 if the chain does not have the family.
+func (t *Table) searchChain(at uint32, k Key) uint32 {
+	for ; at != 0; at = t.nextBlock[at] {
 		if b := &t.blocks[at]; b.lo == k.Lo && b.hi == k.Hi {
 			break
 		}
@@ -181,26 +181,26 @@ func (t *Table) along(at uint32, k Key) uint32 {
 	return at
 }
 
-// begin adds a block for a new family, and returns its index.
-func (t *Table) begin(k Key) uint32 {
+// addBlock adds a block for a new family, and returns its index.
+func (t *Table) addBlock(k Key) uint32 {
 	t.used++
-	at, head := uint32(t.used), t.home(k)
+	at, head := uint32(t.used), t.chainHead(k)
 	t.blocks[at] = block{lo: k.Lo, hi: k.Hi}
-	t.behind[at], *head = *head, at
+	t.nextBlock[at], *head = *head, at
 	if t.chains.Short(t.used) {
-		t.foreseeBlock(t.chains.Split(func(at uint32) (uint32, *uint32) {
-			return familyHash(t.blocks[at].lo, t.blocks[at].hi), &t.behind[at]
+		t.prefetchBlock(t.chains.Split(func(at uint32) (uint32, *uint32) {
+			return familyHash(t.blocks[at].lo, t.blocks[at].hi), &t.nextBlock[at]
 		}))
 	}
 	k.Hi++ // prefetch for the family that a client with consecutive ids will probably use next
-	t.foreseeBlock(*t.home(k))
+	t.prefetchBlock(*t.chainHead(k))
 	return at
 }
 
-// foreseeBlock prefetches a block and its chain link. The block may be old, and so not in the
+// prefetchBlock prefetches a block and its chain link. The block may be old, and so not in the
 // cache.
-func (t *Table) foreseeBlock(at uint32) {
-	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.behind[at]))
+func (t *Table) prefetchBlock(at uint32) {
+	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
 }
 
 // add adds a new id with the state known, and returns the id's table number. at is the block that
@@ -212,24 +212,24 @@ func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32)
 		panic(table.Outgrown("limits.client_ids"))
 	}
 	if at == 0 {
-		at = t.begin(k)
+		at = t.addBlock(k)
 	}
 	t.count++
 	number = uint32(t.count)
-	if order == itself {
+	if order == newOrder {
 		order = number
 	}
 	b := &t.blocks[at]
 	b.seen |= 1 << (k.Member & 63)
 	b.orders |= uint64(known-NotOrder) << (k.Member & 63)
-	t.leads[number] = lead{member: uint32(k.Member)<<memberShift | b.last, order: order & lastNumber}
+	t.leads[number] = lead{member: uint32(k.Member)<<memberShift | b.last, order: order & numberMask}
 	b.last = number
 	return number
 }
 
-// itself is a special value for the parameter order of Table.add. It means that the id is the first
-// id of a new order, so the order gets the id's table number.
-const itself = math.MaxUint32
+// newOrder is a special value for the parameter order of Table.add. It means that the id is the
+// first id of a new order, so the order gets the id's table number.
+const newOrder = math.MaxUint32
 
 // number returns an id's table number, or 0 if the table does not have the id.
 func (t *Table) number(k Key) (n uint32) {

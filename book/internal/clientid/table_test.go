@@ -15,7 +15,7 @@ func idOf(s string) (id ID) {
 
 func TestIDsAreFoundWhileChainsAreSplit(t *testing.T) {
 	s := NewStore(20_000, new(Store))
-	s.now.chains.Reset(0)
+	s.present.chains.Reset(0)
 	for _, want := range []State{NeverSeen, WasOrder} {
 		for n := range 15 * 700 {
 			id := idOf(fmt.Sprintf("%s%03d", strings.Repeat("x", n/700), 3*(n%700)))
@@ -27,7 +27,7 @@ func TestIDsAreFoundWhileChainsAreSplit(t *testing.T) {
 			}
 		}
 	}
-	if s.now.chains.Count <= table.FewestChains {
+	if s.present.chains.Count <= table.FewestChains {
 		t.Error("no chain was split")
 	}
 }
@@ -37,7 +37,7 @@ func TestIDsAreFoundWhileChainsAreSplit(t *testing.T) {
 func TestIDsOfTheFirstFormatAreSeen(t *testing.T) {
 	s, before, other := NewStore(10, new(Store)), idOf("before"), idOf("other")
 	const lo, hi = 0xf0020a0bbf375dc4, 0xca4d3ef2
-	s.now.older = []olderID{{lo, hi, WasOrder}}
+	s.present.older = []olderID{{lo, hi, WasOrder}}
 	if s.Look(1, &before).State != WasOrder || !s.WasOrderLongAgo(1, &before) || s.MaySeal() {
 		t.Error("the id is not known, or its table may be sealed")
 	}

@@ -20,7 +20,7 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	a = table.Next(a, s.nodes.nodes, len(s.nodes.nodes)-len(s.nodes.free), &asked.nodes)
 	if s.byID.indexed != nil || s.used >= indexedFrom/4 {
 		a = table.Whole(a, s.byID.heads, &asked.idHeads)
-		a = table.Next(a, s.byID.behind, s.used, &asked.idLinks)
+		a = table.Next(a, s.byID.next, s.used, &asked.idLinks)
 	}
 	return a
 }

@@ -164,11 +164,11 @@ type chainIndex struct{ s Store }
 
 func (x *chainIndex) add(id *clientid.ID, slot uint32) {
 	x.s.used++
-	x.s.name(slot, x.s.At(slot), 1, id)
+	x.s.linkName(slot, x.s.At(slot), 1, id)
 }
 func (x *chainIndex) find(id *clientid.ID) uint32 { return x.s.Find(1, id) }
 func (x *chainIndex) remove(_ *clientid.ID, slot uint32) {
-	x.s.unname(slot, x.s.At(slot))
+	x.s.unlinkName(slot, x.s.At(slot))
 	x.s.used--
 }
 

@@ -17,9 +17,9 @@ type idIndex struct {
 	// heads has each chain's first slot, indexed by the lowest bits of the order id. An empty chain
 	// has 0 or endOfChain.
 	heads []uint32
-	// behind has, for each slot, the next slot in its chain or endOfChain. It has 0 if the slot is
+	// next has, for each slot, the next slot in its chain or endOfChain. It has 0 if the slot is
 	// not in a chain.
-	behind  []uint32
+	next    []uint32
 	indexed *[math.MaxUint16 + 1]bool // true for each indexed session; nil until the index is first built
 	all     bool                      // true if the orders of all sessions are indexed
 }
@@ -38,7 +38,7 @@ const (
 // has the right size.
 func newIDIndex(slots int, old idIndex) idIndex {
 	heads := min(mostIDChains, 1<<bits.Len(uint(slots)))
-	return idIndex{heads: table.Make(heads, old.heads), behind: table.Make(slots, old.behind)}
+	return idIndex{heads: table.Make(heads, old.heads), next: table.Make(slots, old.next)}
 }
 
 func (x *idIndex) has(session uint16) bool { return x.all || x.indexed != nil && x.indexed[session] }
@@ -47,9 +47,9 @@ func (x *idIndex) head(id uint64) *uint32 { return &x.heads[id&uint64(len(x.head
 
 func (x *idIndex) link(slot uint32, id uint64) {
 	head := x.head(id)
-	x.behind[slot] = *head
+	x.next[slot] = *head
 	if *head == 0 {
-		x.behind[slot] = endOfChain
+		x.next[slot] = endOfChain
 	}
 	*head = slot
 }
@@ -57,9 +57,9 @@ func (x *idIndex) link(slot uint32, id uint64) {
 func (x *idIndex) unlink(slot uint32, id uint64) {
 	at := x.head(id)
 	for *at != slot {
-		at = &x.behind[*at]
+		at = &x.next[*at]
 	}
-	*at, x.behind[slot] = x.behind[slot], 0
+	*at, x.next[slot] = x.next[slot], 0
 }
 
 // SetID sets the order id of the new order o, which is in slot and belongs to session. It also
@@ -72,7 +72,7 @@ func (s *Store) SetID(slot uint32, o *Order, session uint16, id uint64) {
 }
 
 func (s *Store) reindex(slot uint32, session uint16, id uint64) {
-	if s.byID.behind[slot] != 0 {
+	if s.byID.next[slot] != 0 {
 		s.byID.unlink(slot, s.orders[slot].ID)
 	}
 	if s.byID.has(session) {
@@ -100,7 +100,7 @@ func (s *Store) index(sessions ...uint16) {
 		x.indexed[session] = true
 	}
 	for slot, owner := range s.owners[:s.linked+1] {
-		if owner != 0 && x.has(owner) && x.behind[slot] == 0 {
+		if owner != 0 && x.has(owner) && x.next[slot] == 0 {
 			x.link(uint32(slot), s.orders[slot].ID)
 		}
 	}
@@ -113,7 +113,7 @@ func (s *Store) FindID(session uint16, id uint64) uint32 {
 	if !x.has(session) {
 		s.index(session)
 	}
-	for slot := *x.head(id); slot != 0 && slot != endOfChain; slot = x.behind[slot] {
+	for slot := *x.head(id); slot != 0 && slot != endOfChain; slot = x.next[slot] {
 		if o := &s.orders[slot]; o.ID == id && s.Find(session, &o.Name) == slot {
 			return slot
 		}

@@ -26,7 +26,7 @@ func TestNoSearchIndexesALargeBook(t *testing.T) {
 		}
 		unindexed := 0
 		for _, slot := range slots {
-			if slot != 0 && s.byID.behind[slot] == 0 {
+			if slot != 0 && s.byID.next[slot] == 0 {
 				unindexed++
 			}
 		}

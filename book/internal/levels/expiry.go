@@ -38,21 +38,21 @@ func (s *Store) SetExpire(slot uint32, at int64) {
 
 // sift moves the element at position i up or down to its correct position in the heap.
 func (s *Store) sift(i int) {
-	for ; i > 0 && s.before(i, (i-1)/2); i = (i - 1) / 2 {
+	for ; i > 0 && s.expiresBefore(i, (i-1)/2); i = (i - 1) / 2 {
 		s.swap(i, (i-1)/2)
 	}
 	for child := 2*i + 1; child < len(s.due); i, child = child, 2*child+1 {
-		if child+1 < len(s.due) && s.before(child+1, child) {
+		if child+1 < len(s.due) && s.expiresBefore(child+1, child) {
 			child++
 		}
-		if !s.before(child, i) {
+		if !s.expiresBefore(child, i) {
 			return
 		}
 		s.swap(i, child)
 	}
 }
 
-func (s *Store) before(i, j int) bool {
+func (s *Store) expiresBefore(i, j int) bool {
 	a, b := s.due[i], s.due[j]
 	if x, y := s.terms[a].Expire, s.terms[b].Expire; x != y {
 		return x < y

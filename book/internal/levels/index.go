@@ -34,13 +34,13 @@ func (s *Store) Find(session uint16, id *clientid.ID) (slot uint32) {
 // Rename changes an order's client order id, and updates the index.
 func (s *Store) Rename(slot uint32, id *clientid.ID) {
 	o := &s.orders[slot]
-	s.unname(slot, o)
-	s.name(slot, o, o.Session, id)
+	s.unlinkName(slot, o)
+	s.linkName(slot, o, o.Session, id)
 }
 
-// name sets an order's session and client order id, and adds the order to its hash chain. The order
-// must not be in a chain already.
-func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
+// linkName sets an order's session and client order id, and adds the order to its hash chain. The
+// order must not be in a chain already.
+func (s *Store) linkName(slot uint32, o *Order, session uint16, id *clientid.ID) {
 	clientid.Set(&o.Name, id)
 	o.Session, s.owners[slot] = session, session
 	o.hash = clientid.ChainHash(session, id)
@@ -52,8 +52,8 @@ func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
 	}
 }
 
-// unname removes an order from its hash chain. The order's Name does not change.
-func (s *Store) unname(slot uint32, o *Order) {
+// unlinkName removes an order from its hash chain. The order's Name does not change.
+func (s *Store) unlinkName(slot uint32, o *Order) {
 	at := s.byName.Head(o.hash)
 	for *at != slot {
 		at = &s.orders[*at].sameChain
@@ -68,10 +68,10 @@ func (s *Store) chainLink(slot uint32) (hash uint32, next *uint32) {
 	return s.orders[slot].hash, &s.orders[slot].sameChain
 }
 
-// nameAll adds a batch of restored orders to their hash chains. It first prefetches for the whole
+// linkNames adds a batch of restored orders to their hash chains. It first prefetches for the whole
 // batch, so that the cache misses overlap. If an order has the same session and client order id as
-// another order, nameAll stops and returns that order. Otherwise it returns nil.
-func (s *Store) nameAll(slots []uint32) (duplicate *Order) {
+// another order, linkNames stops and returns that order. Otherwise it returns nil.
+func (s *Store) linkNames(slots []uint32) (duplicate *Order) {
 	for _, slot := range slots {
 		o := &s.orders[slot]
 		o.hash = clientid.ChainHash(o.Session, &o.Name)
@@ -85,7 +85,7 @@ func (s *Store) nameAll(slots []uint32) (duplicate *Order) {
 		if s.Find(o.Session, &o.Name) != 0 {
 			return o
 		}
-		s.name(slot, o, o.Session, &o.Name)
+		s.linkName(slot, o, o.Session, &o.Name)
 	}
 	return nil
 }

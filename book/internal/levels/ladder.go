@@ -71,12 +71,12 @@ func newNodePool(n int, old nodePool) nodePool {
 	return p
 }
 
-// room reports whether there are enough nodes for a new level at any price, without the reserve.
-func (p *nodePool) room() bool { return len(p.free)-p.kept >= 4*LadderHeight }
+// hasRoom reports whether there are enough nodes for a new level at any price, without the reserve.
+func (p *nodePool) hasRoom() bool { return len(p.free)-p.kept >= 4*LadderHeight }
 
-// last reports whether there are enough nodes for a new level at any price, if the reserve may be
-// used too. kept is how many of the free nodes must not be used.
-func (p *nodePool) last(kept int) bool { return len(p.free)-kept >= 2*LadderHeight }
+// hasRoomWithReserve reports whether there are enough nodes for a new level at any price, if the
+// reserve may be used too. kept is how many of the free nodes must not be used.
+func (p *nodePool) hasRoomWithReserve(kept int) bool { return len(p.free)-kept >= 2*LadderHeight }
 
 func (p *nodePool) take() uint32 {
 	if len(p.free) == 0 {
@@ -116,7 +116,7 @@ func (p *nodePool) leaf(l *Ladder, key uint64) uint32 {
 // 0 if the new level is the best.
 func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	if key > ^l.reach {
-		better = p.before(l, key)
+		better = p.nextBetter(l, key)
 	}
 	if l.height == 0 {
 		l.root, l.base = p.take(), key
@@ -146,9 +146,9 @@ func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	return better
 }
 
-// before returns the level with the highest key below key, which is the next better level. Such a
-// level must exist, and key must not be in the tree.
-func (p *nodePool) before(l *Ladder, key uint64) uint32 {
+// nextBetter returns the level with the highest key below key, which is the next better level. Such
+// a level must exist, and key must not be in the tree.
+func (p *nodePool) nextBetter(l *Ladder, key uint64) uint32 {
 	// Find the deepest node on the key's path that has children with lower digits than the key's.
 	nodes := p.nodes
 	branch, branchShift, children := l.root, l.shift, nodes[l.root].present
@@ -165,14 +165,14 @@ func (p *nodePool) before(l *Ladder, key uint64) uint32 {
 		}
 	}
 	// Descend from the last of those children to a level, and always take the last child.
-	for branch = nodes[branch].last(children); branchShift != 0; branchShift -= digitBits {
-		branch = nodes[branch].last(nodes[branch].present)
+	for branch = nodes[branch].lastChild(children); branchShift != 0; branchShift -= digitBits {
+		branch = nodes[branch].lastChild(nodes[branch].present)
 	}
 	return branch
 }
 
-// last returns the child that belongs to the highest set bit in mask.
-func (n *node) last(mask uint64) uint32 { return n.child[(bits.Len64(mask)-1)&digitMask] }
+// lastChild returns the child that belongs to the highest set bit in mask.
+func (n *node) lastChild(mask uint64) uint32 { return n.child[(bits.Len64(mask)-1)&digitMask] }
 
 // remove deletes a key from the tree, and frees the nodes that are no longer needed. The key must
 // be in the tree.
@@ -193,28 +193,28 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 		n = nd.child[key>>(shift&63)&digitMask]
 	}
 	if stays == nil { // the key is the only one in the tree, so the root is a leaf
-		nodes[l.root].takeOut(key & digitMask)
+		nodes[l.root].removeChild(key & digitMask)
 		p.release(l.root)
 		*l = Ladder{reach: l.reach, Best: l.Best}
 		return
 	}
-	n := stays.takeOut(key >> (staysShift & 63) & digitMask)
+	n := stays.removeChild(key >> (staysShift & 63) & digitMask)
 	for shift := staysShift; shift != 0; {
 		shift -= digitBits
 		p.release(n)
-		n = nodes[n].takeOut(key >> (shift & 63) & digitMask)
+		n = nodes[n].removeChild(key >> (shift & 63) & digitMask)
 	}
 	// While the root is not a leaf and has only one child, that child becomes the root.
 	for nd := &nodes[l.root]; l.shift != 0 && nd.present&(nd.present-1) == 0; nd = &nodes[l.root] {
 		d, shift := uint64(bits.TrailingZeros64(nd.present))&digitMask, l.shift&63
 		p.release(l.root)
-		l.root, l.base = nd.takeOut(d), l.base&^(digitMask<<shift)|d<<shift
+		l.root, l.base = nd.removeChild(d), l.base&^(digitMask<<shift)|d<<shift
 		l.setHeight(l.height - 1)
 	}
 }
 
-// takeOut removes the child with a digit from the node, and returns that child.
-func (n *node) takeOut(digit uint64) (child uint32) {
+// removeChild removes the child with a digit from the node, and returns that child.
+func (n *node) removeChild(digit uint64) (child uint32) {
 	child, n.child[digit] = n.child[digit], 0
 	n.present, n.hidden = n.present&^(1<<digit), n.hidden&^(1<<digit)
 	return child

@@ -92,13 +92,13 @@ func (s *Store) TermsOf(o *Order) *Terms {
 // The other fields may hold old values, so the caller must set them.
 func (s *Store) Take(session uint16, id *clientid.ID) (slot uint32, o *Order) {
 	slot, o = s.take()
-	s.name(slot, o, session, id)
+	s.linkName(slot, o, session, id)
 	return slot, o
 }
 
 func (s *Store) take() (slot uint32, o *Order) {
 	if s.free == 0 {
-		s.link(linkedAtOnce)
+		s.addFreeSlots(linkedAtOnce)
 		if s.free == 0 {
 			panic(table.Outgrown("limits.orders"))
 		}
@@ -116,7 +116,7 @@ func (s *Store) Release(slot uint32) {
 	if o.Marks&HasTerms != 0 && s.terms[slot].Expire != 0 {
 		s.SetExpire(slot, 0)
 	}
-	s.unname(slot, o)
+	s.unlinkName(slot, o)
 	o.Next, s.free = s.free, slot
 	s.used--
 }

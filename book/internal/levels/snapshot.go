@@ -99,7 +99,7 @@ func codeOrder(c *state.Codec, o *Order, t *Terms, ladder *uint8, stamp *uint64,
 func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 	unnamed := make([]uint32, 0, namedAtOnce)
 	name := func() {
-		if duplicate := s.nameAll(unnamed); duplicate != nil {
+		if duplicate := s.linkNames(unnamed); duplicate != nil {
 			c.Fail("order %d has another's id", duplicate.ID)
 		}
 		unnamed = unnamed[:0]
@@ -111,7 +111,7 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 		price := PriceIn(ladder, o.Price, t.Stop)
 		if o.Instrument == 0 || int(o.Instrument) >= len(s.ladders) || ladder >= Ladders || o.Side > 1 ||
 			ladder < Paused && ladder&1 != o.Side ||
-			o.Open == 0 || o.Open > o.Qty || !s.nodes.last(0) || IsStopped(ladder) && o.Marks&HasTerms == 0 ||
+			o.Open == 0 || o.Open > o.Qty || !s.nodes.hasRoomWithReserve(0) || IsStopped(ladder) && o.Marks&HasTerms == 0 ||
 			t.Display != 0 && ladder < Stopped && (t.Shown == 0 || t.Shown > t.Display || t.Shown > o.Open) {
 			c.Fail("order %d", o.ID)
 			return

@@ -60,7 +60,7 @@ func NewStore(resting, nodes, instruments int, old *Store) Store {
 // Touch writes to the memory for the given number of orders, so that those orders cause no page
 // faults later. The store must not have been used yet.
 func (s *Store) Touch(orders int) {
-	s.link(max(0, orders-s.linked))
+	s.addFreeSlots(max(0, orders-s.linked))
 	clear(s.terms[:min(orders, len(s.terms))])
 	clear(s.owners[:min(orders, len(s.owners))])
 	clear(s.byName.Heads[:min(chainsPerOrder*orders, len(s.byName.Heads))])
@@ -70,8 +70,8 @@ func (s *Store) Touch(orders int) {
 // because an incoming order has to wait for this work.
 const linkedAtOnce = 16
 
-// link adds up to n slots and n levels that have never been used to the free lists.
-func (s *Store) link(n int) {
+// addFreeSlots adds up to n slots and n levels that have never been used to the free lists.
+func (s *Store) addFreeSlots(n int) {
 	last := min(s.linked+n, len(s.orders)-1)
 	for i := last; i > s.linked; i-- {
 		s.orders[i], s.levels[i] = Order{Next: s.free}, Level{Worse: s.freeLevel}
@@ -129,10 +129,10 @@ func (s *Store) All(yield func(slot uint32) bool) {
 func (s *Store) KeepNodes(n int) { s.nodes.kept = n }
 
 // HasRoom reports whether the bound on nodes allows one more level, whatever its price is.
-func (s *Store) HasRoom() bool { return s.nodes.room() }
+func (s *Store) HasRoom() bool { return s.nodes.hasRoom() }
 
 // LastRoom is like HasRoom, but also counts the small reserve of nodes beyond the bound.
-func (s *Store) LastRoom() bool { return s.nodes.last(s.nodes.kept) }
+func (s *Store) LastRoom() bool { return s.nodes.hasRoomWithReserve(s.nodes.kept) }
 
 // NodesLeft returns how many more ladder nodes can be used before HasRoom returns false.
 func (s *Store) NodesLeft() int { return len(s.nodes.free) - s.nodes.kept - 4*LadderHeight }

@@ -94,13 +94,13 @@ func (d *Data) List(in Instrument, e Entry) uint16 {
 	number := uint16(len(d.Instruments))
 	e.Locate = cmp.Or(e.Locate, number)
 	d.Instruments, d.Entries = append(d.Instruments, Listed{Instrument: in}), append(d.Entries, e)
-	d.bound(&d.Instruments[number])
+	d.setOrderBounds(&d.Instruments[number])
 	d.noteNames(number)
 	d.listed++
 	return number
 }
 
-func (d *Data) bound(l *Listed) {
+func (d *Data) setOrderBounds(l *Listed) {
 	l.MaxPrice, l.MaxQty = MaxFeedPrice/l.Tick, min(d.maxQty, MaxShares/l.Lot)
 }
 
@@ -130,7 +130,7 @@ func (d *Data) Code(c *state.Codec, instruments int) {
 		if l.Tick < 1 || l.Lot < 1 {
 			c.Fail("instrument %d", i)
 		} else if c.Reading {
-			d.bound(l)
+			d.setOrderBounds(l)
 		}
 		if c.Reading {
 			d.Entries = append(d.Entries, Entry{Name: l.Symbol, EntryNumbers: EntryNumbers{Revision: 1, Locate: uint16(i)}})

@@ -14,8 +14,9 @@ type Channel struct {
 	Disabled bool
 }
 
-// fresh is the initial state of a channel. Snapshots and hashes leave out channels in this state.
-var fresh = Channel{Next: 1}
+// initialChannel is the initial state of a channel. Snapshots and hashes leave out channels in this
+// state.
+var initialChannel = Channel{Next: 1}
 
 // Channel returns the session's channel with an index. It returns nil for index 0, and if the
 // session has no channels allocated.
@@ -33,7 +34,7 @@ func (t *Table) OpenChannels(s *State) (ok bool) {
 		t.channels = t.channels[:n+1]
 		s.channels = &t.channels[n]
 		for i := range s.channels {
-			s.channels[i] = fresh
+			s.channels[i] = initialChannel
 		}
 	}
 	return s.channels != nil
@@ -57,7 +58,7 @@ func (t *Table) RenewNumbers() {
 // ascending order.
 func (s *State) usedChannels() (used []uint8) {
 	for i := 1; s.channels != nil && i < maxChannels; i++ {
-		if s.channels[i] != fresh {
+		if s.channels[i] != initialChannel {
 			used = append(used, uint8(i))
 		}
 	}
@@ -80,7 +81,7 @@ func (t *Table) codeChannels(c *state.Codec, s *State) {
 		c.Values(index)
 		ch := &s.channels[*index]
 		c.Values(&ch.Disabled, &ch.Next)
-		if *index <= last || ch.Next == 0 || *ch == fresh {
+		if *index <= last || ch.Next == 0 || *ch == initialChannel {
 			c.Fail("channel %d of session %s", *index, s.Name)
 		}
 		last = *index

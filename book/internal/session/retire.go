@@ -9,13 +9,13 @@ func (t *Table) Copy(number uint16, gets bool) {
 	f := &t.firms[t.All[number].Participant]
 	f.drops = slices.DeleteFunc(f.drops, func(n uint16) bool { return n == number })
 	if gets && t.All[number].Flags&DropCopy != 0 {
-		f.drops, t.drops = insertRising(f.drops, number), true
+		f.drops, t.drops = insertSorted(f.drops, number), true
 	}
 }
 
-// insertRising inserts a session number into a sorted list. A restored table has its lists in
+// insertSorted inserts a session number into a sorted list. A restored table has its lists in
 // ascending order, so a running table must keep the same order.
-func insertRising(list []uint16, number uint16) []uint16 {
+func insertSorted(list []uint16, number uint16) []uint16 {
 	at, _ := slices.BinarySearch(list, number)
 	return slices.Insert(list, at, number)
 }
@@ -37,11 +37,11 @@ func (t *Table) Reuse(number uint16, name string, participant uint16, protocol, 
 	f := &t.firms[s.Participant]
 	f.sessions = slices.DeleteFunc(f.sessions, func(n uint16) bool { return n == number })
 	for _, index := range s.usedChannels() {
-		s.channels[index] = fresh
+		s.channels[index] = initialChannel
 	}
-	*s = State{Name: name, Participant: participant, Protocol: protocol, Flags: flags, NextIn: 1, NextOut: 1, before: 1,
+	*s = State{Name: name, Participant: participant, Protocol: protocol, Flags: flags, NextIn: 1, NextOut: 1, requestBase: 1,
 		Logons: s.Logons, Epoch: s.Epoch, channels: s.channels}
-	t.firms[participant].sessions = insertRising(t.firms[participant].sessions, number)
+	t.firms[participant].sessions = insertSorted(t.firms[participant].sessions, number)
 	t.Copy(number, true)
 }
 

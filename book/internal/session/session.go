@@ -32,10 +32,11 @@ type State struct {
 	// Numbers counts the UserRefNums of replaced OUCH orders that the market was asked to remember
 	// for this session since the last RenewShares.
 	Numbers uint32
-	// before is the value that NextIn would have without the requests since the last RenewShares.
-	// The difference between the two counts those requests, so an order updates no extra counter.
-	before   uint64
-	channels *[maxChannels]Channel // nil if the session has used only channel 0
+	// requestBase is the value that NextIn would have without the requests since the last
+	// RenewShares. The difference between the two counts those requests, so an order updates no
+	// extra counter.
+	requestBase uint64
+	channels    *[maxChannels]Channel // nil if the session has used only channel 0
 	// Logons counts the session's Logon commands.
 	Logons uint32
 	// Proof comes from the ClientID of an accepted Logon. With it, a new leader recognizes a
@@ -54,14 +55,14 @@ func (s *State) IsWeb() bool { return s.Protocol == Web }
 
 // Requests returns how many requests the session has made since the last RenewShares. These count
 // against its share of client order ids. The result has no meaning for an OUCH session.
-func (s *State) Requests() uint64 { return s.NextIn - s.before }
+func (s *State) Requests() uint64 { return s.NextIn - s.requestBase }
 
 // NoRequest excludes the last inbound message from the count of Requests.
-func (s *State) NoRequest() { s.before++ }
+func (s *State) NoRequest() { s.requestBase++ }
 
 // Expect sets the next expected inbound sequence number, without changing the count of Requests.
 func (s *State) Expect(next uint64) {
-	s.before += next - s.NextIn
+	s.requestBase += next - s.NextIn
 	s.NextIn = next
 }
 
@@ -89,12 +90,12 @@ func (t *Table) Add(name string, participant uint16, protocol, flags uint8) uint
 		return 0
 	}
 	t.All = append(t.All, State{Name: name, Participant: participant, Protocol: protocol, Flags: flags,
-		NextIn: 1, NextOut: 1, before: 1})
-	return t.list(uint16(len(t.All) - 1))
+		NextIn: 1, NextOut: 1, requestBase: 1})
+	return t.addToFirm(uint16(len(t.All) - 1))
 }
 
-// list adds a session to its participant's lists, and returns number unchanged.
-func (t *Table) list(number uint16) uint16 {
+// addToFirm adds a session to its participant's lists, and returns number unchanged.
+func (t *Table) addToFirm(number uint16) uint16 {
 	f := &t.firms[t.All[number].Participant]
 	f.sessions = append(f.sessions, number)
 	if t.All[number].Flags&DropCopy != 0 {
@@ -132,7 +133,7 @@ func (t *Table) OpenOrdersOf(participant uint16) (open int) {
 func (t *Table) RenewShares(details bool) {
 	for i := range t.All {
 		s := &t.All[i]
-		s.before, s.Numbers = s.NextIn, 0
+		s.requestBase, s.Numbers = s.NextIn, 0
 		if details {
 			s.Said = 0
 		}
@@ -175,8 +176,8 @@ func (t *Table) Code(c *state.Codec, participants int) {
 		if s.Participant == 0 || int(s.Participant) > participants {
 			c.Fail("session %d", i)
 		} else if c.Reading {
-			s.before = s.NextIn - requests
-			t.list(uint16(i))
+			s.requestBase = s.NextIn - requests
+			t.addToFirm(uint16(i))
 		}
 		if c.Format >= 3 {
 			t.codeChannels(c, s)

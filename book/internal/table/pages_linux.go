@@ -24,7 +24,7 @@ func giveBack(at unsafe.Pointer, size uintptr) bool {
 	if !advise(at, size, unix.MADV_DONTNEED) {
 		return false
 	}
-	from, to := inner(at, size)
+	from, to := wholeLargePages(at, size)
 	all := unsafe.Slice((*byte)(at), size) // slicing, unlike unsafe.Add, never makes a pointer past the table's end
 	clear(all[:from])
 	clear(all[to:])
@@ -41,16 +41,16 @@ func populate(at unsafe.Pointer, size uintptr) {
 	}
 }
 
-// inner returns the range of the whole large pages inside a table, as byte offsets from the table's
-// start.
-func inner(at unsafe.Pointer, size uintptr) (from, to uintptr) {
+// wholeLargePages returns the range of the whole large pages inside a table, as byte offsets from
+// the table's start.
+func wholeLargePages(at unsafe.Pointer, size uintptr) (from, to uintptr) {
 	from = -uintptr(at) & (largePage - 1)
 	return from, from + (size-from)&^(largePage-1)
 }
 
 // advise calls madvise for the whole large pages inside a table, and reports whether it succeeded.
 func advise(at unsafe.Pointer, size uintptr, advice int) bool {
-	from, to := inner(at, size)
+	from, to := wholeLargePages(at, size)
 	_, _, failed := unix.Syscall(unix.SYS_MADVISE, uintptr(at)+from, to-from, uintptr(advice))
 	return failed == 0
 }

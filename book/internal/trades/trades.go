@@ -65,9 +65,9 @@ type Prices struct {
 	Open, High, Low, Last, LastQty int64
 }
 
-// sum adds trade t to the summary p, with the values that Standing returns. It skips a trade that
-// does not count, or that p already covers.
-func (s *Store) sum(p *Prices, t *Trade) {
+// addToPrices adds trade t to the summary p, with the values that Standing returns. It skips a
+// trade that does not count, or that p already covers.
+func (s *Store) addToPrices(p *Prices, t *Trade) {
 	price, qty := s.Standing(t)
 	if qty == 0 || t.Match <= p.Through {
 		return
@@ -130,7 +130,7 @@ func (s *Store) Next() *Trade {
 	t := s.place(s.count)
 	s.count++
 	if s.count > Kept {
-		s.sum(&s.Older[t.Instrument], t)
+		s.addToPrices(&s.Older[t.Instrument], t)
 	}
 	return t
 }
@@ -161,7 +161,7 @@ func (s *Store) PricesOf(instrument uint16) Prices {
 	p := s.Older[instrument]
 	for i := range s.Len() {
 		if t := s.At(i); t.Instrument == instrument {
-			s.sum(&p, t)
+			s.addToPrices(&p, t)
 		}
 	}
 	return p

@@ -45,7 +45,7 @@ func (m *Member) SetPeers(ids []int) {
 	m.cfg.Members = slices.Sorted(slices.Values(ids))
 	m.cfg.NonVoters = nil
 	m.changed = true
-	clear(m.guests)
+	clear(m.nonVoters)
 	clear(m.successors)
 	for id := range m.peers {
 		if !slices.Contains(ids, id) {

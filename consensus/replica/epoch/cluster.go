@@ -15,14 +15,16 @@ const awaitCalls = 60
 // MayFound sets the cluster id that this member uses if it founds a cluster. With 0, the member
 // takes no part in founding a cluster. If the host never calls MayFound, the current time is used
 // as the id.
-func (m *Member) MayFound(number uint64) { m.founds, m.held = number, number == 0 }
+func (m *Member) MayFound(number uint64) { m.founds, m.foundingForbidden = number, number == 0 }
 
 // Begun returns the latest epoch that is known to have begun.
 func (m *Member) Begun() Epoch { return m.record.Begun }
 
 // barred reports whether this member must not help to begin the next epoch. That is so if the epoch
 // would found a cluster and the host forbids that, or if the member has missed a takeover.
-func (m *Member) barred() bool { return m.held && m.record.Begun.Number == 0 || m.missedTakeOver() }
+func (m *Member) barred() bool {
+	return m.foundingForbidden && m.record.Begun.Number == 0 || m.missedTakeOver()
+}
 
 // Identify sets the cluster id of an epoch that began without one. It does nothing if number is 0,
 // which means that the host knows no id.

@@ -24,12 +24,12 @@ func (m *Member) Tick() {
 	m.tick++
 	if every := m.pause(); m.tick%every == 1 {
 		// Forced lets an empty member of another cluster move to this one: see meetCluster.
-		m.sendAll(Message{Kind: Ask, Forced: m.order != nil})
+		m.sendAll(Message{Kind: Ask, Forced: m.request != nil})
 	}
 	if m.tick-m.noted >= noteEvery {
 		m.Note()
 	}
-	m.checkOrder()
+	m.checkRequest()
 	if m.missedTakeOver() {
 		m.leave = m.runs
 		return
@@ -38,7 +38,7 @@ func (m *Member) Tick() {
 		m.leave = m.leave || m.alone() && m.Enough()
 		return
 	}
-	if m.start != nil || m.record.Ends != nil || m.orderWaits() || m.enter() {
+	if m.start != nil || m.record.Ends != nil || m.requestWaits() || m.enter() {
 		return
 	}
 	if m.answered() {
@@ -95,7 +95,7 @@ func (m *Member) enter() bool {
 	if !lives {
 		return false
 	}
-	m.standAt = m.tick + patience
+	m.standAt = m.tick + searchTimeout
 	m.ballot, m.chosen, m.wants = 0, nil, nil
 	if m.lost {
 		m.lost = false
@@ -150,7 +150,7 @@ func (m *Member) Enough() bool {
 		return false
 	}
 	all := m.valid(m.answering())
-	return m.enough(all) || m.acceptedAnOrder() && majorityOf(m.votersOf(all), counting(all))
+	return m.enough(all) || m.acceptedOperatorsBase() && majorityOf(m.votersOf(all), counting(all))
 }
 
 // answering returns the Info of this member, and of each other member that answers and is not in a
@@ -172,8 +172,8 @@ func (m *Member) enough(promises map[int]Message) bool {
 	case planted.Bug("base from a minority"):
 		return true
 	case m.takesOver():
-		return m.survived(promises)
-	case m.order != nil:
+		return m.enoughForTakeOver(promises)
+	case m.request != nil:
 		own, _ := m.ownVoters()
 		return majorityOf(voters, given) && majorityOf(own, given)
 	case m.record.Begun.Number == 0:
@@ -237,7 +237,7 @@ func (m *Member) coordinate() {
 			return
 		}
 	}
-	next := Message{Epoch: r.Begun.Number + 1, Ballot: m.ballot, Forced: m.order != nil || m.acceptedAnOrder()}
+	next := Message{Epoch: r.Begun.Number + 1, Ballot: m.ballot, Forced: m.request != nil || m.acceptedOperatorsBase()}
 	if m.chosen == nil {
 		next.Kind = Prepare
 		if (m.tick-m.began)%askEvery == 0 {
@@ -269,22 +269,22 @@ func (m *Member) ready() bool {
 	}
 	promises := m.valid(m.promises)
 	if m.takesOver() {
-		return m.survived(promises)
+		return m.enoughForTakeOver(promises)
 	}
-	return m.completes(promises) != nil ||
+	return m.valueToRepeat(promises) != nil ||
 		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
 }
 
-// completes returns the promise whose value was accepted under the highest ballot, if that value
-// must be proposed again. Otherwise it returns nil. It does not matter which journals the value was
-// chosen from.
+// valueToRepeat returns the promise whose value was accepted under the highest ballot, if that
+// value must be proposed again. Otherwise it returns nil. It does not matter which journals the
+// value was chosen from.
 //
 // Only a majority of journals proves that the value's epoch has not run yet. An empty member may
 // have run in that epoch before it lost its directory. So an operator's request that needs an empty
 // member for its majority begins a new history instead.
-func (m *Member) completes(promises map[int]Message) (highest *Message) {
+func (m *Member) valueToRepeat(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
-	if m.record.Begun.Number == 0 && m.order == nil || planted.Bug("an epoch that may have run is completed") {
+	if m.record.Begun.Number == 0 && m.request == nil || planted.Bug("an epoch that may have run is completed") {
 		sure = idsOf(promises)
 	}
 	if !majorityOf(m.votersOf(promises), sure) {
@@ -322,7 +322,7 @@ func (m *Member) choose() *Epoch {
 	next.Number++
 	voters := m.votersOf(promises)
 	m.acceptors = [2]consensus.Seats{voters, voters}
-	if p := m.completes(promises); p != nil && !planted.Bug("accepted value ignored") {
+	if p := m.valueToRepeat(promises); p != nil && !planted.Bug("accepted value ignored") {
 		next.Base, next.Origin = p.Value, p.Origin
 		return &next
 	}
@@ -335,7 +335,7 @@ func (m *Member) choose() *Epoch {
 	}
 	// An operator's request begins no new history if the members would choose the same base without
 	// it.
-	forced := m.order != nil && (furthest.Last != m.last || !m.lossless(promises))
+	forced := m.request != nil && (furthest.Last != m.last || !m.lossless(promises))
 	next.Base = furthest.Last
 	if forced {
 		next.Base = m.last

@@ -110,7 +110,7 @@ func outdated(id int, of Info, others map[int]Message) bool {
 func (m *Member) valid(promises map[int]Message) map[int]Message {
 	all := valid(promises)
 	for id, p := range promises {
-		if m.order == nil && outdated(id, p.Info, promises) {
+		if m.request == nil && outdated(id, p.Info, promises) {
 			all = without(all, id)
 		}
 	}

@@ -23,7 +23,7 @@ func ticksUntilLeaving(othersRun int) (ticks int) {
 }
 
 func TestASlowElectionDoesNotEndTheEpoch(t *testing.T) {
-	for othersRun, want := range []int{patience, patience + election, patience + election} {
+	for othersRun, want := range []int{searchTimeout, searchTimeout + election, searchTimeout + election} {
 		if got := ticksUntilLeaving(othersRun); got != want {
 			t.Errorf("%d others run: the member leaves after %d ticks, want %d", othersRun, got, want)
 		}

@@ -158,8 +158,8 @@ func (m *Member) learn(e Epoch) {
 	r.acceptNone()
 	clear(r.Stored)
 	m.save = true
-	m.ballot, m.chosen, m.wants, m.order, m.start = 0, nil, nil, nil, nil
-	m.standAt = m.tick + patience
+	m.ballot, m.chosen, m.wants, m.request, m.start = 0, nil, nil, nil, nil
+	m.standAt = m.tick + searchTimeout
 	m.ballots = 0
 	if m.runs {
 		m.leave = true // the cluster has left the epoch that this replica runs in

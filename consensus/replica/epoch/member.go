@@ -26,8 +26,8 @@ const (
 	calm = 25
 	// fresh is for how long another member's answer counts as recent.
 	fresh = 25
-	// patience is how long a member looks for a live cluster before it prepares a new epoch.
-	patience = 25
+	// searchTimeout is how long a member looks for a live cluster before it prepares a new epoch.
+	searchTimeout = 25
 	// beginning is how long a new epoch may take to elect its first leader.
 	beginning = 100
 	// grace is how long a coordinator that has enough promises waits for the remaining ones. It is
@@ -41,8 +41,8 @@ const (
 	// noteEvery is how often a member stores how far the other members' journals go. So an old copy
 	// of a directory may go undetected if it is younger than this.
 	noteEvery = 2000
-	// orderLasts is how long an operator's request waits for a majority.
-	orderLasts = 6000
+	// requestTimeout is how long an operator's request waits for a majority.
+	requestTimeout = 6000
 )
 
 // election is how many more ticks a member waits for a leader while a majority still runs in its
@@ -85,15 +85,15 @@ type Member struct {
 	save    bool               // set if record has changed and must be stored
 	out     []Message
 
-	now         uint64 // the time that the host last passed to Now
-	astray      bool   // see Astray
-	founds      uint64 // the id for a cluster that this member founds: see MayFound
-	held        bool   // set if the host forbids founding a cluster: see MayFound
-	runs, lives bool
-	leave       bool // set if the running replica should stop consensus: see Leave
-	overtaken   bool // set while the replica still runs in an epoch that a takeover has ended
-	start       *Start
-	released    uint64 // the last released index in the epoch Begun
+	now               uint64 // the time that the host last passed to Now
+	astray            bool   // see Astray
+	founds            uint64 // the id for a cluster that this member founds: see MayFound
+	foundingForbidden bool   // set if the host forbids founding a cluster: see MayFound
+	runs, lives       bool
+	leave             bool // set if the running replica should stop consensus: see Leave
+	overtaken         bool // set while the replica still runs in an epoch that a takeover has ended
+	start             *Start
+	released          uint64 // the last released index in the epoch Begun
 
 	learns  bool // see Info.Learns
 	tick    int
@@ -101,8 +101,8 @@ type Member struct {
 	standAt int // the earliest tick at which this member may become a coordinator
 	ballots int // how many ballots it has promised since the last epoch began
 	peers   map[int]peer
-	// guests is like peers, for non-voters. The agreement does not depend on them.
-	guests map[int]peer
+	// nonVoters is like peers, for non-voters. The agreement does not depend on them.
+	nonVoters map[int]peer
 	// strangers is like peers, for members of other clusters.
 	strangers map[int]peer
 	// successors has the strangers that answer at the addresses of this cluster's members.
@@ -119,9 +119,9 @@ type Member struct {
 	wants *Message
 
 	// The following fields are the coordinator's state.
-	ballot   Ballot // 0 if this member is not a coordinator
-	order    *order // the operator's request; nil if there is none
-	began    int    // the tick at which the ballot began
+	ballot   Ballot           // 0 if this member is not a coordinator
+	request  *operatorRequest // the operator's request; nil if there is none
+	began    int              // the tick at which the ballot began
 	promises map[int]Message
 	chosen   *Epoch // the proposed next epoch; nil until the base is chosen
 	accepted map[int]bool
@@ -147,7 +147,7 @@ type Start struct {
 // New returns a Member. record is what the member stored earlier, and last is the end of its
 // journal.
 func New(cfg Config, record Record, last consensus.Position) *Member {
-	m := &Member{cfg: cfg, record: record, last: last, standAt: patience, peers: map[int]peer{}, apart: map[int]int{}}
+	m := &Member{cfg: cfg, record: record, last: last, standAt: searchTimeout, peers: map[int]peer{}, apart: map[int]int{}}
 	m.strangers, m.successors = map[int]peer{}, map[int]peer{}
 	m.takeSeats()
 	r := &m.record
@@ -179,7 +179,7 @@ func (m *Member) counts() bool {
 func (m *Member) Peer(id int) (i Info, answers bool) {
 	p, known := m.peers[id]
 	if !known {
-		p, known = m.guests[id]
+		p, known = m.nonVoters[id]
 	}
 	return p.Info, known && m.tick-p.at <= max(fresh, 4*m.pause())
 }
@@ -243,7 +243,7 @@ func (m *Member) Lives(lives bool) {
 	}
 	m.lives = lives
 	if lives {
-		m.standAt = m.tick + patience
+		m.standAt = m.tick + searchTimeout
 	}
 }
 
@@ -268,7 +268,7 @@ func (m *Member) alone() bool {
 	if !m.runs || m.lives || m.tick < m.standAt {
 		return false
 	}
-	return m.tick >= m.standAt+election || m.order != nil || !m.majorityRuns()
+	return m.tick >= m.standAt+election || m.request != nil || !m.majorityRuns()
 }
 
 // Learns tells the member whether the running replica still waits to be admitted as a voter.
@@ -298,8 +298,8 @@ func (m *Member) Leave() bool { return m.runs && m.leave }
 func (m *Member) Left(last consensus.Position) {
 	m.runs, m.lives, m.leave, m.overtaken = false, false, false, false
 	m.last = last
-	m.standAt = m.tick + patience
-	if m.order != nil {
+	m.standAt = m.tick + searchTimeout
+	if m.request != nil {
 		m.standAt = m.tick
 	}
 }
@@ -397,13 +397,13 @@ func (m *Member) Step(in Message) {
 		return
 	}
 	m.peers[in.From] = peer{in.Info, m.tick}
-	if m.order != nil {
-		delete(m.order.earlier, in.From)
+	if m.request != nil {
+		delete(m.request.earlier, in.From)
 	}
 	if in.Info.Log > m.record.Logs[in.From] {
 		m.Note()
 	}
-	m.checkOrder()
+	m.checkRequest()
 	switch in.Kind {
 	case Ask:
 		m.send(Message{Kind: Tell, To: in.From})
@@ -437,7 +437,7 @@ func (m *Member) Step(in Message) {
 // member cannot, but it may decide here to leave its epoch.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
-	if !m.takesPart() || m.barred() || m.orderWaits() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
+	if !m.takesPart() || m.barred() || m.requestWaits() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
 		return false
 	}
 	if m.runs {

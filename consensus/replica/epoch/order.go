@@ -5,9 +5,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// order is an operator's request to continue from this member, or to take over. It is valid only
-// for one outage, and only while the members are as the operator saw them.
-type order struct {
+// operatorRequest is an operator's request to continue from this member, or to take over. It is
+// valid only for one outage, and only while the members are as the operator saw them.
+type operatorRequest struct {
 	until int // the tick at which the request expires
 	// seen has the members that answered when the request was made, and have answered ever since.
 	seen map[int]bool
@@ -25,9 +25,9 @@ type order struct {
 // epoch begins, when the cluster turns out to be live, when a member that was down returns with
 // more entries, or after two minutes.
 func (m *Member) Continue() {
-	m.order = &order{until: m.tick + orderLasts, seen: map[int]bool{}}
+	m.request = &operatorRequest{until: m.tick + requestTimeout, seen: map[int]bool{}}
 	for id, p := range m.peers {
-		m.order.seen[id] = m.tick-p.at <= fresh
+		m.request.seen[id] = m.tick-p.at <= fresh
 	}
 	m.standAt = m.tick
 	m.ballot = 0
@@ -35,36 +35,36 @@ func (m *Member) Continue() {
 }
 
 // Ordered reports whether this member has a pending request from Continue or TakeOver.
-func (m *Member) Ordered() bool { return m.order != nil }
+func (m *Member) Ordered() bool { return m.request != nil }
 
-// checkOrder ends the operator's request if it has expired, or if the situation has changed since
+// checkRequest ends the operator's request if it has expired, or if the situation has changed since
 // it was made.
-func (m *Member) checkOrder() {
-	if m.order == nil || planted.Bug("order outlasts the outage") {
+func (m *Member) checkRequest() {
+	if m.request == nil || planted.Bug("order outlasts the outage") {
 		return
 	}
 	own := m.Info()
-	ends := own.Lives || m.tick >= m.order.until && m.chosen == nil
-	ends = ends || m.takesOver() && m.chosen == nil && !m.orderWaits() && m.oldVotersAnswer()
+	ends := own.Lives || m.tick >= m.request.until && m.chosen == nil
+	ends = ends || m.takesOver() && m.chosen == nil && !m.requestWaits() && m.oldVotersAnswer()
 	for id, p := range m.peers {
 		if m.tick-p.at > fresh {
-			m.order.seen[id] = false
+			m.request.seen[id] = false
 			continue
 		}
-		if m.order.earlier[id] {
+		if m.request.earlier[id] {
 			continue
 		}
-		ends = ends || p.Lives || !m.order.seen[id] && !m.order.survivors.Has(id) && m.chosen == nil && p.ahead(&own)
+		ends = ends || p.Lives || !m.request.seen[id] && !m.request.survivors.Has(id) && m.chosen == nil && p.ahead(&own)
 	}
 	if ends {
-		m.order, m.ballot, m.chosen = nil, 0, nil
+		m.request, m.ballot, m.chosen = nil, 0, nil
 	}
 }
 
-// acceptedAnOrder reports whether this member has accepted a base that an operator chose. That
-// epoch may have begun without any member knowing it, so any majority of journals may complete the
-// agreement.
-func (m *Member) acceptedAnOrder() bool {
+// acceptedOperatorsBase reports whether this member has accepted a base that an operator chose.
+// That epoch may have begun without any member knowing it, so any majority of journals may complete
+// the agreement.
+func (m *Member) acceptedOperatorsBase() bool {
 	r := &m.record
 	return r.Accepted != 0 && r.Begun.Number > 0 && r.History != r.Begun.History
 }

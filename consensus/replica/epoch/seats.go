@@ -15,7 +15,7 @@ import (
 // takeSeats removes the non-voters from Config.Members, and records the remaining members as the
 // configured voters.
 func (m *Member) takeSeats() {
-	m.guests, m.otherSeats = map[int]peer{}, map[int]consensus.Seats{}
+	m.nonVoters, m.otherSeats = map[int]peer{}, map[int]consensus.Seats{}
 	m.cfg.Members = slices.DeleteFunc(slices.Clone(m.cfg.Members), func(id int) bool {
 		return slices.Contains(m.cfg.NonVoters, id)
 	})
@@ -33,9 +33,9 @@ func (m *Member) votes() bool {
 // answerNonVoter answers a message from a non-voter. It also records how far the non-voter's
 // journal goes, so that the host can keep entries for it.
 func (m *Member) answerNonVoter(in Message) {
-	delete(m.guests, in.From)
+	delete(m.nonVoters, in.From)
 	if in.Info.Begun == m.record.Begun {
-		m.guests[in.From] = peer{in.Info, m.tick}
+		m.nonVoters[in.From] = peer{in.Info, m.tick}
 	}
 	if in.Kind != Tell {
 		m.send(Message{Kind: Tell, To: in.From})

@@ -66,10 +66,10 @@ func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
 	return all
 }
 
-// leaves returns the point at which the history of t branches off from the history of an earlier
+// forkFrom returns the point at which the history of t branches off from the history of an earlier
 // takeover. Its Base is the lowest base among the takeovers that only one of the two histories has.
 // Its At is that of the oldest takeover that only t has.
-func (t TakeOver) leaves(earlier TakeOver) Fork {
+func (t TakeOver) forkFrom(earlier TakeOver) Fork {
 	theirs, own := t.forks(), earlier.forks()
 	// Both lists are complete from this time on. Older takeovers cannot be compared.
 	known := max(theirs[keptTakeOvers-1].At, own[keptTakeOvers-1].At, 1)
@@ -95,23 +95,23 @@ func (t TakeOver) leaves(earlier TakeOver) Fork {
 // or after two minutes.
 func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.Continue()
-	m.order.voters, m.order.survivors = voters, survivors|voters
+	m.request.voters, m.request.survivors = voters, survivors|voters
 	m.chosen = nil
-	m.order.earlier = map[int]bool{}
+	m.request.earlier = map[int]bool{}
 	for id, p := range m.peers {
-		m.order.earlier[id] = true
+		m.request.earlier[id] = true
 		// The operator did not know that this member is in a live cluster, so it counts as not
 		// seen.
-		m.order.seen[id] = m.order.seen[id] && !p.Lives
+		m.request.seen[id] = m.request.seen[id] && !p.Lives
 	}
 }
 
-// orderWaits reports whether a takeover request must wait for a member whose last answer came just
-// before the request. The wait ends when that member answers again or times out. Until then, this
-// member takes no part in any ballot.
-func (m *Member) orderWaits() bool {
+// requestWaits reports whether a takeover request must wait for a member whose last answer came
+// just before the request. The wait ends when that member answers again or times out. Until then,
+// this member takes no part in any ballot.
+func (m *Member) requestWaits() bool {
 	for id, p := range m.peers {
-		if m.order != nil && m.order.earlier[id] && m.tick-p.at <= fresh {
+		if m.request != nil && m.request.earlier[id] && m.tick-p.at <= fresh {
 			return true
 		}
 	}
@@ -123,19 +123,19 @@ func (m *Member) orderWaits() bool {
 // whatever the members have accepted.
 func (m *Member) Withdraw() {
 	if m.takesOver() {
-		m.order, m.ballot, m.chosen = nil, 0, nil
+		m.request, m.ballot, m.chosen = nil, 0, nil
 	}
 }
 
 // takesOver reports whether this member has a pending request from TakeOver.
-func (m *Member) takesOver() bool { return m.order != nil && m.order.voters != 0 }
+func (m *Member) takesOver() bool { return m.request != nil && m.request.voters != 0 }
 
 // oldVotersAnswer reports whether the old voters could continue without a takeover, which ends the
 // request. It returns false for a majority that needs an operator anyway, if the takeover compares
 // the journals of all the voters that answer.
 func (m *Member) oldVotersAnswer() bool {
 	voters, answering := m.presentVoters(), m.answering()
-	compared := voters&idsOf(answering)&^m.order.survivors == 0
+	compared := voters&idsOf(answering)&^m.request.survivors == 0
 	return majorityOf(voters, idsOf(answering)) && (!compared || m.lossless(m.valid(answering))) &&
 		!planted.Bug("a takeover beside a majority")
 }
@@ -153,10 +153,10 @@ func longest(members map[int]Message) (furthest Info) {
 	return furthest
 }
 
-// survived reports whether the promises suffice for the takeover: all survivors have promised, and
-// at least one journal has entries.
-func (m *Member) survived(promises map[int]Message) bool {
-	return m.order.survivors&^idsOf(promises) == 0 && longest(promises).Last.Index > 0
+// enoughForTakeOver reports whether the promises suffice for the takeover: all survivors have
+// promised, and at least one journal has entries.
+func (m *Member) enoughForTakeOver(promises map[int]Message) bool {
+	return m.request.survivors&^idsOf(promises) == 0 && longest(promises).Last.Index > 0
 }
 
 // chooseTakeOver returns the next epoch for a takeover, in place of choose. It ignores accepted
@@ -166,10 +166,10 @@ func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
 	next.Number++
 	next.Base = from.Last
 	next.History = m.nextHistory(promises)
-	next.TakeOver = TakeOver{At: next.History, Base: next.Base, Voters: m.order.voters, List: from.List + 1}
+	next.TakeOver = TakeOver{At: next.History, Base: next.Base, Voters: m.request.voters, List: from.List + 1}
 	before := m.record.Begun.TakeOver.forks()
 	copy(next.TakeOver.Earlier[:], before[:])
-	m.acceptors = [2]consensus.Seats{m.order.voters, m.order.voters}
+	m.acceptors = [2]consensus.Seats{m.request.voters, m.request.voters}
 	return &next
 }
 
@@ -219,7 +219,7 @@ func (m *Member) Yielded() {
 // yieldTo records in Yields which entries the journal loses because of the later takeover t. If the
 // journal must still yield to another takeover, the lower base is kept.
 func (r *Record) yieldTo(t TakeOver) {
-	if fork := t.leaves(r.Begun.TakeOver); r.Yields == nil || fork.Base.Index < r.Yields.Base.Index {
+	if fork := t.forkFrom(r.Begun.TakeOver); r.Yields == nil || fork.Base.Index < r.Yields.Base.Index {
 		r.Yields = &fork
 	}
 }

@@ -94,7 +94,7 @@ func TestOldVotersDoNotCompleteATakeOver(t *testing.T) {
 		promises[id] = Message{Info: twoSites(id, firstEpoch, 10).Info()}
 	}
 	promises[4] = Message{Info: promises[4].Info, Took: 1, Origin: Origin{Founded: 7, TakeOver: TakeOver{At: 5}}}
-	if value := twoSites(1, firstEpoch, 10).completes(promises); value != nil {
+	if value := twoSites(1, firstEpoch, 10).valueToRepeat(promises); value != nil {
 		t.Errorf("the voters propose %+v", value.Origin)
 	}
 }

@@ -15,7 +15,7 @@ const latencyRequest = "/dev/cpu_dma_latency"
 // These are limits in µs. With 0, an idle processor polls and never sleeps. -1 means no limit.
 const (
 	neverSleep = 0
-	asYouLike  = -1
+	noLimit    = -1
 )
 
 // Awake asks the system to keep the processors of this host awake. The zero value asks for nothing.
@@ -42,7 +42,7 @@ func (a *Awake) Keep(on bool) {
 		return
 	}
 	a.on = on
-	us := int32(asYouLike)
+	us := int32(noLimit)
 	if on {
 		us = neverSleep
 	}

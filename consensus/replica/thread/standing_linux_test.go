@@ -47,14 +47,14 @@ func TestStandingReturns(t *testing.T) {
 			l.on(func() { turns.Begin(true) })
 			is("at the start", before.policy, before.nice)
 			turns.Hurry(1)
-			l.on(func() { turns.Turn(2 + haste) })
+			l.on(func() { turns.Turn(2 + realtimeFor) })
 			is("after a haste", before.policy, before.nice)
 			if before.policy == schedIdle {
 				return
 			}
 			set(before.policy, before.nice+2) // as the command renice would
-			turns.Hurry(3 + haste)
-			l.on(func() { turns.Turn(4 + 2*haste) })
+			turns.Hurry(3 + realtimeFor)
+			l.on(func() { turns.Turn(4 + 2*realtimeFor) })
 			is("after renice and a haste", before.policy, before.nice+2)
 		})
 	}
@@ -81,7 +81,7 @@ func TestRealTimeThreadIsLeftAlone(t *testing.T) {
 	var turns Turns
 	l.on(func() { turns.Begin(true) })
 	turns.Hurry(1)
-	l.on(func() { turns.Turn(2 + haste) })
+	l.on(func() { turns.Turn(2 + realtimeFor) })
 	if got := l.attr(t); got.Policy != schedRR || got.Priority != 9 {
 		t.Errorf("policy %d, priority %d", got.Policy, got.Priority)
 	}

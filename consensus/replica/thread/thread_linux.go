@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// haste is how long the loop keeps real-time priority after Hurry, in ns. It is several times
-	// as long as a change of leader takes. It must not be much longer, because the loop may be
-	// waiting for an ordinary thread that it keeps from running.
-	haste = int64(2 * time.Millisecond)
+	// realtimeFor is how long the loop keeps real-time priority after Hurry, in ns. It is several
+	// times as long as a change of leader takes. It must not be much longer, because the loop may
+	// be waiting for an ordinary thread that it keeps from running.
+	realtimeFor = int64(2 * time.Millisecond)
 	// slice is the loop's time slice as an ordinary thread, in ns. It is the shortest that the
 	// scheduler accepts.
 	slice = 100_000
@@ -44,7 +44,7 @@ type Turns struct {
 func (t *Turns) Begin(realtime bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	own, err := ownStanding(0)
+	own, err := ordinaryAttributes(0)
 	t.own = own
 	// A thread that is already real-time gains nothing from Hurry, and would lose its own priority.
 	t.ordinary.Store(!realtime || err != nil || !fair(own.Policy))
@@ -65,17 +65,17 @@ func (t *Turns) Hurry(now int64) {
 	defer t.mu.Unlock()
 	if t.until.Load() == 0 {
 		// Read the attributes again, because an operator may have changed them with renice or chrt.
-		own, err := ownStanding(id)
+		own, err := ordinaryAttributes(id)
 		if err != nil || !fair(own.Policy) {
 			return
 		}
 		t.own = own
-		if ahead(id, loopPriority) != nil {
+		if makeRealtime(id, loopPriority) != nil {
 			t.ordinary.Store(true)
 			return
 		}
 	}
-	t.until.Store(now + haste)
+	t.until.Store(now + realtimeFor)
 }
 
 // Turn ends the real-time priority when its time is over, and costs system calls only then. The
@@ -110,18 +110,18 @@ func (t *Turns) settle() {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlack, 0, 0, 0)
 }
 
-// aheadHere makes the calling thread permanently real-time, if real-time priority is configured. It
-// is for the thread of a Watch, not for the loop's thread.
-func (t *Turns) aheadHere() {
-	if own, err := ownStanding(0); err == nil && fair(own.Policy) && !t.ordinary.Load() {
-		_ = ahead(0, watchPriority)
+// makeCallerRealtime makes the calling thread permanently real-time, if real-time priority is
+// configured. It is for the thread of a Watch, not for the loop's thread.
+func (t *Turns) makeCallerRealtime() {
+	if own, err := ordinaryAttributes(0); err == nil && fair(own.Policy) && !t.ordinary.Load() {
+		_ = makeRealtime(0, watchPriority)
 	}
 }
 
-// ownStanding reads a thread's scheduling policy and nice value. The id 0 means the calling thread.
-// The result can be set again without privileges: according to sched(7), only lowering the nice
-// value or clearing the reset-on-fork flag needs CAP_SYS_NICE.
-func ownStanding(id int) (unix.SchedAttr, error) {
+// ordinaryAttributes reads a thread's scheduling policy and nice value. The id 0 means the calling
+// thread. The result can be set again without privileges: according to sched(7), only lowering the
+// nice value or clearing the reset-on-fork flag needs CAP_SYS_NICE.
+func ordinaryAttributes(id int) (unix.SchedAttr, error) {
 	now, err := unix.SchedGetAttr(id, 0)
 	if err != nil {
 		return unix.SchedAttr{}, err
@@ -137,8 +137,8 @@ func fair(policy uint32) bool {
 	return policy == schedNormal || policy == schedBatch || policy == schedIdle
 }
 
-// ahead makes a thread real-time, with the given priority.
-func ahead(id int, priority uint32) error {
+// makeRealtime makes a thread real-time, with the given priority.
+func makeRealtime(id int, priority uint32) error {
 	attr := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedRR, Priority: priority, Flags: schedFlagResetOnFork}
 	return unix.SchedSetAttr(id, &attr, 0)
 }

@@ -65,14 +65,14 @@ func TestHurriedForAWhile(t *testing.T) {
 	var turns Turns
 	turns.Hurry(1) // has no effect before Begin
 	l.on(func() { turns.Begin(true) })
-	const start, again = 1000, 1000 + haste/2
+	const start, again = 1000, 1000 + realtimeFor/2
 	for _, step := range []struct {
 		now   int64
 		hurry bool
 		class uint32
 	}{
-		{0, false, schedNormal}, {start, true, want}, {start + 1, false, want}, {again, true, want}, {start + haste + 1, false, want},
-		{again + haste, false, want}, {again + haste + 1, false, schedNormal}, {again + 3*haste, true, want}, {again + 5*haste, false, schedNormal},
+		{0, false, schedNormal}, {start, true, want}, {start + 1, false, want}, {again, true, want}, {start + realtimeFor + 1, false, want},
+		{again + realtimeFor, false, want}, {again + realtimeFor + 1, false, schedNormal}, {again + 3*realtimeFor, true, want}, {again + 5*realtimeFor, false, schedNormal},
 	} {
 		if step.hurry {
 			turns.Hurry(step.now) // called from another thread than the loop's

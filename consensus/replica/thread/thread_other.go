@@ -22,7 +22,7 @@ func (*Turns) Calm() {}
 // Turn does nothing on this system.
 func (*Turns) Turn(int64) {}
 
-func (*Turns) aheadHere() {}
+func (*Turns) makeCallerRealtime() {}
 
 // Nap sleeps for d.
 func Nap(d time.Duration) { time.Sleep(d) }

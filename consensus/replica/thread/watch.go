@@ -13,7 +13,7 @@ type Watch struct {
 // Begin makes the calling thread real-time, so that it runs at once when a process dies. The thread
 // sleeps until then.
 func (w *Watch) Begin() {
-	w.Turns.aheadHere()
+	w.Turns.makeCallerRealtime()
 }
 
 // Died gives the loop real-time priority, and wakes it.

@@ -54,10 +54,10 @@ func loginOf(c *fasthttp.RequestCtx) leader.Login {
 	return leader.Login{Name: string(c.QueryArgs().Peek("operator")), Credentials: credentials}
 }
 
-// inOwnName returns the request's path and query, with the parameter operator set to the name of
-// the login. A request to set a poisoned command aside goes into the audit log, so it must have the
-// operator's true name.
-func inOwnName(c *fasthttp.RequestCtx) string {
+// requestWithOperator returns the request's path and query, with the parameter operator set to the
+// name of the login. A request to set a poisoned command aside goes into the audit log, so it must
+// have the operator's true name.
+func requestWithOperator(c *fasthttp.RequestCtx) string {
 	login := loginOf(c)
 	if login.Name == "" {
 		return string(c.RequestURI())

@@ -31,11 +31,11 @@ func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 func TestAnOperatorSetsAsideInNoOtherName(t *testing.T) {
 	const order = replicaapi.MembersPath + "?entry=7&operator=bob&operator=eve&set_aside"
 	c := asked("GET", order, "127.0.0.1", "127.0.0.1")
-	if got := inOwnName(c); got != order {
+	if got := requestWithOperator(c); got != order {
 		t.Errorf("a command on the host asks %s", got)
 	}
 	c.SetUserValue(loginKey, leader.Login{Name: "ann", Credentials: 1})
-	if got := inOwnName(c); got != replicaapi.MembersPath+"?entry=7&operator=ann&set_aside=" {
+	if got := requestWithOperator(c); got != replicaapi.MembersPath+"?entry=7&operator=ann&set_aside=" {
 		t.Errorf("ann asks %s", got)
 	}
 }

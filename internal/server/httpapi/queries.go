@@ -56,10 +56,10 @@ const (
 	piecesAtOnce = 8
 	// textOfOrder is the approximate length of one order in the text of the books, in bytes.
 	textOfOrder = 48
-	// A transfer may take sendTimeout, plus one second for every slowestReplica bytes that it has
-	// sent.
-	sendTimeout    = 10 * time.Second
-	slowestReplica = 64 << 10
+	// A transfer may take sendTimeout, plus one second for every minBytesPerSecond bytes that it
+	// has sent.
+	sendTimeout       = 10 * time.Second
+	minBytesPerSecond = 64 << 10
 )
 
 // errBusy means that incoming orders interrupted a query.
@@ -238,7 +238,7 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 	}
 	n, err := p.w.Write(b)
 	p.n += int64(n)
-	if allowed := sendTimeout + time.Duration(p.n/slowestReplica)*time.Second; err == nil &&
+	if allowed := sendTimeout + time.Duration(p.n/minBytesPerSecond)*time.Second; err == nil &&
 		time.Since(p.began) > allowed {
 		err = fmt.Errorf("only %d bytes were read in %v", p.n, allowed)
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// personPause delays each request for the state from a client that is not a replica. It slows down
-// a client that repeats a refused request immediately.
-const personPause = 100 * time.Millisecond
+// clientStatePause delays each request for the state from a client that is not a replica. It slows
+// down a client that repeats a refused request immediately.
+const clientStatePause = 100 * time.Millisecond
 
 // state sends what another replica needs to catch up: the state, a part of the stores, entries or
 // the list of members. It also sends the state to other clients, at a limited rate.
 func (h *Server) state(c *fasthttp.RequestCtx) {
 	person := string(c.RequestURI()) == replicaapi.StatePath // a replica's request always has a query
 	if person {
-		time.Sleep(personPause)
+		time.Sleep(clientStatePause)
 	}
 	places := h.queries.places(string(c.Path()))
 	if !take(places) {
@@ -59,7 +59,7 @@ func (h *Server) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.WriterTo, 
 	if part := h.r.StoredParts[string(c.Path())]; part != nil {
 		return part(c.QueryArgs())
 	}
-	return h.r.loop.Answer(inOwnName(c))
+	return h.r.loop.Answer(requestWithOperator(c))
 }
 
 // settings sends the cluster's settings to a host that joins the cluster.

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// decisionLook is how often Decide checks whether its records have been applied.
-	// decisionTimeout is how long it waits for that.
-	decisionLook    = 200 * time.Microsecond
-	decisionTimeout = time.Minute
+	// commitPollEvery is how often Decide checks whether its records have been applied.
+	// commitTimeout is how long it waits for that.
+	commitPollEvery = 200 * time.Microsecond
+	commitTimeout   = time.Minute
 )
 
 // Editor implements admin.Editor, the exclusive right to change the reference data. It is valid
@@ -31,8 +31,8 @@ type Editor struct {
 	events  []book.Event
 }
 
-// undecided returns the records that have been proposed but not yet applied.
-func (e *Editor) undecided() []book.Record { return e.records[len(e.events):] }
+// unapplied returns the records that have been proposed but not yet applied.
+func (e *Editor) unapplied() []book.Record { return e.records[len(e.events):] }
 
 // Edit waits until no other Editor is open, and returns a new one. It must not be called on the
 // loop. do runs a function on the loop, and request returns a new request id.
@@ -85,7 +85,7 @@ func (e *Editor) Look(f func(*book.Market)) (err error) {
 // record, which says whether the market has accepted that record.
 func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) {
 	proposed := false
-	for until := time.Now().Add(decisionTimeout); len(events) < len(records); time.Sleep(decisionLook) {
+	for until := time.Now().Add(commitTimeout); len(events) < len(records); time.Sleep(commitPollEvery) {
 		var unfit error
 		err := e.Look(func(*book.Market) {
 			if proposed {
@@ -98,7 +98,7 @@ func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) 
 			return nil, err
 		}
 		if time.Now().After(until) {
-			return nil, fmt.Errorf("not committed within %v; see exchange status and exchange admin actions", decisionTimeout)
+			return nil, fmt.Errorf("not committed within %v; see exchange status and exchange admin actions", commitTimeout)
 		}
 	}
 	return events, nil

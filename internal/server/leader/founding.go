@@ -16,8 +16,8 @@ import (
 type founding struct {
 	due      bool
 	answered *atomic.Bool // nil until the question is sent; true when it has ended
-	// askedAt is when the question was last sent, in monotonic ns. warned is true once warnOfCover
-	// has logged its warning.
+	// askedAt is when the question was last sent, in monotonic ns. warned is true once
+	// warnOfBuyingPower has logged its warning.
 	askedAt int64
 	warned  bool
 }
@@ -49,7 +49,7 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	}
 	l.r.Peers().AssumeNewest()
 	if lacksCover && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
-		l.warnOfCover("the market stays closed")
+		l.warnOfBuyingPower("the market stays closed")
 		if now-f.askedAt >= askEvery {
 			f.answered = nil
 		}
@@ -60,9 +60,9 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 	return len(l.queue) > 0 || lacksCover
 }
 
-// warnOfCover logs, once per leadership, that the cluster version in effect cannot require buying
-// power. until describes the consequence.
-func (l *Leader) warnOfCover(until string) {
+// warnOfBuyingPower logs, once per leadership, that the cluster version in effect cannot require
+// buying power. until describes the consequence.
+func (l *Leader) warnOfBuyingPower(until string) {
 	if l.founding.warned || l.r.Peers() == nil {
 		return
 	}

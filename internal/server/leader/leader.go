@@ -216,7 +216,7 @@ func (l *Leader) Tend(now int64) {
 			l.asked = l.r.Market().Index() + 1
 			return
 		}
-		if l.starts(now) || l.requiresCover() || l.returnFromOutage() {
+		if l.stepStart(now) || l.requireBuyingPower() || l.returnFromOutage() {
 			return
 		}
 		if !planted.Bug("gateways open before the day that is due") && l.beginDueDay(now) {
@@ -236,7 +236,7 @@ func (l *Leader) Tend(now int64) {
 		return
 	}
 	l.queue = l.r.AppendChores(now, l.queue)
-	if !l.beginDueDay(now) && !l.requiresCover() {
+	if !l.beginDueDay(now) && !l.requireBuyingPower() {
 		l.watchRules(now)
 	}
 }

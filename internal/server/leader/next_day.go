@@ -53,7 +53,7 @@ type calendar struct {
 
 type calendarSource struct {
 	book.Schedule
-	decided      bool // true if the schedule is from the log, false if it is from the files
+	committed    bool // true if the schedule is from the log, false if it is from the files
 	began, since int64
 }
 
@@ -61,8 +61,8 @@ type calendarSource struct {
 // whether that was so.
 func (c *calendar) update(l *Leader) (changed bool) {
 	of := calendarSource{began: l.r.Market().DayBegan()}
-	of.Schedule, of.since, of.decided = l.r.Market().Schedule()
-	if !of.decided {
+	of.Schedule, of.since, of.committed = l.r.Market().Schedule()
+	if !of.committed {
 		plan, _ := l.planOfMajority()
 		of.Schedule = plan.Schedule
 	}
@@ -161,7 +161,7 @@ func (l *Leader) chooseResets(c *book.Command) {
 	l.FollowSchedule()
 	switch of := &l.day.of; {
 	case c.Code != book.ScheduledDay:
-	case !of.decided: // this cluster version can only reset all sessions or none
+	case !of.committed: // this cluster version can only reset all sessions or none
 		*c = admin.NewDay(name(c.ClientID), of.Reset == book.ResetDaily)
 	case max(l.r.LastTime(), l.r.Wall()) >= l.day.nextWeek:
 		c.Code = book.ScheduledWeek

@@ -27,7 +27,7 @@ func (l *Leader) Revokes(login Login) bool {
 		return false
 	}
 	if e := l.editor; e != nil {
-		for _, record := range slices.Backward(e.undecided()) {
+		for _, record := range slices.Backward(e.unapplied()) {
 			if change, is := record.(book.OperatorChange); is && change.Name == login.Name {
 				return change.Op == book.OpRemove || gateway.OperatorCredentials(change.Settings) != login.Credentials
 			}

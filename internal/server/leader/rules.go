@@ -30,15 +30,15 @@ func (l *Leader) raiseRules(version byte) book.Command {
 	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID(l.r.MarketSession())}
 }
 
-// requiresCover queues the record that makes all orders need buying power, if the leader's file has
-// funds.require_cover and the market does not. It reports whether it has queued the record. A new
-// leader accepts orders only after that record is applied.
-func (l *Leader) requiresCover() bool {
+// requireBuyingPower queues the record that makes all orders need buying power, if the leader's
+// file has funds.require_cover and the market does not. It reports whether it has queued the
+// record. A new leader accepts orders only after that record is applied.
+func (l *Leader) requireBuyingPower() bool {
 	m := l.r.Market()
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
 		return false
 	} else if m.Behaviour() < book.IsolationBehaviour {
-		l.warnOfCover("participants that are not pre-funded trade without a check of buying power")
+		l.warnOfBuyingPower("participants that are not pre-funded trade without a check of buying power")
 		return false
 	}
 	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // this version supports the record

@@ -93,6 +93,6 @@ func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 		wanted.TimeZone = name
 	}
 	return replicaapi.ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
-		Waits:       !c.of.decided && (file.BeginsAt != "" || len(file.Rules) > 0),
+		Waits:       !c.of.committed && (file.BeginsAt != "" || len(file.Rules) > 0),
 		FileDiffers: !file.Silent && wanted != c.of.Schedule}
 }

@@ -10,10 +10,10 @@ import (
 	"exchange/internal/reference"
 )
 
-// starts takes the next step of the market's start. It returns false when the start is complete. A
-// new cluster settles its cluster version first, because the version decides how reference data is
-// added.
-func (l *Leader) starts(now int64) bool {
+// stepStart takes the next step of the market's start. It returns false when the start is complete.
+// A new cluster settles its cluster version first, because the version decides how reference data
+// is added.
+func (l *Leader) stepStart(now int64) bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
 		l.queue = append(l.queue, l.foundingBounds()...)

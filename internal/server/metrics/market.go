@@ -71,8 +71,8 @@ func (r *Replica) portMetrics() (all []metric) {
 		name          string
 		refused, open uint64
 	}{
-		{"fix", fix, uint64(fixOpen)}, {"ouch", ouch, uint64(ouchOpen)}, door("itch", r.Ports.Limits.ITCH),
-		door("glimpse", r.Ports.Limits.Glimpse), door("http", r.Ports.Limits.HTTP),
+		{"fix", fix, uint64(fixOpen)}, {"ouch", ouch, uint64(ouchOpen)}, portCounts("itch", r.Ports.Limits.ITCH),
+		portCounts("glimpse", r.Ports.Limits.Glimpse), portCounts("http", r.Ports.Limits.HTTP),
 	} {
 		all = append(all, counter("exchange_refused_connections_total",
 			"Connections refused because a limit was reached, by port.", p.refused, "port", p.name),
@@ -85,7 +85,7 @@ func (r *Replica) portMetrics() (all []metric) {
 	return all
 }
 
-func door(port string, d *admission.Door) (p struct {
+func portCounts(port string, d *admission.Door) (p struct {
 	name          string
 	refused, open uint64
 }) {

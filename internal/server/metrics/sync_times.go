@@ -19,19 +19,19 @@ type timedDisk struct {
 
 func (d timedDisk) Create(name string, size int64) (journal.File, error) {
 	f, err := d.Disk.Create(name, size)
-	return d.over(name, f, err)
+	return d.wrap(name, f, err)
 }
 
 func (d timedDisk) Open(name string) (journal.File, error) {
 	f, err := d.Disk.Open(name)
-	return d.over(name, f, err)
+	return d.wrap(name, f, err)
 }
 
 func (d timedDisk) Link(from, to string) error { return journal.Link(d.Disk, from, to) }
 
-// over wraps f in a timedFile if it is a segment, which is a file with log entries. No order waits
+// wrap wraps f in a timedFile if it is a segment, which is a file with log entries. No order waits
 // for the syncs of other files.
-func (d timedDisk) over(name string, f journal.File, err error) (journal.File, error) {
+func (d timedDisk) wrap(name string, f journal.File, err error) (journal.File, error) {
 	if err != nil || !strings.Contains(filepath.Base(name), ".segment") {
 		return f, err
 	}

@@ -4,10 +4,10 @@ import "github.com/prometheus/client_golang/prometheus"
 
 // metric is one gauge, counter or histogram of /metrics.
 type metric struct {
-	name, means string
-	kind        prometheus.ValueType
-	value       float64
-	labels      []string // pairs of a name and a value
+	name, help string
+	kind       prometheus.ValueType
+	value      float64
+	labels     []string // pairs of a name and a value
 	// Only a histogram has buckets and count. buckets maps each upper bound, in seconds, to the
 	// number of durations up to that bound. value is then the sum of all durations.
 	buckets map[float64]uint64
@@ -15,7 +15,7 @@ type metric struct {
 }
 
 func gauge[N int | int64 | uint64 | float64](name, means string, value N, labels ...string) metric {
-	return metric{name: name, means: means, kind: prometheus.GaugeValue, value: float64(value), labels: labels}
+	return metric{name: name, help: means, kind: prometheus.GaugeValue, value: float64(value), labels: labels}
 }
 
 func counter[N int | int64 | uint64 | float64](name, means string, value N, labels ...string) metric {
@@ -36,7 +36,7 @@ func flag(name, means string, is bool, labels ...string) metric {
 // histogram returns a histogram of durations. bounds and sum are in ns. counts has one element more
 // than bounds, for the durations above the last bound.
 func histogram(name, means string, bounds []int64, counts []uint64, sum int64) metric {
-	m := metric{name: name, means: means, value: float64(sum) / 1e9, buckets: map[float64]uint64{}}
+	m := metric{name: name, help: means, value: float64(sum) / 1e9, buckets: map[float64]uint64{}}
 	for class, n := range counts {
 		m.count += n
 		if class < len(bounds) {
@@ -52,7 +52,7 @@ func (m *metric) made() prometheus.Metric {
 	for i := 0; i < len(m.labels); i += 2 {
 		names, values = append(names, m.labels[i]), append(values, m.labels[i+1])
 	}
-	desc := prometheus.NewDesc(m.name, m.means, names, nil)
+	desc := prometheus.NewDesc(m.name, m.help, names, nil)
 	if m.buckets != nil {
 		return prometheus.MustNewConstHistogram(desc, m.count, m.value, m.buckets, values...)
 	}

@@ -18,10 +18,10 @@ import (
 // to compare, so it requests the voters' status instead (readFirstClocks).
 
 const (
-	// A slow answer gives an inexact reading of a clock. clockDoubt is the longest round trip for a
-	// reading that the metrics show. roughDoubt is the longest round trip for a reading that the
-	// Clock uses.
-	clockDoubt, roughDoubt = 50 * time.Millisecond, 800 * time.Millisecond
+	// A slow answer gives an inexact reading of a clock. exactRoundTrip is the longest round trip
+	// for a reading that the metrics show. roughRoundTrip is the longest round trip for a reading
+	// that the Clock uses.
+	exactRoundTrip, roughRoundTrip = 50 * time.Millisecond, 800 * time.Millisecond
 	// firstReadingsEvery is how often a starting replica reads the clocks until it knows the time.
 	firstReadingsEvery = 10 * time.Millisecond
 )
@@ -53,12 +53,12 @@ func TimeOf(last int64, behaviour int, now int64) MarketTime {
 func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	took := time.Since(asked)
 	middle := replica.Now() - int64(took/2)
-	if wall == 0 || took > roughDoubt {
+	if wall == 0 || took > roughRoundTrip {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if took <= clockDoubt {
+	if took <= exactRoundTrip {
 		s.clocks[id] = replicaapi.ClockOffset(wall, asked, asked.Add(took))
 	}
 	if !s.cfg.Seats().Has(id) || asked.Before(s.timeSetAt) {
@@ -124,7 +124,7 @@ func (s *Monitor) ReadClocks() {
 func (s *Monitor) readClock(m config.Member) {
 	var status replicaapi.Status
 	asked := time.Now()
-	_, err := s.client.Get(s.cfg.Inner(m), replicaapi.StatusPath, roughDoubt, &status)
+	_, err := s.client.Get(s.cfg.Inner(m), replicaapi.StatusPath, roughRoundTrip, &status)
 	if err == nil && status.Cluster == s.cfg.Cluster && status.ID == m.ID {
 		s.noteClock(m.ID, status.Wall, status.Clock.Kept, asked)
 		s.followClocks()

@@ -151,10 +151,10 @@ func (s *Monitor) historyAt(command uint64) int64 {
 // Learn stores everything in another replica's answer except the state hash. asked is when the
 // request was sent.
 func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
-	s.hasTables(id, answer.Tables)
-	s.hasPlan(id, answer)
+	s.noteTables(id, answer.Tables)
+	s.notePlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))
-	s.knows(id, answer.Behaviour)
+	s.noteVersion(id, answer.Behaviour)
 	s.noteClock(id, answer.Wall, answer.Kept, asked)
 	s.compareSettings(id, answer.Settings)
 }

@@ -113,7 +113,7 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
 	s := monitorOf(&cfg, nil)
-	s.knows(2, newest)
+	s.noteVersion(2, newest)
 	if s.KnownByAll() != newest {
 		t.Fatalf("all know version %d, want %d", s.KnownByAll(), newest)
 	}

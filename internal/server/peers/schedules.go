@@ -31,9 +31,9 @@ func hashPlan(p schedule.Plan) *Plan {
 	return &Plan{Plan: p, Hash: p.Hash()}
 }
 
-// hasPlan stores the schedule from another replica's answer. The answer leaves the schedule out if
+// notePlan stores the schedule from another replica's answer. The answer leaves the schedule out if
 // it equals this replica's.
-func (s *Monitor) hasPlan(id int, answer *replicaapi.StateHash) {
+func (s *Monitor) notePlan(id int, answer *replicaapi.StateHash) {
 	var plan *Plan // stays nil if the answer names no schedule, as with an older program
 	if answer.Schedule != nil {
 		plan = hashPlan(*answer.Schedule)

@@ -6,8 +6,8 @@ import "exchange/book"
 // makes the lowest settings among the voters the limits of the market. A non-voter never lowers
 // these limits. If its tables are too small for them, it stops.
 
-// hasTables stores the table sizes from another replica's answer, if the answer has them.
-func (s *Monitor) hasTables(id int, tables book.Bounds) {
+// noteTables stores the table sizes from another replica's answer, if the answer has them.
+func (s *Monitor) noteTables(id int, tables book.Bounds) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if tables != (book.Bounds{}) {

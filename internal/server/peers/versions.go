@@ -59,7 +59,7 @@ func (s *Monitor) Outdated() string {
 	return strings.Join(all, ", ") + ": does not answer, or runs an older program"
 }
 
-func (s *Monitor) knows(id, version int) {
+func (s *Monitor) noteVersion(id, version int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known[id] = max(version, 1)

@@ -31,9 +31,9 @@ type comparison struct {
 
 // compared has the results of the comparisons with one replica.
 type compared struct {
-	number  uint64 // the feed number of the last comparison, or 0
-	differs bool   // some comparison has found a difference
-	strange int    // how many answers in a row named another feed session
+	number        uint64 // the feed number of the last comparison, or 0
+	differs       bool   // some comparison has found a difference
+	otherSessions int    // how many answers in a row named another feed session
 }
 
 const (
@@ -41,9 +41,9 @@ const (
 	// long it may take to answer.
 	compareEvery   = time.Second
 	compareTimeout = 500 * time.Millisecond
-	// strangeAtMost is how many answers in a row may name another feed session before that is an
-	// alarm. Replicas do not begin a new session at exactly the same moment.
-	strangeAtMost = 10
+	// otherSessionsAtMost is how many answers in a row may name another feed session before that is
+	// an alarm. Replicas do not begin a new session at exactly the same moment.
+	otherSessionsAtMost = 10
 )
 
 func newComparison(cfg *config.Config, session string, store *feed.Store, log zerolog.Logger) *comparison {
@@ -97,8 +97,8 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Unlock()
 	is, ours := was, uint64(0)
 	if theirs.Session != t.session {
-		is.strange++
-		if is.strange > strangeAtMost {
+		is.otherSessions++
+		if is.otherSessions > otherSessionsAtMost {
 			is.differs = true
 		}
 	} else {

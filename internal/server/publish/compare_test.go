@@ -71,7 +71,7 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	bad.ID = 7
 	renamed := other(t, "DAY2", same)
 	renamed.ID = 8
-	for range strangeAtMost + 1 { // another session name is tolerated for a while
+	for range otherSessionsAtMost + 1 { // another session name is tolerated for a while
 		if _, differ := comparison.status(); slices.Contains(differ, renamed.ID) {
 			t.Fatal("another session is an alarm at once")
 		}

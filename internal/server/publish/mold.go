@@ -22,7 +22,7 @@ type moldLine struct {
 	log       zerolog.Logger
 	store     *feed.Store
 	fromFirst bool // the previous session was sent to its end, so begin with message 1
-	place     *linePlace
+	place     *linePosition
 	publisher atomic.Pointer[moldudp64.Publisher] // nil before start
 	noting    sync.WaitGroup
 	closed    chan struct{} // closed to end the goroutines in noting
@@ -37,9 +37,9 @@ const (
 	// That is a few thousand packets. A subscriber that has missed more is better served by a
 	// request server or a snapshot.
 	lineCatchUp = 1 << 18
-	// notePlaceEvery is how often the line saves its position. After a kill, the line repeats the
-	// messages that it sent since then.
-	notePlaceEvery = 50 * time.Millisecond
+	// savePositionEvery is how often the line saves its position. After a kill, the line repeats
+	// the messages that it sent since then.
+	savePositionEvery = 50 * time.Millisecond
 )
 
 // openMoldLine prepares the line for a feed session. The line sends nothing until start is called.
@@ -59,7 +59,7 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 			return nil, fmt.Errorf("member %d: %w", m.ID, err)
 		}
 		l.lookUpReceivers() // resolve the names now, because start runs on the loop and must not wait
-		l.place, err = openLinePlace(cfg.Path("line"), name)
+		l.place, err = openLinePosition(cfg.Path("line"), name)
 		if err != nil {
 			return nil, err
 		}
@@ -99,7 +99,7 @@ func (l *moldLine) start() error {
 		return err
 	}
 	l.publisher.Store(p)
-	l.noting.Go(func() { l.notePlace(p) })
+	l.noting.Go(func() { l.savePosition(p) })
 	l.noting.Go(func() { l.followReceivers(p) })
 	return nil
 }
@@ -123,9 +123,9 @@ func (l *moldLine) from() uint64 {
 	return max(from, l.store.First())
 }
 
-// notePlace saves the line's position regularly, until the line is closed.
-func (l *moldLine) notePlace(p *moldudp64.Publisher) {
-	tick := time.NewTicker(notePlaceEvery)
+// savePosition saves the line's position regularly, until the line is closed.
+func (l *moldLine) savePosition(p *moldudp64.Publisher) {
+	tick := time.NewTicker(savePositionEvery)
 	defer tick.Stop()
 	for {
 		l.place.note(p.Status().Next)

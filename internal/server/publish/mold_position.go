@@ -8,27 +8,27 @@ import (
 	"syscall"
 )
 
-// linePlace is the file with the position of this replica's MoldUDP64 line: the feed session, and
-// the feed number of the next message to send. The running line writes it, and the replica reads it
-// at its next start. The file is never synced, so a crash of the host may lose it. The line then
-// leaves a gap, which the other lines and the request servers fill.
+// linePosition is the file with the position of this replica's MoldUDP64 line: the feed session,
+// and the feed number of the next message to send. The running line writes it, and the replica
+// reads it at its next start. The file is never synced, so a crash of the host may lose it. The
+// line then leaves a gap, which the other lines and the request servers fill.
 //
 // Invariant: each message before the saved feed number was sent, or was skipped because no receiver
 // was listening.
-type linePlace struct {
+type linePosition struct {
 	file    *os.File
 	session string
 	number  uint64 // the feed number that was last read or written, or 0 if it is unknown
 }
 
-// openLinePlace opens the position file, and reads it. The position is unknown if the file is empty
-// or belongs to another feed session.
-func openLinePlace(path, session string) (*linePlace, error) {
+// openLinePosition opens the position file, and reads it. The position is unknown if the file is
+// empty or belongs to another feed session.
+func openLinePosition(path, session string) (*linePosition, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("save the position of the MoldUDP64 line: %w; set another dir", err)
 	}
-	p := &linePlace{file: f, session: session}
+	p := &linePosition{file: f, session: session}
 	if text, err := os.ReadFile(path); err == nil {
 		if fields := strings.Fields(string(text)); len(fields) == 2 && fields[0] == session {
 			p.number, _ = strconv.ParseUint(fields[1], 10, 64)
@@ -39,7 +39,7 @@ func openLinePlace(path, session string) (*linePlace, error) {
 
 // note saves the feed number if it has changed. The text has a fixed length, so each write replaces
 // the previous text completely.
-func (p *linePlace) note(number uint64) {
+func (p *linePosition) note(number uint64) {
 	if number == p.number {
 		return
 	}
@@ -49,7 +49,7 @@ func (p *linePlace) note(number uint64) {
 	_, _ = p.file.WriteAt(fmt.Appendf(nil, "%-10s %020d\n", p.session, number), 0)
 }
 
-func (p *linePlace) close() {
+func (p *linePosition) close() {
 	if p != nil {
 		p.file.Close()
 	}

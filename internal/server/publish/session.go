@@ -59,7 +59,7 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	s.web = web.New(web.Source{Feed: store, Session: name, Instrument: r.instrument, Names: r.productNames,
 		NeedsSession: of.NeedsName,
 		MaxQty:       r.Directory.MaxQtyOnFeed,
-		Decided:      r.decidedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
+		Decided:      r.committedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
 		OutOfDate: s.contact.lost, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
 		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.Private}, cfg.Web)
 	defer func() {
@@ -236,9 +236,9 @@ func (f *sessionPorts) close() {
 	})
 }
 
-// decidedFeed returns a function that reads the last feed number and the market's time from the
+// committedFeed returns a function that reads the last feed number and the market's time from the
 // replica's status. That function returns zeros if the status is for another feed session.
-func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
+func (r *Replica) committedFeed(session string) func() (uint64, int64) {
 	return func() (uint64, int64) {
 		if s := r.Status(); s != nil && s.FeedSession == session {
 			return s.FeedNumber, s.Time

@@ -1,6 +1,6 @@
-// Package oldids keeps the client ids that the market has forgotten (book/session_id_seal.go), so that
-// memory and snapshots do not grow with the day. Each sealed table becomes a file on every replica.
-// Only a filter of three bytes for each family of ids stays in memory.
+// Package oldids keeps the client ids that the market has forgotten (book/session_id_seal.go), so
+// that memory and snapshots do not grow with the day. Each sealed table becomes a file on every
+// replica. Only a filter of three bytes for each family of ids stays in memory.
 //
 // The leader asks the filters about each id before it proposes the request. If one may have it, the
 // session's commands wait while another goroutine reads the files. Other sessions go on.
