@@ -46,7 +46,7 @@ const (
 type TimeInForce uint8
 
 // The times in force. Their values are stored in the log, so they never change. To add a time in
-// force, see match_conditions.go, which lists all the places that need a change.
+// force, see match_conditions.go, which lists the places that need a change.
 const (
 	// Day orders rest until they are cancelled or the day ends.
 	Day TimeInForce = 0

@@ -26,11 +26,15 @@ package book
 //  5. auction_call.go: phaseReason says which phases accept it. forAuction, collects and onlyFor
 //     describe auction orders. bindsToAuction treats every value from OnOpen up as an auction
 //     order.
-//  6. endsWithDay (session_ouch.go) says whether it outlives the day, and restated
-//     (order_replace.go) whether a replacement may change it.
+//  6. endsWithDay (session_ouch.go) says whether it outlives the day, and fixedTermsReason
+//     (order_replace.go) whether a replacement may change it. session_ouch_replace.go lists the
+//     values that an OUCH replacement allows.
 //  7. Outside this package: fix/terms.go, fix/execution_reports.go, ouch/orders.go,
-//     internal/gateway/web/new_order.go, internal/export/event.go and internal/client/desk.
-//  8. The naive book (naive_*_test.go), a story in testdata/stories, and docs/book.md.
+//     internal/gateway/web/new_order.go, internal/export/event.go, internal/client/desk and the
+//     order form in internal/page. repeatable (fix/pattern.go) admits values to FIX's fast path,
+//     and internal/admin/questions.go counts the orders that outlive a day.
+//  8. The naive book (naive_*_test.go), a story in testdata/stories, the clients in
+//     internal/lab/simulate, and docs/book.md.
 
 // typeSet is a bit set of order types.
 type typeSet uint32

@@ -15,7 +15,8 @@ import (
 //     them first, in one or more Describe commands.
 //  2. describe stores those fields, and keeps their details number in the session.
 //  3. The next request has the condition Described. An Enter combines the fields with its own
-//     optional values (detailsOf), and a Replace merges them into the order's details (redescribe).
+//     optional values (detailsOf), and a Replace merges them into the order's details
+//     (updateDetails).
 
 // Details returns the table of the orders' optional fields, which the code that encodes reports
 // needs. The market keeps the same table for its whole life.

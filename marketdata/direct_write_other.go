@@ -4,9 +4,9 @@ package marketdata
 
 import "net"
 
-// express is a stub on this system, which has no non-blocking write for the fast path.
-type express struct{}
+// directWriter is a stub on this system, which has no non-blocking write for the fast path.
+type directWriter struct{}
 
-func (*express) open(net.Conn)   {}
-func (*express) possible() bool  { return false }
-func (*express) send([]byte) int { return 0 }
+func (*directWriter) open(net.Conn)   {}
+func (*directWriter) possible() bool  { return false }
+func (*directWriter) send([]byte) int { return 0 }

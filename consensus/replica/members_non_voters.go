@@ -24,7 +24,7 @@ import (
 // that:
 //
 //   - Members with different voters do not work together (packages consensus and epoch).
-//   - A journal is not opened with other voters than it was written with (hasAll).
+//   - A journal is not opened with other voters than it was written with (checkVoters).
 //   - No cluster begins while a member answers that votes in a different set of voters
 //     (awaitSeats).
 //

@@ -46,7 +46,7 @@ const (
 type olderIDs struct {
 	store *oldids.Store
 	// queue has the commands of this replica's clients that wait for a lookup on disk. again has
-	// the command for which the leader repeats a lookup (Replica.lookAgain). Only the loop uses
+	// the command for which the leader repeats a lookup (Replica.repeatLookup). Only the loop uses
 	// them.
 	queue, again *oldids.Queue
 	// free is the free space on the journal's disk in bytes. It is updated once a second.

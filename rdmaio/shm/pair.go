@@ -259,8 +259,8 @@ func (q *queuePair) revoke() error {
 	return q.fence.revoke(atomic.AddUint64(&life.revoked[q.peer], 1))
 }
 
-// grant grants the peer write permission. If the peer has not yet acknowledged the last revocation,
-// the pair is added to p.deferred, and the grant takes effect later.
+// grantWrite grants the peer write permission. If the peer has not yet acknowledged the last
+// revocation, the pair is added to p.deferred, and the grant takes effect later.
 func (q *queuePair) grantWrite() error {
 	p, acked := q.owner, uint64(0)
 	if l := p.peers[q.peer].link; l != nil && l.incarnation == q.incarnation {
