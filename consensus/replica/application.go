@@ -2,8 +2,8 @@ package replica
 
 import "io"
 
-// Application is the state machine that the replicas run. Its state must follow from the applied
-// payloads alone, so it must not depend on a clock, on random numbers or on the order of a map.
+// Application is the state machine that the replicas run. Its state must depend only on the applied
+// payloads: not on a clock, on random numbers or on the order of a map.
 //
 // The replica's loop calls all methods. The same loop runs elections and replication, so no method
 // may wait for a socket or a disk, or for a lock whose holder waits for one. If commands come from
@@ -26,9 +26,9 @@ type Application interface {
 	// the application has executed commands before they were committed. The replica then fetches
 	// the state of another replica.
 	Follow(reason string) (keep bool)
-	// Propose appends the next payload, of at most room bytes, to dst. It returns dst unchanged if
-	// there is nothing to propose. The loop calls it only between Lead and Follow, normally in
-	// every turn.
+	// Propose appends the next payload to dst. The parameter room limits the payload's size, in
+	// bytes. Propose returns dst unchanged if there is nothing to propose. The loop calls it only
+	// between Lead and Follow, normally in every turn.
 	Propose(now int64, dst []byte, room int) []byte
 	// Turn is called at the end of a turn of the loop, so that the application can send answers and
 	// check its timers. It reports whether there was any work.
@@ -38,8 +38,8 @@ type Application interface {
 	Rest() bool
 
 	// State returns the state after the last applied payload, for a snapshot or for another
-	// replica. has describes the part that the receiver already has (see Staged.Has), and may be
-	// empty.
+	// replica. The parameter has is the result of the receiver's Staged.Has, and may be empty. It
+	// describes the part of the state that can be left out.
 	State(has string) (State, error)
 	// Stage returns a Staged into which a snapshot, or the state of another replica, is loaded. The
 	// application keeps its current state until the new state is installed.
@@ -119,8 +119,8 @@ func complete(s Staged) error {
 // Replayer is implemented by a Staged that can skip some work for entries that are far from the end
 // of the journal.
 type Replayer interface {
-	// Replay is called instead of Apply while the journal is replayed. At least following bytes of
-	// payloads come after this payload.
+	// Replay is called instead of Apply while the journal is replayed. The parameter following is a
+	// lower bound for the bytes of all later payloads in the journal.
 	Replay(payload []byte, following uint64) error
 }
 
@@ -147,8 +147,8 @@ type Stores interface {
 	LoadPiece(piece io.Reader) (more bool, err error)
 }
 
-// PieceOf is the sending side of Stores. Piece returns the next part of the stores, of limited
-// size, after the part that has describes. The loop calls it.
+// PieceOf is the sending side of Stores. Piece gets the result of the receiver's Staged.Has, and
+// returns the next part of the stores that the receiver lacks, of limited size. The loop calls it.
 type PieceOf interface {
 	Piece(has string) (io.WriterTo, error)
 }

@@ -87,8 +87,8 @@ type Service struct {
 	sending  []*call // calls taken from waiting and not yet fully proposed
 	sent     int     // how many bytes of the first call in sending are proposed
 	proposed []*call // the proposed calls, in the order of the log
-	// applied is how many of the proposed calls are applied, and ended is how many have been
-	// answered. So ended <= applied.
+	// In the list proposed, the first `applied` calls have been applied, and the first `ended`
+	// calls have been answered. So ended <= applied.
 	applied int
 	ended   int
 	partial []byte // the parts so far of a command whose last part is not applied yet
@@ -276,8 +276,8 @@ func (s *Service) stopLeading() {
 	s.clients.Dismiss()
 }
 
-// Propose appends waiting commands to dst, using at most room bytes. It splits the first command
-// that does not fit.
+// Propose appends waiting commands to dst. The parameter room limits the appended bytes. The first
+// command that does not fit is split.
 func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 	if len(s.sending) == 0 {
 		s.mu.Lock()

@@ -31,7 +31,7 @@ type Clients struct {
 	limiter connectionLimiter
 	mu      sync.Mutex
 	open    bool
-	opens   chan struct{} // closed while open is true
+	opens   chan struct{} // a channel that is closed while clients are admitted
 	served  map[io.Closer]struct{}
 
 	intercept func(conn net.Conn, pass func(net.Conn)) // nil unless Intercept was called

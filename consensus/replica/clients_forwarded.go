@@ -34,7 +34,8 @@ func (f *forwarded) remove(c net.Conn) {
 	delete(f.all, c)
 }
 
-// closeWhere closes the connections to each leader for which gone returns true.
+// closeWhere calls the function gone with the leader of each connection, and closes the connection
+// if the result is true.
 func (f *forwarded) closeWhere(gone func(leader int) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

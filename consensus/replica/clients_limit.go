@@ -11,8 +11,9 @@ import (
 // ClientLimit limits the client connections of one replica, both served and forwarded. Without a
 // limit, clients could use up the file descriptors that the journal needs.
 type ClientLimit struct {
-	// Most is the largest number of connections at a time. If it is 0, only the process's limit on
-	// open files applies. Setting is the name of the setting for Most, which a refusal mentions.
+	// Most is the largest number of connections at a time. The process's limit on open files may
+	// allow fewer, and is the only limit if Most is 0. Setting is the name under which the user
+	// configures Most. The text of a refusal mentions that name.
 	Most    int
 	Setting string
 	// Files is how many file descriptors the application opens for each client that it serves.

@@ -39,8 +39,9 @@ type Member struct {
 	Since   uint64 `json:"since,omitempty"`
 }
 
-// Config is the configuration of a replica. Cluster, Members and the sizes must be equal at all
-// members. A zero value means the default, except where a value is required.
+// Config is the configuration of a replica. All members must have the same Cluster, LogBytes and
+// MaxPayload, and the founders must have the same voters in Members. A zero value means the
+// default, except where a value is required.
 type Config struct {
 	Cluster string // the name of the cluster; required
 	// StateTLS is the TLS configuration for requests to a Member.State address that begins with
@@ -94,9 +95,14 @@ type Config struct {
 	// system's files.
 	JournalDisk journal.Disk
 	// A follower saves a snapshot when one of three limits is reached since its last snapshot:
-	// SnapshotEntries entries; SnapshotBytes bytes of log, after a pause of up to a minute; or the
-	// time SnapshotEvery, if there was any entry. The journal keeps the newest SnapshotsKept
-	// snapshots, and all entries after the oldest of them.
+	//
+	//   - The log has grown by SnapshotEntries entries.
+	//   - The log has grown by SnapshotBytes bytes. If saving is slow, this snapshot waits until up
+	//     to a minute after the last one.
+	//   - The time SnapshotEvery has passed, and there is a new entry.
+	//
+	// The journal keeps the newest SnapshotsKept snapshots, and all entries after the oldest of
+	// them.
 	SnapshotEntries uint64
 	SnapshotBytes   uint64
 	SnapshotEvery   time.Duration
@@ -109,9 +115,9 @@ type Config struct {
 	// SnapshotFailed is called when a snapshot could not be saved, or old files could not be
 	// removed.
 	SnapshotFailed func(error)
-	// Damaged is called when damage is found in the journal. from is the id of the replica whose
-	// records repaired it. That is this replica's own id if no record was missing, and 0 if the
-	// damage was not repaired.
+	// Damaged is called when damage is found in the journal. The parameter from is the id of the
+	// replica whose records have repaired the damage. It is this replica's own id if no record was
+	// missing, and 0 if the damage was not repaired.
 	Damaged func(why error, from int)
 	// SetAside is called when the replica has saved entries that the cluster continues without,
 	// before it drops them from its journal.
@@ -164,7 +170,7 @@ type Config struct {
 	// Found lets a replica with an empty directory begin a new cluster although not all members
 	// answer. If a cluster already existed, its acknowledged entries are lost. Without a journal,
 	// Found also lets replicas that have run before begin a new cluster, if all voters answer and
-	// all have Found.
+	// all of them set Found.
 	Found bool
 	// Waits is called with the reason every 10 s while the replica waits for other members, for
 	// example because its directory is empty or its journal needs a repair.
@@ -210,8 +216,8 @@ type simulated struct {
 	journal   journal.Options      // the journal's sizes, and Manual
 	connect   func(*Replica) error // sets the transport and calls join
 	loop      func(*Replica)       // calls Turn until the replica stops or leaves
-	// deliver returns the answers to a message about epochs. It either delivers the message itself,
-	// or calls byHTTP to send it.
+	// deliver returns the answers to a message about epochs. It either delivers the message
+	// directly, or sends it with the function byHTTP.
 	deliver func(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message
 }
 

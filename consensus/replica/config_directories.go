@@ -13,6 +13,9 @@ import (
 
 // checkDirectories returns an error if the journal and Dir belong to different clusters. A replica
 // that started with such a journal would displace the member that has its id in the other cluster.
+//
+// The check is skipped if either cluster is not known. It is also skipped if the journal is new or
+// a backup, or has another cluster name or member id.
 func (c *Config) checkDirectories() error {
 	if c.Journal == "" || planted.Bug("the journal of another cluster is opened") {
 		return nil
@@ -29,9 +32,11 @@ func (c *Config) checkDirectories() error {
 }
 
 // membersFile reads the file that stores the list of members. That file is in the journal's
-// directory, or in Dir if there is no journal. After a change of Durability, membersFile may return
-// the file that was used before the change. The configuration is no safe fallback then: the member
-// at Join may be gone, and the addresses in Members may belong to another cluster.
+// directory, or in Dir if there is no journal.
+//
+// After a change of Durability, the list may still be in the other of these two places, and
+// membersFile may return that older file. Using the configuration instead would not be safe: the
+// member at Join may be gone, and the addresses in Members may belong to another cluster.
 func (c *Config) membersFile() (epochFile, error) {
 	path, other := c.path("members"), epochPath(cmp.Or(c.Journal, c.LeftJournal))
 	if c.Journal != "" {

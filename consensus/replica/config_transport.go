@@ -36,7 +36,7 @@ func CanRun(provider string) error {
 }
 
 // BestProvider returns the transport "shm" if this host supports it. Otherwise it returns "tcp",
-// and why says what shm lacks.
+// with an error that says why shm does not work.
 func BestProvider() (provider string, why error) {
 	if err := CanRun("shm"); err != nil {
 		return "tcp", err
@@ -142,9 +142,9 @@ func (c *Config) removeEpochs() {
 	}
 }
 
-// reservePort listens on the transport's port from Open on, so that the start fails at once if the
-// port is in use. The transport itself is opened only when the epoch is known, which may take
-// hours.
+// reservePort listens on the transport's port while the transport is not open yet, so that Open
+// fails at once if the port is in use. The transport is opened only when the epoch is known, which
+// may take hours. The transport shm needs no port.
 func (r *Replica) reservePort() error {
 	self, _ := r.cfg.member(r.cfg.ID)
 	if r.cfg.Provider.Name == "shm" || r.cfg.simulated != nil {

@@ -4,7 +4,7 @@ package replica
 // each entry. It samples the applied index at intervals instead, so its cost does not depend on how
 // many entries wait.
 type backlog struct {
-	notes [backlogNotes]note // a ring buffer, whose oldest sample is at first
+	notes [backlogNotes]note // a ring buffer; the oldest sample is notes[first]
 	first int
 	count int
 }
@@ -22,9 +22,10 @@ const (
 	backlogParts = 16
 )
 
-// age returns an upper bound of how long the oldest applied entry after index has waited. It
-// returns 0 if no such entry exists. limit is the age that the caller compares the result with, and
-// determines the sampling interval. Call age each time before entries are applied.
+// age returns an upper bound of how long the entry index+1 has waited since it was applied. It
+// returns 0 if that entry is not applied yet. The parameter limit is the age that the caller
+// compares the result with, and determines the sampling interval. Call age each time before entries
+// are applied.
 func (b *backlog) age(now int64, applied, index uint64, limit int64) int64 {
 	if applied <= index {
 		b.first, b.count = 0, 1

@@ -12,17 +12,17 @@ import (
 )
 
 // The log determines which durability policy is in effect. The first byte of each entry names the
-// policy that its leader wants (durability_voters.go). Each replica releases entries under the
-// policy that follows from the entries it has applied:
+// policy that its leader wants (durability_voters.go). Each replica computes the policy in effect
+// from the entries that it has applied:
 //
 //   - A stronger policy takes effect with the first entry that names it.
-//   - A weaker policy does not take effect with an entryLead, but with the next entry of another
-//     kind. The leader proposes that next entry only when the entryLead is released, and so is
-//     stored as the stronger policy requires. Then every set of journals that suffices for a
-//     restart under the stronger policy has an entry that names the weaker policy (package epoch).
+//   - A weaker policy is first announced in an entry of the kind entryLead, and takes effect with
+//     the next entry of another kind. The leader proposes that entry only when the announcement is
+//     stored as the stronger policy requires. So a restart under the stronger policy always finds
+//     the announcement in one of the journals that it needs (package epoch).
 //
-// For policyNone the leader does not wait for that release, because the voters that ask for it have
-// no journals.
+// For policyNone the leader does not wait until the announcement is stored, because the voters that
+// ask for that policy have no journals.
 
 // policy is a Config.Durability as a number. A higher value is a stronger policy. Entries from
 // earlier versions of the program name no policy, and have the value 0.
@@ -53,8 +53,9 @@ func policyOfEntry(first byte) policy { return min(policy(first>>policyShift), p
 // firstByte returns the first byte of an entry that has the given kind and names this policy.
 func (p policy) firstByte(kind byte) byte { return byte(p)<<policyShift | kind }
 
-// after returns the policy that is in effect after an entry with the given first byte. If the entry
-// names no policy, the configured policy own is used.
+// after returns the policy that is in effect after an entry with the given first byte. p is the
+// policy before the entry. The parameter own is the configured policy, which stands in if the entry
+// names no policy.
 func (p policy) after(first byte, own policy) policy {
 	named := policyOfEntry(first)
 	if named == 0 || planted.Bug("policy is local") {
@@ -69,13 +70,13 @@ func (p policy) after(first byte, own policy) policy {
 // loweredShownFor is for how many ns Status.LoweredFrom reports that the policy was lowered.
 const loweredShownFor = int64(24 * time.Hour)
 
-// policyState is the durability policy as it follows from the applied entries.
+// policyState is the durability policy that the applied entries have put into effect.
 type policyState struct {
 	policy policy // the policy in effect
 	// logged is the policy that the log names. It differs from the policy in effect only at the
 	// beginning of an epoch, whose first entry must meet policyDisk.
 	logged      policy
-	loweredFrom policy // the stronger value from which logged was lowered; 0 if there is none
+	loweredFrom policy // the policy before the log lowered it; 0 if it was not lowered
 	loweredAt   int64
 }
 
@@ -182,8 +183,8 @@ func (r *Replica) putInEffect(next policyState) {
 	switch {
 	case g.policy == before || g.relies:
 	case r.waitsForDisks():
-		// The previous policy may have allowed releases ahead of the disks. Take that allowance
-		// back.
+		// The previous policy may have allowed entries to be released before the disks have them.
+		// So reset the limit to what is on the disks.
 		g.limit = r.node.Durable()
 	default:
 		g.limit, g.late = math.MaxUint64, false
@@ -191,9 +192,9 @@ func (r *Replica) putInEffect(next policyState) {
 	}
 }
 
-// waitsForDisks reports whether this replica releases entries according to what is on the disks. A
-// replica without a journal does so too while the policy in effect uses journals, so that its
-// clients get the same guarantees.
+// waitsForDisks reports whether the disks' progress decides when this replica releases entries.
+// That is so if it has a journal. It is also so for a replica without a journal while the policy in
+// effect uses journals, so that its clients get the same guarantees.
 func (r *Replica) waitsForDisks() bool {
 	g := &r.gate
 	return g.journal != nil ||

@@ -68,7 +68,7 @@ type gate struct {
 	app     Releaser     // nil if the application is no Releaser
 	rules   Versioned    // nil if the application is not Versioned
 
-	relies bool // set if the leader's releases count instead of the disks: see Replica.relies
+	relies bool // set if this replica releases only what the leader has released
 
 	policyState
 	own   policy // the policy that this replica names in its entries as the leader
@@ -76,7 +76,7 @@ type gate struct {
 
 	aside      aside
 	next       consensus.Entry // the entry that was last taken from the node
-	full       bool            // set if the journal had no room for next
+	full       bool            // set if the journal had no room for the entry in the field next
 	fullAt     int64           // since when the journal has been full; 0 if it has room
 	limit      uint64          // the highest index that the policy allows to be released
 	released   uint64          // the highest index that has been released
@@ -295,8 +295,8 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	return true
 }
 
-// nap returns how long the loop may sleep, which is at most longest. The sleep is shortened while
-// answers wait for this replica's disk, or for news of the other replicas' disks.
+// nap returns how long the loop may sleep. It shortens the given duration while answers wait for
+// this replica's disk, or for news of the other replicas' disks.
 func (r *Replica) nap(longest time.Duration) time.Duration {
 	g := &r.gate
 	if g.relies && g.released < r.applied.Index && !g.late {
@@ -342,7 +342,8 @@ func (r *Replica) disksText() string {
 	return strings.Join(all, ", ")
 }
 
-// disks lists how far each replica's journal is synced, as far as this replica knows.
+// disks lists how far each member's journal is synced, as far as this replica knows. It returns nil
+// if this replica does not wait for disks.
 func (r *Replica) disks() (all []Disk) {
 	if !r.waitsForDisks() {
 		return nil

@@ -21,8 +21,8 @@ import (
 //   - The leader asks the voters for their configurations, and changes the policy to the one that
 //     more than half of them have.
 //   - A voter that does not answer counts as a vote for the log's policy. So does a voter with
-//     Config.DurabilityFollows, but it does not keep the voters with complete configuration files
-//     from raising the policy.
+//     Config.DurabilityFollows. But voters with that setting are left out of a vote for a stronger
+//     policy, if some voter was started without Config.Join.
 //   - The policy rises only when more than half of the voters run with a journal.
 //
 // Embedded replicas send no requests, so there each leader uses its own policy.
@@ -117,11 +117,13 @@ func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return asked
 }
 
-// askedPolicy returns the policy that the voters ask for. It starts from logged, and goes up or
-// down only as far as more than half of the voters want to go.
+// askedPolicy returns the policy that the voters ask for, by the rules at the top of this file. The
+// parameter logged is the policy that the log names. It is the result unless more than half of the
+// counted voters want a stronger policy, or more than half want a weaker one.
 func askedPolicy(voters []durabilityAnswer, logged policy) policy {
-	// Voters that follow the cluster's policy are left out of a raise only if some voter has a
-	// complete configuration file. A joined host's settings apply only to that host.
+	// Voters that follow the cluster's policy do not count in a vote for a stronger policy,
+	// provided that some voter was started without Config.Join. Only such a voter has a
+	// configuration file for the whole cluster. A joined host's settings apply only to that host.
 	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
 	var all, raising []policy
 	for _, v := range voters {
@@ -148,9 +150,9 @@ func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 	return min(logged, all[len(all)/2])
 }
 
-// ClusterDurability returns the Durability for a host that joins: the policy in effect, or a
-// stronger one that the voters agree on. It returns false if no voter has a state at present. Any
-// goroutine except the loop may call it.
+// ClusterDurability returns the Durability for a host that joins: the policy that the log names, or
+// a stronger one that the voters agree on. It returns false if no voter that answers has a state.
+// Any goroutine except the loop may call it.
 func (r *Replica) ClusterDurability() (string, bool) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -221,9 +223,9 @@ func (r *Replica) firstPolicy() policy {
 	}
 }
 
-// aimAt makes the leader's entries name the policy that the voters agree on, or the leader's own
-// policy if that is stronger. If the voters agree on policyNone, the leader's own policy does not
-// count.
+// aimAt chooses the policy that the leader names in its next entries. That is the policy that the
+// voters agree on, or the leader's configured policy if that is stronger. If the voters agree on
+// policyNone, the leader's configuration does not count.
 func (r *Replica) aimAt(agreed policy) {
 	g, l := &r.gate, &r.lead
 	if agreed != policyNone {
@@ -239,8 +241,8 @@ func (r *Replica) aimAt(agreed policy) {
 	}
 }
 
-// policyChange tracks the entries with which a leader puts gate.own into effect (see
-// durability_policy.go).
+// policyChange tracks the entries with which a leader changes the durability policy to the one in
+// gate.own (see durability_policy.go).
 type policyChange struct {
 	due       bool   // an entry is needed, even if the application has no payload
 	lowers    bool   // the policy gets weaker, so an entryLead must announce it first

@@ -9,8 +9,8 @@ import (
 )
 
 func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
-	// In voters, "-" is a voter that does not answer. The prefix "~" marks a voter that follows the
-	// cluster's policy, and "+" a joined voter with a policy of its own.
+	// In the field voters, "-" is a voter that does not answer. The prefix "~" marks a voter that
+	// follows the cluster's policy, and "+" a joined voter with a policy of its own.
 	for _, c := range []struct{ logged, voters, want string }{
 		{"disk", "none", "none"},
 		{"disk", "disk none", "disk"},
@@ -156,8 +156,8 @@ func TestOneVoterDoesNotLowerThePolicy(t *testing.T) {
 	}
 }
 
-// The leader is configured for a weaker policy. It lowers the policy as soon as a second voter of
-// the three is too, without a restart or a change of leader.
+// The leader is configured for a weaker policy. It lowers the policy as soon as a second of the
+// three voters has that configuration too. The leader need not restart or hand over for that.
 func TestMostVotersLowerThePolicy(t *testing.T) {
 	c := newMixedTrio(t)
 	c.restart(3, DurabilityMemory)

@@ -33,7 +33,8 @@ type epochFile struct {
 	Cluster string       `json:"cluster"`
 	ID      int          `json:"id"`
 	Record  epoch.Record `json:"record"`
-	// Incarnation is that of the replica's last start with this journal, or 0 if it is not known.
+	// Incarnation is the incarnation of the last start that used this journal, or 0 if it is not
+	// known.
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	// NonVoter is true if the journal belongs to a non-voter, so that the voters have not relied on
 	// it.

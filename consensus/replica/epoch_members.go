@@ -95,7 +95,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.followNumber(s.member)
 	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
-		s.r.keepIdentity() // this comes first, or a power cut could leave two cluster ids in the directories
+		s.r.keepIdentity() // before the epoch file, or a power cut could leave two different cluster ids on disk
 		s.file.Record = record
 		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
@@ -191,7 +191,7 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	}
 	foreign := r.CheckCluster(idOf(in.Info.Begun.Founded))
 	if foreign != nil && in.Kind == epoch.Tell && r.identity.journal.Load() {
-		return nil, foreign // package epoch would take it for an answer from a member's address
+		return nil, foreign // package epoch would mistake this Tell for an answer to its own request
 	}
 	var out []epoch.Message
 	if s := r.storage; s != nil {
@@ -210,11 +210,11 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// withoutJournal returns the answer of a member without a journal, which lets others join its
-// cluster. Such a member promises nothing, so it stores no directory numbers, and only repeats
-// those of the sender. If it has adopted no epoch, it also repeats the sender's epoch. A sender
-// with a journal then joins in the epoch that it knows, and fetches the state from the running
-// members.
+// withoutJournal answers a message about epochs for a member without a journal, so that the sender
+// can join this member's cluster. Such a member promises nothing and stores no directory numbers,
+// so the answer only repeats the sender's numbers. If the member has adopted no epoch, it also
+// repeats the sender's epoch. A sender with a journal then joins in the epoch that it knows, and
+// fetches the state from the running members.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
 	i.Seats = r.Members().Seats()

@@ -114,7 +114,8 @@ func (r *Replica) followEpoch() {
 	})
 }
 
-// leaveUnjournaled does the work of leave for a replica that has neither a journal nor a state.
+// leaveUnjournaled ends this replica's part in an epoch, as Replica.leave does. It is for a replica
+// that has neither a journal nor a state.
 func (r *Replica) leaveUnjournaled() error {
 	r.running.Store(false)
 	r.streams.leave()

@@ -12,7 +12,7 @@ import (
 	"exchange/consensus/journal"
 )
 
-// The flag store writes the directories of a new format. Use it when a format on disk has changed:
+// The flag -store writes the directories of a new format. Use it when a format on disk has changed:
 //
 //	go test ./consensus/replica -run TestStoredFormats -store format-2
 //

@@ -84,8 +84,8 @@ func (r *Replica) forward(client net.Conn) error {
 }
 
 // upgrade turns an HTTP connection to the leader into a client's connection. The caller must read
-// from rest, which may have buffered the leader's first bytes. upgrade closes the connection if it
-// fails.
+// from the returned reader, which may have buffered the leader's first bytes. upgrade closes the
+// connection if it fails.
 func upgrade(c net.Conn, cfg *Config) (rest io.Reader, err error) {
 	_ = c.SetDeadline(time.Now().Add(dialTimeout))
 	in := bufio.NewReader(c)

@@ -44,7 +44,7 @@ const (
 func membersRequest(query string) string { return membersPath + "?" + query }
 
 // answerMembersRequest answers a request at membersPath. If a query has several keys, the first
-// one in this order counts. Admits relies on that order.
+// matching case below counts. Admits relies on the order of the cases.
 //
 // A query without a known key is answered like queryAsks. So an earlier release gives that answer
 // to the requests that it does not know, and their senders must expect it.

@@ -58,8 +58,9 @@ func (c *Config) authorized(h http.Header) bool {
 	return len(c.Secrets) == 0
 }
 
-// Guard protects a handler. It answers 403 to a request that came through a proxy, or that has none
-// of Config.Secrets. It answers 409 to a request whose ClusterHeader has another cluster's id.
+// Guard protects a handler. It answers 409 to a request whose ClusterHeader has another cluster's
+// id. It answers 403 to a request that came through a proxy. If Config.Secrets is not empty, it
+// also answers 403 to a request that has none of the secrets.
 //
 // Replica.Handler, Service.Handler and Clients.Handler are guarded already. Use Guard for a
 // program's own routes on Member.State.
@@ -67,7 +68,7 @@ func (r *Replica) Guard(inner http.Handler) http.Handler {
 	return r.guard(inner, func() bool { return false })
 }
 
-// guard is like Guard, but accepts a request without a secret if excepted returns true.
+// guard is like Guard, but accepts a request without a secret if the given function returns true.
 func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		other := r.CheckCluster(q.Header.Get(ClusterHeader))
@@ -107,9 +108,9 @@ func (t withSecrets) CloseIdleConnections() {
 }
 
 // openMembers finds out whether another member still runs without a secret. That happens while the
-// replicas are upgraded, or get the secret, one at a time. Clients that such a member forwards are
-// accepted, because they still have to log in to the application. The member's requests for the
-// state are still refused.
+// replicas are upgraded, or get the secret, one at a time. Meanwhile forwarded clients are accepted
+// without the secret, because they still have to log in to the application. Requests for the state
+// are still refused.
 type openMembers struct {
 	mu      sync.Mutex
 	some    bool

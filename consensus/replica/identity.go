@@ -60,15 +60,16 @@ type identity struct {
 	storing sync.Mutex // guards stored and its file
 	stored  uint64     // the secret number that is stored in Config.Dir
 
-	mu             sync.Mutex
-	answers        map[int]sighting     // the last answer from each member's address, by member id
-	claims         map[string]time.Time // by cluster id, when that cluster last treated this replica as a member
-	listens        time.Time            // until when a new replica waits for requests before it founds
-	history        time.Time            // when a member with a history last sent a request or an answer
-	historyAddress string               // that member's address
-	earlier        map[int]bool         // by member id, true if the member runs an earlier release
+	mu      sync.Mutex
+	answers map[int]sighting     // the last answer from each member's address, by member id
+	claims  map[string]time.Time // by cluster id: when that cluster last showed that it lists this replica
+	// the end of the time in which a new replica only listens (see Replica.listen)
+	listens        time.Time
+	history        time.Time    // when a member with a history (see hasHistory) was last heard from
+	historyAddress string       // that member's address
+	earlier        map[int]bool // by member id, true if the member runs an earlier release
 
-	makesNoCall map[int]bool // by member id; see noteCalling
+	makesNoCall map[int]bool // by member id, true if the member never asks this replica for its list
 }
 
 // drawNumber returns a random secret number for a new cluster. Earlier releases used the time in ns
@@ -98,8 +99,8 @@ func (r *Replica) ClusterID() string {
 	return ""
 }
 
-// CheckCluster returns an error if meant is the id of another cluster than this replica's. An empty
-// id means that the id is not known, and matches every id. Any goroutine may call it.
+// CheckCluster returns an error if the given cluster id differs from this replica's. It returns nil
+// if either id is empty, which means that the id is not known. Any goroutine may call it.
 func (r *Replica) CheckCluster(meant string) error {
 	if own := r.ClusterID(); own != "" && meant != "" && own != meant {
 		return otherCluster{own, meant}
@@ -196,9 +197,10 @@ func (r *Replica) loadIdentity() {
 	i.id.Store(new(idOf(i.number.Load())))
 }
 
-// keepIdentity writes the secret number into Config.Dir, unless it is there already. A replica that
-// has lost its journal leaves the old number in the file until it gets a new one, because commands
-// and a restore still need the old number.
+// keepIdentity writes the secret number into Config.Dir, unless it is there already. If the replica
+// has no secret number, the file is removed. But a replica that is configured with a journal keeps
+// the old file until it gets a new number, because an operator's commands and a restore still need
+// the old number.
 func (r *Replica) keepIdentity() {
 	i := &r.identity
 	i.storing.Lock()
@@ -226,8 +228,8 @@ func (r *Replica) takeNumber(number uint64) {
 	}
 }
 
-// changeNumber replaces the secret number, provided that it still equals old. It also drops the
-// known list of members if that list belongs to a cluster with another number.
+// changeNumber replaces the secret number, provided that it still has the given old value. It also
+// drops the known list of members if that list belongs to a cluster with another number.
 func (r *Replica) changeNumber(old, number uint64) {
 	k := &r.known
 	k.mu.Lock()

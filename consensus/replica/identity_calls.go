@@ -42,7 +42,7 @@ type listCall struct {
 	has     Membership // the caller's list, without its members
 	at      string     // the caller's HTTP address (Member.State)
 	number  uint64     // the secret number of the caller's cluster
-	forThis bool       // the request has this replica's cluster name and member id; earlier releases send neither
+	forThis bool       // the request names this cluster and this member id; false from earlier releases
 	history bool       // the caller has a history (see hasHistory)
 	votes   bool
 }
@@ -59,9 +59,9 @@ func (r *Replica) parseCall(q url.Values) listCall {
 }
 
 // Admits reports whether a request for Answer may come from a host that is not in the list of
-// members. It allows only a request for the list that has the cluster's secret number, which proves
-// that the sender is or was a member. The sender may have been added while this replica was away,
-// or may not know of its own removal.
+// members. Such a host may only ask for the list of members, and its request must carry the
+// cluster's secret number. That proves that the sender is or was a member. The sender may have been
+// added while this replica was away, or may not know of its own removal.
 //
 // A replica that has no cluster yet admits nobody, but remembers the request. Any goroutine may
 // call Admits.
@@ -85,7 +85,7 @@ func (r *Replica) Admits(request string) bool {
 // pass with any cluster id, because they name their cluster themselves, and package epoch has to
 // see them.
 func (r *Replica) checkRequest(q url.Values) error {
-	// the answer to queryList names the cluster anyway
+	// A request for the list passes with any cluster name, because its answer names the cluster.
 	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has(queryList) {
 		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
 	}
@@ -166,9 +166,10 @@ func (r *Replica) mayBelongTo(number uint64) bool {
 	return planted.Bug("most addresses prove a cluster")
 }
 
-// noteCalling records whether a member would call this replica if both were in one cluster. An
-// earlier release may not call. Neither does a member whose list lacks this replica: configuration
-// files may differ in their non-voters, and a non-voter may be started before it is added.
+// noteCalling records whether a member would call this replica, that is, ask it for its list, if
+// both were in one cluster. An earlier release may never call. A member whose list lacks this
+// replica may not call either: configuration files may differ in their non-voters, and a non-voter
+// may be started before it is added.
 func (r *Replica) noteCalling(member int, a *listAnswer) {
 	calls := a.Numbers
 	if calls && a.List != nil {
@@ -180,8 +181,8 @@ func (r *Replica) noteCalling(member int, a *listAnswer) {
 	r.identity.makesNoCall[member] = !calls
 }
 
-// takeAnswer handles the result of a request for the list of members. from is the id of the member
-// that was expected at the address, or 0 for any member.
+// takeAnswer handles the result of a request for the list of members. The parameter from is the id
+// of the member that was expected at the address, or 0 for any member.
 func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAnswer, err error) {
 	seen := sighting{asked: asked, id: idOf(a.Number)}
 	if err != nil && a.Cluster != "" && a.Cluster != r.cfg.Cluster {
@@ -217,8 +218,11 @@ func (r *Replica) noteProgram(of int, earlier bool) {
 	r.identity.earlier[of] = earlier
 }
 
-// isOwnCluster reports whether an answer comes from this replica's cluster. A replica without a
-// cluster joins the cluster of the answer, if that cluster counts the replica as its member.
+// isOwnCluster reports whether an answer comes from this replica's cluster. An answer without a
+// secret number passes if this replica has none either, or if an earlier release has sent it.
+//
+// As a side effect, a replica without a cluster may adopt the answer's secret number, if that
+// cluster counts the replica as its member.
 func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	own := r.identity.number.Load()
 	if a.Number == 0 || planted.Bug("a list of another cluster is taken") {
@@ -246,8 +250,8 @@ func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	return r.identity.number.Load() == a.Number
 }
 
-// connectedTo reports whether the transport is connected to a member. A connected member makes no
-// calls.
+// connectedTo reports whether the transport is connected to a member. Such a member normally does
+// not ask this replica for its list, so the connection has to serve as its claim.
 func (r *Replica) connectedTo(id int) bool { return id != 0 && r.running.Load() && r.inStep().Has(id) }
 
 // sameAddress reports whether two addresses are equal. An empty or wildcard host matches any host.
@@ -281,9 +285,9 @@ func (r *Replica) leaveEndedCluster(from int, id string) {
 	}
 }
 
-// listensTo reports whether an answer about epochs may be passed to package epoch. A member without
-// a journal would follow any epoch that it learns of. So it accepts answers only from a cluster
-// that counts it as a member.
+// listensTo reports whether an answer about epochs may be passed to package epoch. A member whose
+// journal belongs to no cluster yet would follow any epoch that it learns of. So it accepts the
+// answer of an unknown cluster only if that cluster counts it as a member.
 func (s *storage) listensTo(from Member, i *epoch.Info) bool {
 	r, theirs := s.r, i.Begun.Founded
 	if theirs == 0 || theirs == r.identity.number.Load() || r.identity.journal.Load() || r.mayBelongTo(theirs) {

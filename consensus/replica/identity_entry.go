@@ -27,10 +27,10 @@ func (r *Replica) proposeIdentity() {
 	}
 }
 
-// mayProposeNumber reports whether the log has no secret number yet, and all members can read the
-// entry with the number. A founder knows that, because it has applied the whole log and has asked
-// the members at its start. Any other leader needs an answer from each member that is newer than
-// its own leadership.
+// mayProposeNumber reports whether the log has no secret number yet, and no member is known to run
+// an earlier release, which could not read the entry. A founder has applied the whole log, so it
+// knows that the log has no number. Any other leader needs an answer without a cluster id from each
+// member, to a request that it sent during its present leadership.
 func (r *Replica) mayProposeNumber() bool {
 	i := &r.identity
 	i.mu.Lock()

@@ -103,7 +103,8 @@ func (s *storage) firstStateSum() uint64 {
 }
 
 // sharesFirstState returns nil if this replica may replay a member's entries on its own first
-// state. In that case it stores the member's checksum.
+// state. That is so if the two checksums are equal, if the member knows no checksum, or if this
+// replica's application already has a valid state. It then stores the member's checksum.
 func (s *storage) sharesFirstState(life context.Context, m Member) error {
 	var theirs Standing
 	err := s.r.cfg.askJSON(life, m, queryStanding, &theirs)

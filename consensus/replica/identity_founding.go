@@ -78,8 +78,9 @@ func (r *Replica) noteHistory(at string) {
 	i.history, i.historyAddress = time.Now(), at
 }
 
-// mayFound reports whether this replica may take part in founding a cluster. If it may not, why has
-// the reason for the operator. why is empty while the replica is only listening.
+// mayFound reports whether this replica may take part in founding a cluster. If it may not, the
+// text gives the operator the reason. The text is empty if the replica only has to wait for the end
+// of its listening time.
 func (r *Replica) mayFound() (may bool, why string) {
 	i := &r.identity
 	i.mu.Lock()
@@ -117,8 +118,9 @@ func (s *storage) founding() uint64 {
 	return i.foundingNumber
 }
 
-// explain adds what this replica knows of other clusters to the reason why it waits. If the replica
-// has a journal, the caller holds storage.mu.
+// explain takes the reason why this replica waits, and returns the text for the operator. If the
+// replica may not found a cluster, that reason replaces the given one. The sentences of
+// Status.Foreign are appended. If the replica has a journal, the caller holds storage.mu.
 func (r *Replica) explain(why string) string {
 	if s := r.storage; s != nil && s.member.Begun().Number == 0 {
 		if _, held := r.mayFound(); held != "" {

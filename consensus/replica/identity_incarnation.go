@@ -46,7 +46,7 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	if text, err := os.ReadFile(cfg.path("incarnation")); err == nil {
 		in.used = len(text) > 0
 		if cluster, number, _ := strings.Cut(strings.TrimSpace(string(text)), " "); cluster == cfg.Cluster {
-			in.before, _ = strconv.ParseUint(number, 10, 64) // next reports a text that is not a number
+			in.before, _ = strconv.ParseUint(number, 10, 64) // the method next reports a text that is not a number
 		}
 	}
 	return in, nil
@@ -96,9 +96,9 @@ func Stopped(cfg *Config) error {
 // count chooses the incarnation of this start and stores it. That must happen before the replica
 // takes part in the cluster.
 //
-// joins is the incarnation with which a replica with an empty directory joins an existing cluster
-// (identity_join.go), or 0. seen is the highest incarnation of this replica that other members
-// know.
+// The parameter joins is the incarnation with which a replica with an empty directory joins an
+// existing cluster (identity_join.go), or 0. The parameter seen is the highest incarnation of this
+// replica that other members know.
 func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	if err := in.next(cfg, joins, seen); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	return in.store(cfg)
 }
 
-// next is the first half of count: it chooses the incarnation.
+// next chooses the incarnation. It is the first half of the method count.
 func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	path := cfg.path("incarnation")
 	text, err := os.ReadFile(path)
@@ -137,7 +137,7 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	return nil
 }
 
-// store is the second half of count: it writes the incarnation and syncs it.
+// store writes the incarnation and syncs it. It is the second half of the method count.
 func (in *incarnation) store(cfg *Config) error {
 	path := cfg.path("incarnation")
 	// Replacing the file by a rename would lose the lock. So the text is overwritten in place, and

@@ -46,7 +46,8 @@ type member struct {
 	Policy string `json:"policy,omitempty"`
 	// Seats are the voters in the member's newest list. An earlier release sends 0.
 	Seats consensus.Seats `json:"seats,omitempty"`
-	// Founded is how long the member has run, if it founded its cluster without a journal.
+	// Founded is how long the member's process has run, if that process founded the cluster without
+	// a journal. Otherwise it is 0.
 	Founded time.Duration `json:"founded,omitempty"`
 	// List is the member's newest list, with Members left out. It is nil if the members have never
 	// changed.

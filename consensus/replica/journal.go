@@ -35,12 +35,12 @@ type storage struct {
 	version func() uint32 // returns the application's cluster version
 
 	// view gives read-only access to the journal until the journal is opened. It is nil if the
-	// directory has no journal, or if the journal needs a repair first. unread is the error that
-	// prevents reading.
+	// directory has no journal, or if the journal needs a repair first. The field unread holds the
+	// error that prevents reading, or nil.
 	view   *journal.View
 	unread error
-	// opened is set once journal and member exist. agrees is set while member may answer the other
-	// members.
+	// opened is set once the fields journal and member are set. agrees is set while the
+	// epoch.Member may exchange messages with the other members.
 	opened, agrees atomic.Bool
 	journal        *journal.Journal
 
@@ -48,7 +48,7 @@ type storage struct {
 	member *epoch.Member
 	file   epochFile
 
-	event  chan struct{} // signals Run that member may have work for it
+	event  chan struct{} // tells the goroutine of Run that the epoch.Member may have work for it
 	queues map[int]chan epoch.Message
 	// counts is set while this journal belongs to the running epoch. Only then do its synced
 	// entries count towards the durability policy.
@@ -56,8 +56,9 @@ type storage struct {
 	runs   atomic.Uint64 // the number of the epoch that the replica runs in; 0 if none
 	// founder is set if this process has promised to take part in a cluster's first epoch.
 	founder atomic.Bool
-	// gap is set while the application has a state that does not follow from the journal. The
-	// journal then takes no entries, until it restarts at the next snapshot (snapshot_begin.go).
+	// gap is set while the application has a state that a replay of the journal would not give,
+	// because the state came from another replica. The journal then takes no entries, until it
+	// restarts at the next snapshot (snapshot_begin.go).
 	gap    atomic.Bool
 	due    atomic.Bool // set if a snapshot is needed at once
 	saving atomic.Bool // set while a snapshot may be in progress
@@ -73,7 +74,7 @@ type storage struct {
 	members atomic.Pointer[Membership]
 	// lent is the position of a state that was sent to another member (see lend), or nil.
 	lent   atomic.Pointer[memberSeen]
-	marked string // the text that mark wrote last
+	marked string // the text that the method mark wrote last (journal_stored_mark.go)
 	// history is the Origin.History of the epoch that the replica last ran in. Only the goroutine
 	// of Run uses it.
 	history uint64
@@ -197,7 +198,8 @@ func (s *storage) inspect() {
 
 // checkVoters returns an error if the configuration omits one of the cluster's voters, or makes it
 // a non-voter. A majority of the remaining voters may lack entries that a majority of all voters
-// has, and would continue without those entries.
+// has, and would continue without those entries. Before the first epoch has begun, any
+// configuration passes.
 func (c *Config) checkVoters(r *epoch.Record) error {
 	var gone []string
 	for _, id := range slices.Sorted(maps.Keys(r.Others)) {
@@ -344,8 +346,9 @@ func (s *storage) Stored() uint64 {
 	return s.journal.Stored()
 }
 
-// Answerable reports whether a restart would either find the entries that are applied here, or know
-// that they are missing. Only then may entries be released before they are synced.
+// Answerable reports whether entries may be released before they are synced. They may only if a
+// restart would either find them in this journal, or know that they are missing. That is so while
+// the journal counts in the running epoch, and while it has a recorded gap.
 func (s *storage) Answerable() bool { return s.counts.Load() || s.gap.Load() }
 
 // Err returns the error that has stopped the journal, or nil.

@@ -46,10 +46,10 @@ func HistoryIsTagged(history time.Time) bool {
 	return epoch.Origin{History: uint64(history.UnixNano())}.Tagged()
 }
 
-// compareJournals compares this journal with the journal of a member of the epoch, before this
-// replica joins the epoch. shared is true if that member has all entries of this journal. It
-// returns an error if both journals belong to the epoch and differ. A member whose journal cannot
-// be compared is skipped.
+// compareJournals compares this journal with the journal of one member of the epoch, before this
+// replica joins the epoch. It returns true if that member has all entries of this journal. It
+// returns an error if both journals belong to the epoch and differ. It uses the first member whose
+// journal can be compared, and returns false if there is none.
 func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	for _, m := range s.r.others() {
 		i, answers := s.peer(m.ID)

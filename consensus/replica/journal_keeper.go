@@ -11,15 +11,16 @@ import (
 // Keeper keeps entries for longer than the journal does, for example as hard links to its segments.
 // Its methods may wait for a disk. They are called one at a time, and never by a running loop.
 type Keeper interface {
-	// Keep is called after each new snapshot, once all entries up to the snapshot are synced. If it
-	// returns prune, the journal drops its old snapshots, and the entries that neither this replica
-	// nor another member needs. The journal always keeps the entries after the index needed.
+	// Keep is called after each new snapshot, once all entries up to the snapshot are synced. If
+	// the result prune is true, the journal drops its old snapshots, and the entries that neither
+	// this replica nor another member needs. The result needed is an index: the journal keeps all
+	// entries after it.
 	Keep(j *journal.Journal) (needed uint64, prune bool)
-	// Cut is called before the journal drops the entries after the index last, because the cluster
+	// Cut is called before the journal drops the entries after the given index, because the cluster
 	// continues without them. If Cut fails, the journal stays unchanged.
 	Cut(last uint64) error
-	// Leave is called before the journal drops all its entries, to restart from another state. As
-	// in Cut, only the entries up to last remain part of the cluster's history.
+	// Leave is called before the journal drops all its entries, to restart from another state. Only
+	// the entries up to the given index remain part of the cluster's history.
 	Leave(j *journal.Journal, last uint64) error
 }
 
@@ -36,7 +37,7 @@ func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 	return s.r.cfg.Keeper.Keep(s.journal)
 }
 
-// passToKeeper passes the entries up to the index until to the Keeper, before the journal restarts.
+// passToKeeper passes the entries up to the given index to the Keeper, before the journal restarts.
 // A journal of an earlier epoch may have entries after the base of the current epoch. The cluster
 // has given those entries up, so the Keeper must not keep them.
 func (s *storage) passToKeeper(until uint64, r epoch.Record) error {

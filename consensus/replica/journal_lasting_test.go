@@ -8,7 +8,7 @@ import (
 	"exchange/consensus/journal"
 )
 
-// stalledDisk is a disk whose syncs block while the test holds the lock stall.
+// stalledDisk is a disk whose syncs block while the test holds its mutex.
 type stalledDisk struct {
 	journal.Disk
 	stall *sync.RWMutex

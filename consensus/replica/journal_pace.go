@@ -10,8 +10,8 @@ import (
 // slices, with a pause after each slice.
 const (
 	paceSlice = 300 * time.Microsecond // the shortest time of work between two pauses
-	// paceCounted is the most that a slice counts as work. A longer slice has spent the rest of its
-	// time waiting.
+	// paceCounted limits how much of one slice counts as work when the pause is computed. A longer
+	// slice has spent the rest of its time waiting.
 	paceCounted = 2 * time.Millisecond
 	pacePiece   = 64 << 10 // how many bytes are written between two readings of the clock
 )
@@ -35,8 +35,8 @@ func (p *pacer) pause() (goOn bool) {
 	return goOn
 }
 
-// pacedState writes a state with pauses. It makes no pauses while urgent returns true. Once late
-// has returned true, the pauses are only as long as the work.
+// pacedState writes a state with pauses. It makes no pauses while urgent() is true. Once late() has
+// been true, each pause is only as long as the work before it.
 type pacedState struct {
 	pacer
 	state        io.WriterTo

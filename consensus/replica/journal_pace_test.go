@@ -21,7 +21,7 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 	state := bytes.Repeat([]byte("0123456"), pacePiece)
 	for _, c := range []struct {
 		about                string
-		urgentAfter, endsAt  int // both are numbers of pauses
+		urgentAfter, endsAt  int // after how many pauses the snapshot is urgent, and the replica ends
 		wantPauses, wantSize int
 		wantErr              error
 	}{

@@ -103,7 +103,8 @@ func (s *storage) mend(err error, timeout time.Duration) error {
 }
 
 // repair asks the other members in turn for the damaged records, and repeats that until a repair
-// succeeds or the timeout has passed.
+// succeeds or the timeout has passed. While the journal is not open and some member does not
+// answer, it continues after the timeout.
 func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(journal.Source) error) error {
 	// No record is missing. Only a header or a mark is damaged, which needs no other member.
 	if d.Last < d.First {
@@ -151,7 +152,7 @@ func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(j
 	}
 }
 
-// damaged calls Config.Damaged, unless why is nil.
+// damaged calls Config.Damaged, unless the error is nil.
 func (s *storage) damaged(why error, from int) {
 	if s.r.cfg.Damaged != nil && why != nil {
 		s.r.cfg.Damaged(why, from)
@@ -207,7 +208,8 @@ type otherRecords struct {
 	client *http.Client
 	member Member
 	after  uint64
-	// one asks for a single record. Earlier versions of the program send several MiB anyway.
+	// If one is true, the request asks for a single record. Earlier versions of the program send
+	// several MiB anyway.
 	one  bool
 	rest []byte // the unread part of the last answer
 }

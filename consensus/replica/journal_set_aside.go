@@ -18,13 +18,13 @@ import (
 // journal is not changed.
 
 // setAside saves the journal in a folder, because the entries after a position are about to be
-// dropped.
+// dropped. It does nothing if the journal has no entries.
 func (s *storage) setAside(after consensus.Position, why string) error {
 	return s.setAsideFor(epoch.Fork{}, after, why)
 }
 
-// setAsideFor is setAside for entries that the takeover t has given up, and marks the folder with
-// t. t is the zero value if there is no such takeover.
+// setAsideFor is like setAside, but also marks the folder with the takeover t, which has given the
+// entries up. t is the zero value if there is no such takeover.
 func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
 	if s.at.Index == 0 || planted.Bug("cut without setting aside") {
 		return nil
@@ -42,8 +42,8 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 // cut drops the journal's entries after a position, and sets them aside first.
 func (s *storage) cut(at consensus.Position) error {
 	var t epoch.Fork
-	// Only these two cuts drop entries that a takeover has given up. Any other cut at the
-	// takeover's base drops entries of the new history, which are not lost.
+	// The cut belongs to a takeover only in the two cases below. Any other cut at the takeover's
+	// base drops entries of the new history, which are not lost.
 	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
 		t = *r.Yields
 	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {
@@ -52,8 +52,8 @@ func (s *storage) cut(at consensus.Position) error {
 	return s.cutFor(t, at)
 }
 
-// cutFor is cut for entries that the takeover t has given up. t is the zero value if there is no
-// such takeover.
+// cutFor is like cut, but the caller names the takeover t that has given the entries up. t is the
+// zero value if there is no such takeover.
 func (s *storage) cutFor(t epoch.Fork, at consensus.Position) error {
 	if at == s.at {
 		return nil
@@ -78,8 +78,8 @@ func whyCut(at consensus.Position) string {
 }
 
 // setAllAside sets the whole journal aside, before it is replaced with the state of another
-// replica. The entries up to until are still part of the cluster's history, so the Keeper gets
-// them.
+// replica. The entries up to the given index are still part of the cluster's history, so the Keeper
+// gets them.
 func (s *storage) setAllAside(until uint64) error {
 	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, "+
 		"because its journal does not lead to the cluster's state")

@@ -30,8 +30,8 @@ const (
 	// crowdedNap. Without streams, all clients connect to the new leader at once, and no client
 	// waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
-	// A follower that no client waits for sleeps 2.5 times as long as Config.FollowerNap, up to
-	// unattendedNap.
+	// unattendedNap limits the longer sleep of a follower that no client waits for. Such a follower
+	// sleeps 2.5 times as long as Config.FollowerNap.
 	unattendedNap = time.Millisecond
 	// The WRITEs of an election do not wake the loop, so the loop sleeps for only electionNap at a
 	// time, during electionFor ns. It must not poll instead. The Go scheduler interrupts the loop
@@ -132,8 +132,9 @@ func (r *Replica) longestNap() time.Duration {
 	return r.cfg.FollowerNap
 }
 
-// unattended reports whether nothing waits for this follower: it has no clients, no answer waits
-// for its disk, and it has seen no election or stream activity for a second.
+// unattended reports whether nothing waits for this follower: it has its state and no clients, no
+// answer waits for its disk, and it has seen no election or stream activity for a second. It
+// returns false if the application does not implement Occupied.
 func (r *Replica) unattended() bool {
 	app, knows := r.app.(Occupied)
 	return knows && r.haveState && r.gate.policy <= policyMemory && !r.node.Standing() &&
@@ -162,12 +163,12 @@ type lead struct {
 	own     consensus.Position // the position after the first entry; zero until it is proposed
 	applied bool               // the first entry is applied
 	change  policyChange
-	// lowers is set if the leader needs a second entry to lower the durability policy. own is then
-	// the position after that second entry.
+	// lowers is set if the leader needs a second entry to lower the durability policy. The field
+	// own is then the position after that second entry.
 	lowers   bool
 	proposed uint64 // the index of this leader's last entry with a payload
 	since    int64  // when the node became the leader
-	first    int64  // when current was set
+	first    int64  // when Application.Lead was called
 	handover int64  // when giveUpLead last began a handover
 }
 

@@ -15,8 +15,8 @@ func TestKeepAwake(t *testing.T) {
 		t.Error("orders that the loop has rested between keep the processors awake")
 	}
 	orders(keepAwakeAfter-2, 20_000)
-	// Together with the last order of the previous batch, that is one order less than
-	// keepAwakeAfter.
+	// The last order of the previous call also counts. So there were keepAwakeAfter-1 orders in
+	// quick succession, which is one too few.
 	if w.keeps {
 		t.Error("a few orders keep them awake")
 	}

@@ -29,7 +29,7 @@ const (
 	longTurn = int64(200_000)
 )
 
-// add records a turn that lasted took ns and ended at now.
+// add records a turn. The parameters are its duration and the time of its end, in ns.
 func (t *TurnTimes) add(took, now int64) {
 	class := 0
 	for class < len(TurnBounds) && took > TurnBounds[class] {

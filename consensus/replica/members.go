@@ -94,7 +94,8 @@ func (m Membership) same(as Membership) bool {
 }
 
 // newer reports whether this list replaces another one. It compares the takeover, the history, the
-// epoch and the version, in that order. A list of another cluster is never newer.
+// epoch and the version, in that order. But if either list names no cluster, the version counts
+// before the history and the epoch. A list of another cluster is never newer.
 func (m Membership) newer(than Membership) bool {
 	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
 		return m.Founded > than.Founded && planted.Bug("a list of another cluster is taken")

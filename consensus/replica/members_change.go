@@ -41,7 +41,8 @@ const (
 
 // Change is a change of one member. AddMember and MoveMember use the addresses in Member, and make
 // the member a voter when it has caught up there, unless NonVoter is set. The other kinds need only
-// Member.ID. A MoveMember that changes only Details leaves a voter its vote.
+// Member.ID. If a MoveMember changes only Details, the member stays a voter or a non-voter as
+// before.
 type Change struct {
 	Kind   ChangeKind `json:"kind"`
 	Member Member     `json:"member"`
@@ -247,8 +248,9 @@ func (m Membership) step(c Change) (Membership, error) {
 	return next, nil
 }
 
-// OnlyGrown reports whether all changes so far have only added members and promoted them once. Each
-// of those steps raises Version by one, so a higher Version shows a step of another kind.
+// OnlyGrown reports whether all changes so far have only added members, and promoted each of them
+// at most once. Each of those steps raises Version by one. So if Version is higher than the number
+// of those steps, there was a step of another kind.
 func (m Membership) OnlyGrown() bool {
 	var steps uint64
 	for _, member := range m.Members {
@@ -262,7 +264,8 @@ func (m Membership) OnlyGrown() bool {
 	return m.Version <= steps
 }
 
-// checkAddresses refuses a list with which members could not reach each other.
+// checkAddresses returns an error if the members of a list could not reach each other at its
+// addresses. It checks nothing in an embedded or simulated replica.
 func (r *Replica) checkAddresses(list Membership) error {
 	if r.embedded || r.cfg.simulated != nil {
 		return nil
@@ -302,9 +305,10 @@ func (r *Replica) promoteJoining() {
 	}
 }
 
-// Changes returns the changes that turn the list from into the members to. Changes that add a voter
-// come first, so that the cluster keeps as many voters as possible. After adding or moving a
-// member, the caller should wait until it is a voter before it makes the next change.
+// Changes returns the changes that turn a list of members into the wanted members, which are the
+// second argument. Changes that add a voter come first, so that the cluster keeps as many voters as
+// possible. After adding or moving a member, the caller should wait until it is a voter before it
+// makes the next change.
 func Changes(from Membership, to []Member) (all []Change) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		is, listed := from.Member(id)

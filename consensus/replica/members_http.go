@@ -39,8 +39,8 @@ type listAnswer struct {
 	Cluster string      `json:"cluster"`
 	List    *Membership `json:"list"` // nil if the member's release does not know changes of members
 
-	// Numbers is true if the member's release knows cluster ids. Only such a release sends the
-	// following fields.
+	// Numbers is true if the member's release knows cluster ids. An earlier release sends only
+	// Cluster and List.
 	Numbers bool   `json:"numbers,omitempty"`
 	Number  uint64 `json:"number,omitempty"`  // the cluster's secret number, or 0 if the member has none yet
 	History bool   `json:"history,omitempty"` // see hasHistory
@@ -151,7 +151,8 @@ func (r *Replica) compareMembers(ctx context.Context) {
 }
 
 // membersToAsk returns the members to ask for their lists. While there is a leader and the cluster
-// has a secret number, it leaves out the connected members.
+// has a secret number, it leaves out the connected members. While there is no leader, it adds the
+// address in Config.Join, and the members that were removed since the last takeover.
 func (r *Replica) membersToAsk() []Member {
 	inStep, led := r.inStep(), r.Status().Leader != 0
 	all := slices.DeleteFunc(r.others(), func(m Member) bool {
@@ -167,7 +168,8 @@ func (r *Replica) membersToAsk() []Member {
 }
 
 // exchangeLists asks all other members and the given former members for their lists, and waits for
-// the answers. If this host was removed or moved, they answer none of its other requests.
+// the answers. If this host was removed or moved, this is the only request that they still answer
+// (see Admits).
 func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()

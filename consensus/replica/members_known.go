@@ -28,10 +28,10 @@ const compareEvery = 200 * time.Millisecond
 type knownMembers struct {
 	mu      sync.Mutex // held to replace list
 	list    atomic.Pointer[Membership]
-	changed atomic.Bool            // true if list is, or was, not that of the configuration; it is stored then
+	changed atomic.Bool            // set once the list has differed from the configuration; it is stored from then on
 	hint    atomic.Pointer[string] // the HTTP address of a member that may have a newer list
-	inStep  atomic.Uint32          // Seats of the connected members that have the same version as the node
-	keep    chan struct{}          // wakes the goroutine that stores list and the secret number
+	inStep  atomic.Uint32          // the connected members whose list has the version that the node uses, as Seats
+	keep    chan struct{}          // wakes the goroutine that stores the list and the secret number
 	compare chan struct{}          // wakes compareMembers for a new hint
 	turn    chan struct{}          // a lock that lets only one ChangeMembers run at a time
 

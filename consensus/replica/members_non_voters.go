@@ -14,7 +14,7 @@ import (
 // In this package, a non-voter (Member.NonVoter) differs from a voter as follows:
 //
 //   - It always starts as a learner, and no voter waits for it at a start or a restart.
-//   - It takes no part in the agreement on epochs, and joins each epoch when that has a leader.
+//   - It takes no part in the agreement on epochs, and joins an epoch once the epoch has a leader.
 //   - It releases the entries that the leader has released (durability_release.go). Its own journal
 //     guarantees nothing, because the voters continue without that journal.
 //   - No replica fetches a state from it, because its state may be that of a cluster which has

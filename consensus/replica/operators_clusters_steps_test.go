@@ -268,7 +268,7 @@ func (c *cluster) empty(h *host) {
 	c.note("host %d gets a new disk; Config.Dir is %s", h.id, h.dir[len(c.dir):])
 }
 
-// replaceDisk starts a member with a new disk and its old file.
+// replaceDisk starts a member with a new disk and its old configuration file.
 func (c *cluster) replaceDisk(h *host) {
 	c.empty(h)
 	if h.join != "" && c.finding == nil {

@@ -38,14 +38,16 @@ type site struct {
 	mu      sync.Mutex      // guards the following fields
 	folders map[string]bool // the set-aside folders that any replica has begun to write
 
-	// released is called for each sequence number that a replica releases, ended when a replica has
-	// ended by itself, and observe after each step of the clock.
+	// These hooks let the checks watch the site. The site calls released() for each sequence number
+	// that a replica releases, ended() when a replica has ended by itself, and observe() after each
+	// step of the clock.
 	released func(p *process, number int, order string)
 	ended    func(p *process, why error)
 	observe  func()
 }
 
-// fabricName identifies a fabric. Only replicas with the same fabricName are connected.
+// fabricName identifies a fabric, which is a simulated transport. Only replicas with the same
+// fabricName are connected.
 type fabricName struct {
 	epoch uint64
 	stray *process
@@ -98,8 +100,8 @@ type process struct {
 	fabric *fabric
 	worked time.Time // when its journal last had work
 
-	// asked has, for each member, the last epoch.Ask that the member answered over HTTP. Only the
-	// goroutine that sends to that member uses its element.
+	// asked holds the last epoch.Ask that each member answered over HTTP. Only the goroutine that
+	// sends to a member uses that member's element.
 	asked [rdmaio.MaxNodes + 1]question
 }
 

@@ -35,8 +35,8 @@ type ledger struct {
 	opened   uint64
 }
 
-// recordFormat encodes a stream record's member and Record.After. They follow the record's order in
-// the list, after an "@".
+// recordFormat encodes a stream record's member and Record.After. In the ledger's list of orders,
+// this text is appended to the record's order, after an "@".
 const recordFormat = "%d:%d:%d:%t"
 
 // afterChecks is for the race detector. Its atomic load shows that a goroutine which a timer has

@@ -161,7 +161,9 @@ func (o *operator) changeWithFaults(policy string) {
 	}
 	o.trade(time.Duration(o.random.IntN(100)) * time.Millisecond)
 	how := pick(o.random, stopped, killed, power)
-	for _, h := range o.hosts { // under memory, a further fault could lose orders while a journal's end is missing
+	// Under the policy memory, a further fault could lose orders while a journal lacks its last
+	// entries.
+	for _, h := range o.hosts {
 		if p := h.process.Load(); policy == DurabilityMemory && p != nil && p.replica.storage.record().Broken {
 			return
 		}

@@ -32,7 +32,7 @@ type network struct {
 	// connects passes functions to the goroutine that advances the clock, because only that
 	// goroutine may use a fabric.
 	connects chan func()
-	rewire   bool // true if cuts, addresses or peers have changed; only that goroutine uses it
+	rewire   bool // true if cuts, addresses or peers have changed; only for the clock's goroutine
 
 	wires sync.Mutex       // guards at and cuts
 	at    map[string]*host // by address
@@ -94,8 +94,8 @@ func (n *network) plug(h *host) { n.rewired(func() { n.at[h.address] = h }) }
 // cutOff takes a host off the network, or puts it back.
 func (n *network) cutOff(h *host, off bool) { n.rewired(func() { h.cutOff.Store(off) }) }
 
-// reach returns the process that a host reaches at an address, or nil if it reaches none. If from
-// is nil, the request comes from the operator's host.
+// reach returns the process that a host reaches at an address, or nil if it reaches none. A nil
+// host stands for the operator's machine.
 func (n *network) reach(from *host, address string) *process {
 	n.wires.Lock()
 	defer n.wires.Unlock()
@@ -239,7 +239,7 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 		}
 	}
 	if answer.Code == http.StatusOK && !earlier && ids[0] != ids[1] && ids[0] != "" && ids[1] != "" &&
-		// package epoch refuses such messages itself
+		// Messages about epochs are exempt, because package epoch checks their cluster itself.
 		l.from.host.site != p.host.site && !q.URL.Query().Has("message") {
 		p.host.site.find("replica %d answers a request of the other cluster: %s", p.host.id, q.URL)
 	}

@@ -59,7 +59,7 @@ func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 	}
 	planted.Plant("a member is connected before it is heard")
 	for seed := uint64(1); operateClustersBy(t, seed, (*cluster).returnAmongStrangers).finding == nil; seed++ {
-		if seed == 1000 { // about one run in 80 finds it, and not always with the same seed
+		if seed == 1000 { // about one run in 80 finds the bug, and not always with the same seed
 			t.Fatal("a member that is connected before it is heard was not found")
 		}
 	}

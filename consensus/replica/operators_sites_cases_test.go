@@ -38,8 +38,8 @@ func (o *operator) failedTakeOver(voters, standby []*host) {
 	o.failedTakeOverBy(standby, voters, standby, func() {})
 }
 
-// failedTakeOverBy is failedTakeOver with only the hosts in takers as the new voters. It calls
-// meanwhile while the new site runs.
+// failedTakeOverBy is like failedTakeOver, but only the hosts in the first argument become the new
+// voters. It calls the given function while the new site runs.
 func (o *operator) failedTakeOverBy(takers, voters, standby []*host, meanwhile func()) {
 	o.end(pick(o.random, stopped, killed), voters...)
 	for _, h := range standby {
@@ -198,8 +198,8 @@ func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	}
 }
 
-// survey acts like exchange recover with the configuration of a running host. If at is nil, the
-// command runs on a host without a replica.
+// survey acts like exchange recover with the configuration of a running host. If the host is nil,
+// the command runs on a machine without a replica.
 func (o *operator) survey(at *host) (s Survivors, err error) {
 	cfg := o.config(nil)
 	if at != nil {
@@ -215,9 +215,9 @@ func (o *operator) survey(at *host) (s Survivors, err error) {
 	return s, err
 }
 
-// recoverAfterGivingUp gives a takeover up, but members that have followed it stay in the list.
-// Then two voters lose their disks. The recommended choice must be the third voter, and not the
-// history that was given up.
+// recoverAfterGivingUp gives a takeover up, while members that have followed the takeover stay in
+// the list. Then two voters lose their disks. The recommended choice must be the third voter, and
+// not the history that was given up.
 func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	o.failedTakeOverBy(standby[:1], voters, standby, func() { o.run(time.Second, nil) })
 	o.start(standby...)

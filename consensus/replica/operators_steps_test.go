@@ -152,8 +152,9 @@ func (o *operator) network() {
 	o.cutOff(h, !h.cutOff.Load())
 }
 
-// mayBlind reports whether a host may become blind (see shelf). At most one host may be, because
-// nobody can detect an old copy if the hosts that knew better were rolled back too.
+// mayBlind reports whether a host may get outdated directories without being able to tell
+// (shelf.blind). At most one host may be in that state, because nobody can detect an old copy if
+// the hosts that knew better were rolled back too.
 func (o *operator) mayBlind() bool {
 	return o.risk == "" && !slices.ContainsFunc(o.shelves, func(s shelf) bool { return s.blind || s.unmounted != nil })
 }
@@ -192,8 +193,8 @@ func (o *operator) mount(h *host) {
 	s.unmounted, s.unmountedDir = nil, ""
 }
 
-// othersKnow reports whether knows is true for the epoch file of every other host, and those files
-// are of the same history as h's.
+// othersKnow reports whether the given condition holds for the epoch file of every other host. If
+// h's directory has a number, those files must also belong to the same history as h's.
 func (o *operator) othersKnow(h *host, knows func(own, other *epochFile) bool) bool {
 	own, _ := readEpochFile(h.disk, journalDir)
 	for _, other := range o.hosts {
@@ -321,8 +322,8 @@ func (o *operator) wrongLimit() {
 		has := map[string]bool{}
 		ordersIn(h.disk, journalDir, has)
 		f, _ := readEpochFile(h.disk, journalDir)
-		// A journal of a cluster that a restore has replaced is refused before it is loaded, so the
-		// limit would not show.
+		// If a restore has replaced the journal's cluster, the journal is refused before it is
+		// loaded. The wrong limit would then cause no error.
 		inDir := (&Config{ID: h.id, Dir: h.dir}).numberInDir()
 		if len(has) > 1 && f.Record.Log > 0 && !o.damaged[h.disk] && (inDir == 0 || inDir == f.Record.Begun.Founded) {
 			h.limit = 1

@@ -283,7 +283,8 @@ func (o *operator) checkDisk(h *host) {
 	o.holds[h.disk] = append(o.holds[h.disk], slices.Sorted(maps.Keys(has))...)
 }
 
-// ordersIn adds to has the orders that can be read from a journal's snapshots and segments.
+// ordersIn adds the orders that can be read from a journal's snapshots and segments to the given
+// set.
 func ordersIn(disk journal.Disk, dir string, has map[string]bool) {
 	v, err := journal.Inspect(dir, journal.Options{Disk: disk})
 	if err != nil {

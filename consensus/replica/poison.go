@@ -36,7 +36,8 @@ import (
 
 // Amender is a Staged whose payloads consist of commands, and which can set aside a single command.
 type Amender interface {
-	// ApplyEach is like Apply, but executes one command at a time, and calls begin before each.
+	// ApplyEach is like Apply, but executes one command at a time. It calls begin() before each
+	// command.
 	ApplyEach(payload []byte, begin func()) error
 	// Describe says in words what a command in the next payload is, and who sent it. The first
 	// command has the number 1.
@@ -94,8 +95,8 @@ type heldEntry struct {
 // poisonPollEvery is how often a replica that waits before a poisoned entry asks the others.
 const poisonPollEvery = 200 * time.Millisecond
 
-// openPoisoned does the work of loadAndOpen for a journal with a poisoned entry. It waits until the
-// command is set aside, or the cluster is past the entry.
+// openPoisoned loads the state and opens the journal, in place of loadAndOpen, if the journal has a
+// poisoned entry. It waits until the command is set aside, or the cluster is past the entry.
 func (r *Replica) openPoisoned(entry journal.Record) error {
 	s := r.storage
 	if err := r.load(entry.After.Index - 1); err != nil {

@@ -65,7 +65,8 @@ type poisonNote struct {
 type poisonWatch struct {
 	held atomic.Pointer[heldEntry] // nil unless the replica waits before a poisoned entry
 	note atomic.Pointer[poisonNote]
-	// mu is held to change the note, and to use the loaded state while held is set.
+	// mu guards changes of the note. While the replica waits before a poisoned entry, mu also
+	// guards the loaded state.
 	mu sync.Mutex
 
 	// execution is a copy of the mark in the journal's ring buffer. Only the goroutine that runs
@@ -251,8 +252,9 @@ func (s *storage) noteEnd() error {
 	return s.changeNote(func(n *poisonNote) { s.countInLoop(n, s.poison.execution) })
 }
 
-// replayInto applies the entries after a loaded state, up to the entry until. apply executes one
-// entry. With Config.Amends, replayInto marks each entry in replayedFile while it is executed.
+// replayInto applies the entries after a loaded state, up to the given index. The function apply
+// executes one entry. With Config.Amends, replayInto writes the index of each entry into
+// replayedFile while the entry is executed.
 func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record) error) (err error) {
 	if !s.r.cfg.Amends || l.at.Index >= min(until, s.at.Index) {
 		return s.replay(l.at, until, apply)
@@ -286,8 +288,8 @@ func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record)
 	})
 }
 
-// replaySuspect executes the entry of an earlier crash. Before each command it writes the command's
-// number into command, which is part of the mapped file.
+// replaySuspect executes the entry of an earlier crash. Before each command, it writes the
+// command's number into the last argument, which is part of the mapped file.
 func (r *Replica) replaySuspect(l *loaded, payload, command []byte) error {
 	defer r.waits.Store(r.waits.Swap(new(fmt.Sprintf("this replica executes entry %d, at which it has died before. "+
 		"If that does not end, kill it and start it again", l.at.Index))))

@@ -15,7 +15,8 @@ import (
 
 // SetCommandAside sets aside the command that has poisoned an entry, in the name of an operator,
 // and returns the decision. It refuses if a voter may have sent clients the results of the entry.
-// without lists the voters that do not answer, and for which the operator accepts that risk.
+// The parameter without lists the voters that do not answer, and for which the operator accepts
+// that risk.
 //
 // Non-voters are considered only if no voter waits before the entry, as at a standby whose voters
 // are lost. That is safe because non-voters send only results that a leader has executed too.

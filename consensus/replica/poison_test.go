@@ -210,9 +210,9 @@ func (c *poisoned) holds(word string, ids ...int) (entry uint64) {
 	return entry
 }
 
-// poison stops all replicas, and gives the given ones a journal with an entry at which they have
-// crashed once. It prepares the journals directly, because in a running cluster timing decides
-// which replicas reach such an entry.
+// poison stops all replicas. It then appends an entry to the journals of the given replicas, and
+// records one crash at that entry. It prepares the journals directly, because in a running cluster
+// timing decides which replicas reach such an entry.
 func (c *poisoned) poison(words string, ids ...int) {
 	c.t.Helper()
 	c.stop(1, 2, 3)
@@ -256,7 +256,7 @@ func (c *poisoned) poison(words string, ids ...int) {
 }
 
 // holdAfterSecondDeath starts replicas that have crashed once, lets them crash again, and restarts
-// them. They then wait before the word, and it returns the index of its entry.
+// them. They then refuse to execute the word. The result is the index of the word's entry.
 func (c *poisoned) holdAfterSecondDeath(word string, ids ...int) uint64 {
 	c.t.Helper()
 	c.start(ids...)

@@ -68,8 +68,9 @@ type Replica struct {
 	// shownPolicy is the policy that was last passed to Config.InForce. It starts as the configured
 	// policy.
 	shownPolicy policy
-	// intact is set if the application's state matches the position applied. That can be so even
-	// while haveState is false, and the replica then needs only the missing entries.
+	// intact is set if the application's state is exactly the result of the entries up to
+	// r.applied. That can be so even while haveState is false, and the replica then needs only the
+	// missing entries.
 	intact bool
 	// base is the position at which the log of this epoch began. It is set only if this replica has
 	// been a voter since the start of the epoch.
@@ -127,10 +128,10 @@ type Replica struct {
 	embedded bool // set by Embed: the caller of Turn is the only goroutine
 	fetch    func()
 
-	// releaseNames stops saving resolved host names in the directory. It is nil until the directory
-	// is locked.
+	// releaseNames makes package names stop saving resolved host names in Config.Dir. It is nil
+	// until that directory is locked.
 	releaseNames func()
-	foundsAgain  bool          // see offerToFound
+	foundsAgain  bool          // set if Config.Found lets a restarted replica begin a new cluster
 	askVotersNow chan struct{} // wakes followVoters
 	// adopted is the epoch that a replica without a journal has learned from the voters
 	// (epoch_without_journal.go).
@@ -531,7 +532,8 @@ func (q request) run() {
 func (q request) refuse() { q.ran <- false }
 
 // Do runs f on the loop, where it may use the application's state, and waits until f has returned.
-// If the replica is not running, Do returns false and does not call f.
+// If the loop is not running, Do returns false and does not call f. An embedded replica calls f
+// directly.
 func (r *Replica) Do(f func()) bool {
 	if r.embedded {
 		f()

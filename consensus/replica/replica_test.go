@@ -159,7 +159,7 @@ func (w *world) any() int {
 	return 0
 }
 
-// ask returns the function with which another replica sends requests to the replica id.
+// ask returns the function with which another replica sends requests to the replica with this id.
 func (w *world) ask(id int) Ask {
 	return func(request string) (io.ReadCloser, error) {
 		a, err := w.services[id].replica.Answer(request)
@@ -305,7 +305,7 @@ func TestSourceThatTakesAStateItself(t *testing.T) {
 	w.execute("before", "1")
 	dead, _ := w.leader()
 	w.crash(dead)
-	other, _ := w.leader() // the third, a follower, is the source
+	other, _ := w.leader() // the source is the third replica, which is a follower
 	source := 6 - dead - other
 	w.start(dead)
 	took := false

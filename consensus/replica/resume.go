@@ -337,7 +337,7 @@ func (r *Replica) leave() error {
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
-		r.leaving.Store(false) // this needs the lock, because each step before Left sets the flag again
+		r.leaving.Store(false) // under s.mu, because each earlier call of the epoch.Member sets the flag again
 		s.tellMembers(m)
 		s.tellPolicy(m)
 	})

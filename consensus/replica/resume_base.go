@@ -249,8 +249,8 @@ func (s *storage) append(after consensus.Position, payload []byte) error {
 	return nil
 }
 
-// takeSnapshot replaces the journal by a snapshot of another member. The snapshot's entry must be
-// between oldest and the base, both included.
+// takeSnapshot replaces the journal by a snapshot of another member. It fails unless oldest <= the
+// snapshot's index <= base.Index.
 func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Member,
 	oldest uint64, base consensus.Position) error {
 	body, err := httpGet(life, client, m.State, fmt.Sprintf("/v1/state?saved=%d", base.Index))
@@ -268,8 +268,8 @@ func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Memb
 	return s.replace(journal.Snapshot{At: at, Members: c.members}, stream{c})
 }
 
-// replace sets the journal aside, and begins a new one with a snapshot of state. If state is nil,
-// the new journal has no snapshot.
+// replace sets the journal aside, and begins a new one with a snapshot of the given state. If that
+// state is nil, the new journal has no snapshot.
 func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
 	at := about.At
 	if err := errors.Join(s.awaitSync(), s.setAllAside(at.Index)); err != nil {

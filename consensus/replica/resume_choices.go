@@ -81,9 +81,9 @@ func (s Survivors) nonVoterIsAhead() bool {
 		!slices.ContainsFunc(s.Standings, func(m Standing) bool { return !m.NonVoter && m.takesPart() && !longest.ahead(m) })
 }
 
-// MayBeLost estimates the loss if the cluster continues from the member from. entries is the least
-// number of entries that are lost, because another member has them. why lists the reasons why more
-// may be lost, and is empty if there are none.
+// MayBeLost estimates the loss if the cluster continues from the member with the given id. The
+// first result is a lower bound for the lost entries: another member has that many more. The second
+// result lists the reasons why more may be lost, and is empty if there are none.
 func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 	var own Standing
 	for _, s := range all {
@@ -113,7 +113,7 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 				"replica %d has a later epoch, whose entries replica %d lacks whatever their numbers are", s.ID, from))
 		}
 	}
-	if len(unknown) > 0 { // non-voters matter only if a voter is in doubt, because they have only what voters had
+	if len(unknown) > 0 { // A non-voter has only entries that a voter had, so it matters only if a voter is in doubt.
 		unknown = append(unknown, ofNonVoters...)
 	}
 	return entries, strings.Join(unknown, "; ")

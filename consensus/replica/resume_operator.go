@@ -24,7 +24,7 @@ import (
 // Standing describes a member's journal and status, for an operator who has to recover the cluster.
 type Standing struct {
 	ID    int    `json:"id"`
-	Error string `json:"error,omitempty"` // why the member's journal is not known; the journal's fields are zero then
+	Error string `json:"error,omitempty"` // why the journal is not known; the fields about it are then zero
 	// Running is true if the member's process answers. Lives is true if the member sees a leader
 	// and a majority, so that there is nothing to recover.
 	Running bool `json:"running"`

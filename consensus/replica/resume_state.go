@@ -60,8 +60,8 @@ func (s *storage) files() journalFiles {
 	return s.journal
 }
 
-// load prepares the state at the end of the journal, or at the entry until if that is earlier. It
-// changes the journal only to repair damaged records.
+// load prepares the state after the entry with the given index, or at the end of the journal if
+// that comes first. It changes the journal only to repair damaged records.
 func (r *Replica) load(until uint64) error {
 	s := r.storage
 	r.unload()
@@ -109,14 +109,14 @@ func (r *Replica) load(until uint64) error {
 }
 
 // payloadsBetween returns a lower bound for the bytes of the payloads between two positions. In the
-// log, an entry takes less than 128 bytes more than its payload. Where the log wraps around, it
-// takes less than twice that total.
+// log, an entry needs its payload plus less than 128 bytes. The unused space where the log wraps
+// around can at most double that.
 func payloadsBetween(from, to consensus.Position) uint64 {
 	half := (to.Offset - from.Offset) / 2
 	return half - min(half, 128*(to.Index-from.Index))
 }
 
-// restore loads the newest snapshot at or before the entry until. It skips snapshots whose files
+// restore loads the newest snapshot at or before the given index. It skips snapshots whose files
 // are damaged. If the application cannot load an undamaged snapshot, the cause is a setting or the
 // environment. restore then fails, because no data may be given up for such a cause.
 func (s *storage) restore(l *loaded, until uint64) (err error) {
@@ -198,8 +198,8 @@ func restoreSnapshot(staged Staged, snapshot journal.Snapshot) error {
 	return nil
 }
 
-// replay calls apply for each record after a position, up to the entry until. It repairs damaged
-// records.
+// replay calls the given function for each record after a position, up to the given index or the
+// end of the journal. It repairs damaged records.
 func (s *storage) replay(at consensus.Position, until uint64, apply func(journal.Record) error) error {
 	until = min(until, s.at.Index)
 	if at.Index >= until {
@@ -277,7 +277,7 @@ func (r *Replica) advance(to consensus.Position) error {
 	return nil
 }
 
-// replayTo applies the journal's entries after the present state, up to the entry until. It returns
+// replayTo applies the journal's entries after the present state, up to the given index. It returns
 // the position that the state has then.
 func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 	s := r.storage

@@ -34,9 +34,10 @@ const (
 	DefaultAwayBytes       = 8 << 30
 
 	snapshotLook = 100 * time.Millisecond
-	// A snapshot that is due only because of SnapshotBytes must wait. It waits snapshotRest times
-	// as long as the last snapshot took, but at most snapshotPause. Otherwise a replica with a
-	// large state would save snapshots all the time under full load.
+	// A snapshot that is due only because of SnapshotBytes keeps a distance from the last snapshot.
+	// The distance is snapshotRest times as long as the last snapshot took, but at most
+	// snapshotPause. Otherwise a replica with a large state would save snapshots all the time under
+	// full load.
 	snapshotRest  = 5
 	snapshotPause = time.Minute
 	// savingRest is the ratio of pauses to work while a snapshot is saved.
@@ -84,8 +85,8 @@ func (s *storage) snapshots() {
 		case <-every.C:
 		}
 		s.updateSeen(seen)
-		// saving must be set before running is read, because a replica that leaves its epoch clears
-		// running and then waits for saving.
+		// Set s.saving before reading r.running, because a replica that leaves its epoch clears
+		// r.running and then waits until s.saving is false.
 		s.saving.Store(true)
 		status := s.r.Status()
 		if !s.r.running.Load() || !status.State || s.journal.Err() != nil {
@@ -191,9 +192,9 @@ type memberSeen struct {
 	at   time.Time
 }
 
-// updateSeen updates seen with the journal ends that the other members have reported. It also adds
-// the state that was sent to another member (see lend), until all members' journals have reached
-// that state.
+// updateSeen records in the given map where the other members' journals end. It also adds the
+// position of a state that was sent to another member (see lend), until all members' journals have
+// reached that position.
 func (s *storage) updateSeen(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -230,8 +231,8 @@ func (s *storage) lend(state consensus.Position) {
 	}
 }
 
-// awaited reports whether a journal that has reached the position last still keeps entries for this
-// member. It does if the member was seen within awayFor, and lacks at most atMost bytes.
+// awaited reports whether this replica's journal still keeps entries for the member. It does if the
+// member was seen within awayFor, and is at most atMost bytes behind the given position.
 func (m memberSeen) awaited(last consensus.Position, atMost uint64) bool {
 	return time.Since(m.at) < awayFor && last.Offset-min(m.last.Offset, last.Offset) <= atMost
 }
@@ -249,9 +250,10 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 	return index
 }
 
-// snapshot saves the state, and returns its position. If then is not nil, it is called on the loop
-// at the moment when the state is captured. If asFollower is set, snapshot gives up with errCopying
-// when this replica is the leader, or becomes the leader during an interruptible copy.
+// snapshot saves the state, and returns its position. The given function, unless it is nil, is
+// called on the loop at the moment when the state is captured. If asFollower is set, snapshot gives
+// up with errCopying when this replica is the leader, or becomes the leader during an interruptible
+// copy.
 func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position, err error) {
 	r := s.r
 	var c capture
@@ -323,10 +325,10 @@ func (s *storage) join(m *epoch.Member, status *Status) {
 	}
 }
 
-// savedState returns the newest snapshot on disk that does not go beyond the entry until. Another
+// savedState returns the newest snapshot on disk whose index is at most the first argument. Another
 // member asks for it when it needs a state while no replica runs, or when it wants a newer snapshot
-// than its own. after is "", or the index of that member's own snapshot, which the result must
-// exceed.
+// than its own. In the second case, the second argument is the index of that member's snapshot,
+// which the result must exceed. Otherwise that argument is "".
 func (s *storage) savedState(until uint64, after string) (io.WriterTo, error) {
 	has, _ := strconv.ParseUint(after, 10, 64)
 	for _, snapshot := range s.journal.Snapshots() {

@@ -21,8 +21,9 @@ const (
 	copyPause = 10 * time.Millisecond // the pause, which leaves the network free for the log
 )
 
-// copySnapshot fetches and saves another member's snapshot that is newer than the position last. It
-// returns ErrGone if no member has such a snapshot yet.
+// copySnapshot fetches and saves another member's snapshot that is newer than the given position.
+// If it gets none, it returns ErrGone when some member may have one later, or there is no other
+// member. Otherwise it returns the members' errors.
 func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, err error) {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()

@@ -35,7 +35,7 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 // time. In both cases, no two snapshots are taken close together, and none is later than the
 // settings allow.
 func TestMembersTakeTheirSnapshotsInTurn(t *testing.T) {
-	const steps, period = 2000, 120 // each setting's interval lasts period steps
+	const steps, period = 2000, 120 // period is the number of steps in one snapshot interval
 	members := []Member{{ID: 1}, {ID: 2}, {ID: 5}}
 	for about, step := range map[string]struct {
 		bytes uint64

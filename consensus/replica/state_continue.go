@@ -45,8 +45,8 @@ func (f *fetch) begin() {
 	r.loaded = nil
 }
 
-// needsAll reports whether the whole state must be fetched, given the result of follow. If so, it
-// prepares f for that.
+// needsAll takes the error of fetch.follow, and reports whether the whole state must be fetched
+// instead of only entries. If so, it prepares f for that.
 func (f *fetch) needsAll(err error) bool {
 	switch {
 	case errors.Is(err, ErrStaged):

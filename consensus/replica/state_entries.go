@@ -93,7 +93,8 @@ func (t *entryTail) expire(now int64) {
 	}
 }
 
-// after returns the chunks with the entries that follow the one with the index.
+// after returns the chunks with the entries after the given index. The first chunk may also have
+// earlier entries. after returns ErrGone if the entries are not in memory.
 func (t *entryTail) after(index uint64, now int64) ([]tailChunk, error) {
 	if t.chunks == nil || index+1 < t.first {
 		return nil, ErrGone
@@ -177,7 +178,8 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 }
 
 // records reads the records that another member needs to repair its journal. This journal may be
-// damaged too, at other records. The answer ends with the record at which it reaches enough bytes.
+// damaged too, at other records. The parameter enough is a size in bytes: no record is added once
+// the answer has reached it.
 func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	if s.opened.Load() {
 		answer, err := s.copyRecords([]byte(recordsMagic), after, enough, appendRecord)
@@ -199,8 +201,9 @@ func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	return bytes.NewReader(seal(out)), err
 }
 
-// copyRecords appends the journal's records after an entry to out, using add, until it has appended
-// enough bytes. It returns out with a checksum.
+// copyRecords appends the journal's records after the given index to out, and returns the result
+// with a checksum. The function add encodes one record. The parameter enough is a size in bytes: no
+// record is added once that much is appended.
 func (s *storage) copyRecords(out []byte, after uint64, enough int,
 	add func([]byte, *journal.Record) []byte) (io.WriterTo, error) {
 	records, err := s.journal.Read(after)
@@ -241,8 +244,8 @@ func unseal(b []byte, magic string) ([]byte, error) {
 	return body[len(magic):], nil
 }
 
-// nextEntry splits the first entry off b. It checks that the entry follows the position at: the
-// entry must have the next index, and must continue the checksum over all payloads
+// nextEntry splits the first entry off b. It checks that the entry directly follows the given
+// position: the entry must have the next index, and must continue the checksum over all payloads
 // (Position.Chain).
 func nextEntry(b []byte, at consensus.Position) (after consensus.Position, payload, rest []byte, err error) {
 	after, rest, ok := consensus.DecodePosition(b)

@@ -27,7 +27,7 @@ import (
 //     one, steps 2 and 3 are skipped.
 //  2. pieces fetches the application's Stores, which only grow, piece by piece.
 //  3. state fetches the rest of the state, at one position of the log.
-//  4. follow fetches the entries after that position, until the log still has the next ones.
+//  4. follow fetches the entries after that position, until the remaining ones are in the log.
 //  5. install makes the loop continue from that state.
 
 const (
@@ -409,12 +409,12 @@ func (r *Replica) install(s Staged, at consensus.Position) error {
 	r.nodeNeedsState = false
 	r.intact = true
 	if !planted.Bug("kept entries have a gap") {
-		r.tail = entryTail{} // the kept entries do not lead up to the new position
+		r.tail = entryTail{} // the entries in r.tail do not lead up to the new position
 	}
 	return nil
 }
 
-// get sends a request and passes the answer to read.
+// get sends a request, and passes the answer to the given function.
 func (f *fetch) get(request string, read func(io.Reader) error) error {
 	answer, err := f.ask(request)
 	if err != nil {
@@ -426,8 +426,8 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 	return read(body)
 }
 
-// httpClient returns a client for requests to other members. whole bounds a request with its whole
-// answer, and header bounds the wait for the answer's header. 0 means no bound.
+// httpClient returns a client for requests to other members. The first timeout bounds a request
+// with its whole answer, and the second bounds the wait for the answer's header. 0 means no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
 		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.requestID()}}

@@ -185,8 +185,8 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 	return &c, err
 }
 
-// copyPiece returns the next piece of the application's Stores, for a replica that has the part
-// which has describes.
+// copyPiece returns the next piece of the application's Stores. Its argument is the result of the
+// receiver's Staged.Has.
 func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	app, ok := r.app.(PieceOf)
 	if !ok {

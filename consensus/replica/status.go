@@ -15,8 +15,8 @@ type Status struct {
 	// that is catching up.
 	Role   string `json:"role"`
 	Leader int    `json:"leader"` // the leader's id; 0 if this replica knows of no leader
-	// Current is true if this replica is the leader, and has applied everything that earlier
-	// leaders committed.
+	// Current is true if this replica is the leader and can answer clients: everything that earlier
+	// leaders committed is applied and released.
 	Current  bool   `json:"current"`
 	Voter    bool   `json:"voter"`
 	NonVoter bool   `json:"non_voter,omitempty"` // true for a non-voter, whose Voter stays false

@@ -27,16 +27,16 @@ import (
 //  5. The leader ends the stream of a member whose WRITEs do not arrive (stream_beat.go).
 //
 // A stream ends in the log, either with a RecordEnd or with the RecordBegin of the member's next
-// stream. A member may close its stream while it has unapplied records. The first of these records
-// may still be applied before the stream ends in the log, but none is applied after that.
+// stream. A member may close its stream while it has unapplied records. Some of these records may
+// still be applied, in order, before the stream ends in the log. None is applied after that.
 
 // Streamer is implemented by an application that accepts commands at every member. Its replicated
 // state must hold a Stream for each member. The loop calls the methods, and may call the first two
 // in every turn.
 type Streamer interface {
-	// Streaming returns two flags. inForce says that the replicated state allows streams. It must
-	// be false until all members run a program that supports them. own says that this replica wants
-	// a stream of its own.
+	// Streaming returns two flags. The first is true if the replicated state allows streams. It
+	// must be false until all members run a program that supports them. The second is true if this
+	// replica wants a stream of its own.
 	Streaming() (inForce, own bool)
 	// Stream returns Record.After of the member's last applied record, or the zero value if there
 	// is no such record. Member ids run from 1 to rdmaio.MaxNodes.

@@ -17,7 +17,7 @@ type relay struct {
 	state relayState
 	fail  func(error)
 
-	// off means that streams are not in effect. unwanted means that this member wants no stream.
+	// If off is set, streams are not in effect. If unwanted is set, this member wants no stream.
 	off, unwanted bool
 	holds         int // the id of a member whose records the leader skips with Pass
 	perEntry      int // the most records in one entry; 0 for as many as fit
@@ -25,8 +25,8 @@ type relay struct {
 	due           int // how many records are still to be sent
 	number, sent  uint64
 	opened        int
-	// closed has the reasons why this member's own streams were closed. ended has the reasons why
-	// it ended streams as the leader.
+	// The field closed has the reasons why this member's own streams were closed. The field ended
+	// has the reasons why it ended streams as the leader.
 	closed, ended []string
 	order         []int // the member of each proposed record; recorded only if not nil
 	scratch       []byte

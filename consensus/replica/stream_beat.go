@@ -9,8 +9,8 @@ import "exchange/internal/planted"
 // Config.StreamSilence. The member's client sessions then count as disconnected.
 //
 // A beat is one word with the member's incarnation and a counter. Earlier versions of the program
-// write no beat. The leader ends the stream of such a member only if the member's wish for that
-// stream (see the type wish) has not arrived either.
+// write no beat. The leader ends the stream of such a member only if it has never received the
+// member's request for that stream either (see the type wish).
 
 const beatShift = 32
 
@@ -49,8 +49,9 @@ func (s *Streams) watchWrites(passed int64) {
 	}
 }
 
-// writesMissing reports whether a member's WRITEs for the given stream number have not arrived for
-// Config.StreamSilence.
+// writesMissing reports whether the given stream of a member must end because no WRITE has arrived
+// for Config.StreamSilence. For a member that writes no beat, that is so only if its request for
+// the stream has never arrived at this leader.
 func (s *Streams) writesMissing(m *source, number uint64) bool {
 	if m.noWriteFor < s.silence() || planted.Bug("a member that is read has a stream") {
 		return false

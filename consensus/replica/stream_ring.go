@@ -108,9 +108,9 @@ func (r ring) seal(number, offset uint64, scratch []byte) uint64 {
 	return offset + recordSize(len(data))
 }
 
-// get copies another member's record into scratch, and returns its data. ok is false if the record
-// has not arrived completely. get checks the CRC of the copy, because the member may write to the
-// ring meanwhile.
+// get copies another member's record into scratch, and returns its data. It returns false if the
+// record has not arrived completely. get checks the CRC of the copy, because the member may write
+// to the ring meanwhile.
 func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) {
 	at := offset % uint64(len(r))
 	length, sum := binary.LittleEndian.Uint32(r[at:]), binary.LittleEndian.Uint32(r[at+4:])
@@ -122,7 +122,7 @@ func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) 
 	return data, checksum(number, offset, scratch) == sum || planted.Bug("record taken unchecked")
 }
 
-// copyOut fills data from the record whose header is at position at in the ring.
+// copyOut fills data from the record whose header is at the given position in the ring.
 func (r ring) copyOut(at uint64, data []byte) []byte {
 	if n := copy(data, r[at+recordHeader:]); n < len(data) {
 		copy(data[n:], r)
@@ -149,8 +149,8 @@ type rings struct {
 	region []byte
 	own    ring // this member's own records, kept until they are applied
 	cq     rdmaio.CompletionQueue
-	// links is indexed by member id. It is nil for this replica, and for ids that were never
-	// members.
+	// links is indexed by member id. The element is nil for this replica, and for ids that were
+	// never members.
 	links  [rdmaio.MaxNodes + 1]*streamLink
 	peers  []*streamLink
 	waking waking

@@ -18,7 +18,8 @@ import (
 
 // sender is the state of this member's own stream.
 //
-// Invariant: kept <= end <= kept + the ring's size. Both offsets are 0 unless the stream is open.
+// Invariant: the unapplied records lie between the offsets sender.kept and sender.end, and fit into
+// the ring. Both offsets are 0 unless the stream is open.
 type sender struct {
 	wish    wish
 	open    bool
@@ -30,7 +31,7 @@ type sender struct {
 	unserved    int64  // for how long this replica has lacked a leader or journal space
 	uncommitted int64  // for how long the oldest record has waited to be committed
 	committed   uint64 // the commit index at the last check
-	sinceBeat   int64  // the time since beats last rose
+	sinceBeat   int64  // the time since the counter beats was last raised
 	beats       uint32
 }
 
@@ -107,7 +108,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 
 func (s *Streams) wishFor(w wish) { s.own.wish, s.worked = w, s.worked || w != s.own.wish }
 
-// free drops the records before the offset applied.
+// free drops the records before the given stream offset, which are applied.
 func (s *Streams) free(applied uint64) {
 	o := &s.own
 	if applied > o.end {

@@ -10,7 +10,7 @@ import (
 
 // This file is the leader's end of the streams (see stream.go):
 //
-//  1. A new leader finds in its state where each stream continues (lead).
+//  1. In Streams.lead, a new leader finds in its state where each stream continues.
 //  2. In its Propose, the application calls Peek, which looks at the members in turn. Peek returns
 //     the beginning of a stream, its next data, or its end.
 //  3. The application calls Take if it has put the record into the payload, or Pass to skip that
@@ -22,7 +22,7 @@ type taker struct {
 	turn    int // the index of the source that Peek looks at first
 
 	proposing bool // set while the application's Propose runs
-	peeked    bool // set if record holds the next record of sources[turn]
+	peeked    bool // set if the field record holds the next record of sources[turn]
 	record    Record
 	scratch   []byte // space for the data of record
 	pushDue   bool   // set if a member may be waiting for the news of a commit
@@ -38,8 +38,9 @@ type source struct {
 	at     Stream // the stream after the last record that this leader has taken
 	passed bool   // set by Pass, until the next Propose
 	taken  bool   // set if the entry being proposed has a record of this member
-	// awaits is the index of the entry whose commit the member waits for. The member needs no
-	// further notification for the entries up to pushed.
+	// awaits is the index of the last entry with a record of this member. The member waits for the
+	// commit of that entry. The field pushed is the index up to which it needs no more news of
+	// commits.
 	awaits, pushed uint64
 
 	words      [3]uint64 // the member's wish, end and beat at the last check

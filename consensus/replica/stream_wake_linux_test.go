@@ -50,7 +50,8 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 				defer close(done)
 				runtime.LockOSThread() // the thread ends with the goroutine
 				_ = unix.PthreadSigmask(unix.SIG_BLOCK, &noPreemption, nil)
-				// A nonzero end makes the follower expect a WRITE, as if it had a record in flight.
+				// A nonzero own.end makes the follower expect a WRITE, as if it had a record in
+				// flight.
 				for sleeper.own.end = 8; ; {
 					sleeper.beginTurn()
 					seen.Store(sleeper.rings.control(2, wordPushed))

@@ -63,8 +63,8 @@ func successionOf(t epoch.TakeOver) *Succession {
 	return &Succession{Voters: t.Voters, Version: max(t.List, 1) - 1, Follows: t.Earlier[0].At}
 }
 
-// after returns the list with the voters that the epoch's takeover names. A list that includes that
-// takeover already, or a later one, is returned unchanged.
+// after returns the list with the voters that the epoch's takeover names. If the list already
+// reflects that takeover or a later one, it is returned unchanged.
 func (m Membership) after(e epoch.Epoch) Membership {
 	t := e.TakeOver
 	if m.TookOver >= t.At {
@@ -107,8 +107,9 @@ func idsOfMembers(members []Member) (ids consensus.Seats) {
 }
 
 // withOwnAddresses replaces the addresses in a list by those of this replica's configuration, if a
-// takeover made the list from some replica's configuration. That replica's own address may be a
-// wildcard there, which other replicas cannot use.
+// takeover made the list from the configuration of some replica. In that configuration, the
+// replica's own address may be a wildcard, which other replicas cannot use. A host with Config.Join
+// keeps the list unchanged.
 func (c *Config) withOwnAddresses(list Membership) Membership {
 	if list.TookOver == 0 || list.Index != 0 || c.Join != "" {
 		return list

@@ -17,19 +17,20 @@ import (
 
 // histories groups the answers that FindCluster has received by history.
 type histories struct {
-	// own is the list of members of the configuration file. stored is false if the directories of
-	// the file's replica are on another host. The file then belongs to no history.
+	// own is the list of members that belongs to the configuration file. The field stored is false
+	// if the directories of the file's replica are on another host. The file then belongs to no
+	// history.
 	own    Membership
 	stored bool
-	// all has each history under its Membership.TookOver. at has the TookOver that each HTTP
-	// address has answered with.
+	// The map all has each history under its Membership.TookOver. The map at has the TookOver that
+	// each HTTP address has answered with.
 	all map[uint64]*seenHistory
 	at  map[string]uint64
 }
 
 // seenHistory sums up the answers of the members of one history.
 type seenHistory struct {
-	// list is the newest list among the answers, and news names the members that took over.
+	// list is the newest list among the answers. The field news names the members that took over.
 	list Membership
 	news takeOverNews
 	// Each of these flags is true if it is true for at least one answer.
@@ -93,8 +94,8 @@ func (h *histories) choose() (Membership, error) {
 	return holds.list, nil
 }
 
-// isGivenUp reports whether the takeover t was given up. before is the history that would count
-// without t, or nil if no such history has answered.
+// isGivenUp reports whether the takeover t was given up. The second argument is the history that
+// would count without t, or nil if no such history has answered.
 func (h *histories) isGivenUp(t, before *seenHistory) bool {
 	if t.givenUp && !t.runs {
 		return true

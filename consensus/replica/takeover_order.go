@@ -35,8 +35,8 @@ type Survivors struct {
 // FindSurvivors asks all members for their Standing, in parallel. It uses cfg as FindCluster does,
 // and returns FindCluster's error.
 func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
-	// Both kinds of requests wait for the lost members until they time out, so they run in
-	// parallel.
+	// FindCluster and askStandings both wait for the lost members until they time out, so they run
+	// in parallel.
 	stored, _ := StoredMembers(cfg)
 	var found sync.WaitGroup
 	found.Go(func() { s.List, _, err = FindCluster(ctx, cfg) })
@@ -183,9 +183,9 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 
 var errOtherTakeOver = errors.New("another operator's takeover was carried out in place of this one")
 
-// orderTakeOver sends the request to one member after another, and stops at the first failure. It
-// returns the members that may have received the request. unanswered has the member that did not
-// answer, where the request may still arrive later.
+// orderTakeOver sends the request to one member after another, and stops at the first failure. The
+// first result has the members that may have received the request. The second has the member that
+// did not answer, if there is one. The request may still arrive there later.
 func orderTakeOver(ctx context.Context, client *http.Client, members []Member, request string) (ordered []Member,
 	unanswered consensus.Seats, _ error) {
 	for i, m := range members {
@@ -245,8 +245,8 @@ func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters con
 }
 
 // withdrawTakeOver withdraws the request from the members, and returns a text that tells the
-// operator the result. The members in unsure may still carry out the takeover, whatever they
-// answer.
+// operator the result. The parameter unsure has the members at which the request may still arrive.
+// They may carry out the takeover whatever they answer now.
 func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member, unsure consensus.Seats,
 	before uint64) string {
 	answers, errs := make([]Standing, len(members)), make([]error, len(members))

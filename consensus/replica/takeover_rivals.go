@@ -37,8 +37,8 @@ const orderLasts = 2 * time.Minute
 // memory, so a site that boots has forgotten the operator's command.
 type rivals struct {
 	mu sync.Mutex
-	// ownRan is when this replica last saw its own history run. olderRan is when it last saw a
-	// history from before its takeover run.
+	// ownRan is when this replica last saw a leader in its own history. olderRan is when it last
+	// saw a leader in a history from before its takeover.
 	ownRan, olderRan time.Time
 	// The operator's command applies to takeovers at or after the time orderedFrom, and expires at
 	// orderedUntil. orderedUntil is extended while the takeover runs.
@@ -48,8 +48,8 @@ type rivals struct {
 	// 0.
 	givenUp uint64
 	// asked is true once the replica has asked all members after its start. Until then it cannot
-	// know whether its own history runs. So it keeps the newest list with a takeover that it could
-	// not follow yet in pending, and decides afterwards.
+	// know whether its own history runs, and may have to put off following a takeover. The field
+	// pending holds the newest list with such a takeover, for a decision afterwards.
 	asked       bool
 	pending     *Membership
 	pendingNews takeOverNews
@@ -63,8 +63,8 @@ type takeOverNews struct {
 	at    uint64
 	runs  bool
 	claim epoch.Claim
-	// from is the sender, and voters are the members that took over. In each of them, Since is the
-	// latest list version at which the member can have been added.
+	// The field from is the sender, and voters are the members that took over. In each of these,
+	// Member.Since is the latest list version at which the member can have been added.
 	from   Member
 	voters []Member
 	// succession is nil if the sender's release is too old to say who took over.
@@ -94,8 +94,8 @@ func newsOfMessage(in *epoch.Message) takeOverNews {
 	}
 }
 
-// votersIn returns the members that took over. Their Since is the version before the takeover, or
-// the Since in list if that is lower.
+// votersIn returns the members that took over. For each, Member.Since is the list's version before
+// the takeover, or the member's Since in the given list if that is lower.
 func (s *Succession) votersIn(list Membership) (voters []Member) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		since := s.Version
@@ -209,7 +209,7 @@ func (r *Replica) noteRunning(tookOver uint64) {
 }
 
 // noteOrder records an operator's request for a takeover. The operator has just seen that no
-// history runs. after is the time of the last takeover that the operator has seen.
+// history runs. The argument is the time of the last takeover that the operator has seen.
 func (r *Replica) noteOrder(after uint64) {
 	v := &r.rivals
 	v.mu.Lock()
@@ -309,7 +309,8 @@ func (r *Replica) awaitsOlderHistory() bool {
 	return !r.running.Load() && (givenUp || olderRuns) && !planted.Bug("a takeover starts beside a running cluster")
 }
 
-// whyOlderHistory returns the operator's explanation for a replica that awaitsOlderHistory stops.
+// whyOlderHistory returns the text for the operator that says why this replica must not start (see
+// awaitsOlderHistory).
 func (r *Replica) whyOlderHistory() string {
 	if r.claim() == epoch.GivenUp {
 		return "its takeover was given up: the voters from before it have removed the members that took over. " +

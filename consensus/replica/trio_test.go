@@ -120,7 +120,7 @@ func (c *trio) stop(id int) {
 	c.services[id] = nil
 }
 
-// wait polls until is returns true, and fails the test after a minute.
+// wait polls until the condition is true, and fails the test after a minute.
 func (c *trio) wait(what string, is func() bool) {
 	c.t.Helper()
 	for until := time.Now().Add(time.Minute); !is(); time.Sleep(time.Millisecond) {
@@ -135,9 +135,9 @@ func (c *trio) wait(what string, is func() bool) {
 	}
 }
 
-// leader returns the leader's id. It first waits until every running replica has caught up, and its
-// journal counts if it has one. A test that stopped the replicas earlier would find the incomplete
-// journal of a slow member.
+// leader returns the leader's id. It first waits until every running replica has caught up, and
+// each journal counts for the cluster. Without that wait, a test could stop the replicas while a
+// slow member's journal is still incomplete.
 func (c *trio) leader() (leader int) {
 	c.t.Helper()
 	c.wait("a leader, the others vote, and their journals count", func() bool {

@@ -21,10 +21,11 @@ import (
 //
 //  1. It waits for the death of the thread that started it. The signal for that is SIGCONT, because
 //     that signal also reaches a stopped watchdog, which would otherwise keep all files open.
-//  2. After the time grace, it resets the TCP sockets, including the listening ones. It resets only
-//     sockets with FD_CLOEXEC. The others were inherited, and may be in use elsewhere.
-//  3. It gives up its share of the files, waits until the whole parent process has ended, and exits
-//     after the time linger.
+//  2. It waits for a moment (the variable grace), and then resets the TCP sockets, including the
+//     listening ones. It resets only sockets with FD_CLOEXEC. The others were inherited, and may be
+//     in use elsewhere.
+//  3. It gives up its share of the files, and waits until the whole parent process has ended. It
+//     exits a little later (the variable linger).
 func keeper(parent uintptr) (pid uintptr)
 
 var (

@@ -21,16 +21,16 @@ import (
 type List struct {
 	Version uint64 // 0 if the journal contains no change of members
 	Seats   consensus.Seats
-	// Founded is the id of the cluster that made the change, or 0 if that is not known. A cluster
-	// that was founded from a backup ignores the backup's list, and begins with the members in its
-	// configuration.
+	// Founded is the Origin.Founded of the cluster that made the change, or 0 if that is not known.
+	// A cluster that was founded from a backup ignores the backup's list, and begins with the
+	// members in its configuration.
 	Founded uint64
 	// TookOver is the TakeOver.At of the epoch in which the change was made.
 	TookOver uint64
 }
 
-// Holds reports whether the list applies in the epoch. It does not if it was made by another
-// cluster.
+// Holds reports whether the list applies in the epoch. It does not if another cluster has made it,
+// if its Version is 0, or if no epoch has begun.
 func (l List) Holds(in Epoch) bool {
 	return l.Version > 0 && in.Number > 0 && !in.another(Origin{Founded: l.Founded})
 }
@@ -66,7 +66,8 @@ func (m *Member) ownVoters() (consensus.Seats, uint64) {
 	return m.seats, 0
 }
 
-// votersOf returns the voters at the end of the longest journal among the given members.
+// votersOf returns the voters at the end of the longest journal among the given members. If the
+// members have never changed, or no epoch has begun, it returns the result of ownVoters.
 func (m *Member) votersOf(members map[int]Message) consensus.Seats {
 	own, _ := m.ownVoters()
 	if !m.changed || m.record.Begun.Number == 0 || planted.Bug("a restart counts the voters of the own journal") {

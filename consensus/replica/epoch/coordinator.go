@@ -275,9 +275,9 @@ func (m *Member) ready() bool {
 		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
 }
 
-// valueToRepeat returns the promise whose value was accepted under the highest ballot, if that
-// value must be proposed again. Otherwise it returns nil. It does not matter which journals the
-// value was chosen from.
+// valueToRepeat implements the rule of Paxos that an accepted value must be proposed again. It
+// returns the promise whose value was accepted under the highest ballot, or nil if no value has to
+// be repeated. The value is repeated even if it was chosen from other members' journals.
 //
 // Only a majority of journals proves that the value's epoch has not run yet. An empty member may
 // have run in that epoch before it lost its directory. So an operator's request that needs an empty

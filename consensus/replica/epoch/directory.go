@@ -87,13 +87,13 @@ func (m *Member) Note() {
 	}
 }
 
-// knowsMoreOf reports whether the sender of i has seen the member id with a longer journal than
+// knowsMoreOf reports whether the sender of i has seen the given member with a longer journal than
 // that member has now. If so, the member's directory is an old copy.
 func (i *Info) knowsMoreOf(id int, now Info) bool {
 	return i.Begun == now.Begun && (i.Logs[id] > now.Log || i.Stored[id] > now.Last.Index)
 }
 
-// outdated reports whether any of the other members knows that the directory of the member id is an
+// outdated reports whether any of the other members knows that the given member's directory is an
 // old copy.
 func outdated(id int, of Info, others map[int]Message) bool {
 	for _, other := range others {
@@ -134,7 +134,7 @@ func valid(promises map[int]Message) map[int]Message {
 	return all
 }
 
-// without returns a copy of the promises without the promise of the member id.
+// without returns a copy of the promises that lacks the given member's promise.
 func without(promises map[int]Message, id int) map[int]Message {
 	rest := maps.Clone(promises)
 	delete(rest, id)

@@ -28,9 +28,9 @@
 //     member that promises leaves the current epoch for ever. It has stopped consensus in that
 //     epoch, so its journal is complete.
 //  2. When there are enough promises (see below), the coordinator chooses the base. That is the
-//     value accepted under the highest ballot, or else the highest position among the promises. If
-//     an operator's request needs empty members for its majority, accepted values are ignored, and
-//     a new history begins.
+//     value accepted under the highest ballot, or else the end of the longest journal. If an
+//     operator's request needs members with empty directories for its majority, accepted values are
+//     ignored, and a new history begins.
 //  3. The coordinator sends Accept. A member that lacks entries up to the base fetches them from
 //     another member, and then accepts.
 //  4. When a majority has accepted, the epoch begins. Only then does a member set aside its entries

@@ -22,7 +22,7 @@ import (
 const (
 	// askEvery is how often a member asks the others for their Info.
 	askEvery = 2
-	// calm replaces askEvery while the member runs in a live cluster.
+	// calm is how often a member asks the others while it runs in a live cluster.
 	calm = 25
 	// fresh is for how long another member's answer counts as recent.
 	fresh = 25
@@ -38,8 +38,8 @@ const (
 	attempt = 50
 	// mostDoublings limits how often the time of a ballot is doubled while ballots fail.
 	mostDoublings = 4
-	// noteEvery is how often a member stores how far the other members' journals go. So an old copy
-	// of a directory may go undetected if it is younger than this.
+	// noteEvery is how often a member stores how far the other members' journals go. An old copy of
+	// a directory may go undetected if it was made within this interval.
 	noteEvery = 2000
 	// requestTimeout is how long an operator's request waits for a majority.
 	requestTimeout = 6000
@@ -56,7 +56,7 @@ type Config struct {
 	Members []int
 	// NonVoters are the Members that take no part in the agreement (seats.go).
 	NonVoters []int
-	// Found lets the members begin a new cluster although not all of them answer.
+	// Found lets a majority of the members begin a new cluster although the others do not answer.
 	Found bool
 	// Ran is set if this member has run before, but its journal is gone. If all journals are gone,
 	// no new cluster begins automatically, because the disks may just not be mounted. Found
@@ -105,17 +105,19 @@ type Member struct {
 	nonVoters map[int]peer
 	// strangers is like peers, for members of other clusters.
 	strangers map[int]peer
-	// successors has the strangers that answer at the addresses of this cluster's members.
+	// successors has those members of other clusters that answer at the addresses of this cluster's
+	// members.
 	successors map[int]peer
 	// apart has the members that this member cannot work with, each with the tick of its last
 	// message.
 	apart map[int]int
-	// otherSeats has the voters of those members that are configured with other voters than this
-	// member.
+	// otherSeats has an element for each member whose configured voters differ from this member's.
+	// The value is that member's set of voters.
 	otherSeats map[int]consensus.Seats
 	// highest is the highest directory number that any other member has stored for this member.
 	highest uint64
-	// wants is an Accept that waits until the host has made the journal reach its base.
+	// wants holds an Accept that cannot be answered until the host has made the journal reach the
+	// proposed base.
 	wants *Message
 
 	// The following fields are the coordinator's state.
@@ -345,8 +347,8 @@ func (m *Member) Wants() (base consensus.Position, wants bool) {
 }
 
 // Replaces tells the member that the host is about to replace the journal with another member's
-// journal, because it does not lead to the base. If the base may lack acknowledged entries, the
-// journal does not count until the member has accepted that base.
+// journal, because this journal does not lead to the base. If the base may lack acknowledged
+// entries, the journal does not count until the member has accepted that base.
 func (m *Member) Replaces() {
 	if r := &m.record; m.wants != nil && (m.wants.History != r.Begun.History || r.Accepted != 0) {
 		r.Stale = true
@@ -448,8 +450,9 @@ func (m *Member) admits(in Message) bool {
 		(m.counts() || r.Begun.Number == 0 && !m.allGone() || in.Forced)
 }
 
-// allGone reports whether this member has lost its journal, and no other member that answers has
-// any entries.
+// allGone reports whether the cluster's journals seem to be lost: this member has run before and
+// has an empty directory, and no other member that answers has any entries. It returns false if
+// Config.Found is set.
 func (m *Member) allGone() bool {
 	if !m.cfg.Ran || m.cfg.Found || m.record.Begun.Number > 0 || m.last.Index > 0 {
 		return false
@@ -492,8 +495,8 @@ func (m *Member) promised(in Message) Message {
 }
 
 // accept accepts the proposed base if the journal leads to it. Otherwise it keeps the message, and
-// Wants asks the host for that base. has is true if the host has confirmed that the journal leads
-// there.
+// Wants asks the host for that base. The second argument is true if the host has confirmed that the
+// journal leads there.
 func (m *Member) accept(in Message, has bool) {
 	r := &m.record
 	if in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {

@@ -9,14 +9,15 @@ import (
 // valid only for one outage, and only while the members are as the operator saw them.
 type operatorRequest struct {
 	until int // the tick at which the request expires
-	// seen has the members that answered when the request was made, and have answered ever since.
+	// seen is true for each member that answered when the request was made, and has answered ever
+	// since.
 	seen map[int]bool
 	// For a takeover, voters are the new voters, and survivors are the members whose journals are
 	// compared. Otherwise both are empty.
 	voters, survivors consensus.Seats
-	// earlier has the members whose last answer is older than the takeover request. Such a member
-	// may have stopped since, so its answer does not end the request. It may also still be running,
-	// so the request waits for its next answer or its timeout.
+	// earlier is true for each member whose last answer is older than the takeover request. Such a
+	// member may have stopped since, so its answer does not end the request. It may also still be
+	// running, so the request waits for its next answer or its timeout.
 	earlier map[int]bool
 }
 

@@ -42,10 +42,12 @@ func (m *Member) Logged(p Policy) {
 }
 
 // policyOf returns the weakest policy under which the cluster may have acknowledged an entry that
-// these members lack. If the longest journal names a policy, that policy applies. The reason is
-// that a leader uses a weaker policy only after an entry that names it is stored as the stronger
-// policy requires. A member whose journal names no policy counts with the weakest policy that it
-// has run with.
+// these members lack.
+//
+// If the longest journal names a policy, the policies that shorter journals name are ignored. That
+// is safe, because a leader uses a weaker policy only after an entry that names it is stored as the
+// stronger policy requires. A member whose journal names no policy counts with the weakest policy
+// that it has run with.
 func policyOf(members map[int]Message) Policy {
 	var furthest Info
 	for _, m := range members {

@@ -25,7 +25,7 @@ type Origin struct {
 	// Founded is the cluster id, which the cluster got with its first epoch (Member.MayFound). It
 	// is 0 if the id is not known. The id is needed because the same members may begin a new
 	// cluster after losing everything, while a member that was down still has a journal of the old
-	// cluster.
+	// cluster. Package replica calls this value the secret number, and shows only a hash of it.
 	Founded uint64 `json:"founded,omitempty"`
 	// History is when the cluster last continued from a state that may lack what clients have seen,
 	// such as a backup or a state that an operator chose. It is a time as passed to Member.Now, or

@@ -67,8 +67,8 @@ func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
 }
 
 // forkFrom returns the point at which the history of t branches off from the history of an earlier
-// takeover. Its Base is the lowest base among the takeovers that only one of the two histories has.
-// Its At is that of the oldest takeover that only t has.
+// takeover. The result's Base is the lowest base among the takeovers that only one of the two
+// histories has. The result's At is the time of the oldest takeover that only t's history has.
 func (t TakeOver) forkFrom(earlier TakeOver) Fork {
 	theirs, own := t.forks(), earlier.forks()
 	// Both lists are complete from this time on. Older takeovers cannot be compared.
@@ -130,9 +130,9 @@ func (m *Member) Withdraw() {
 // takesOver reports whether this member has a pending request from TakeOver.
 func (m *Member) takesOver() bool { return m.request != nil && m.request.voters != 0 }
 
-// oldVotersAnswer reports whether the old voters could continue without a takeover, which ends the
-// request. It returns false for a majority that needs an operator anyway, if the takeover compares
-// the journals of all the voters that answer.
+// oldVotersAnswer reports whether a majority of the old voters answers, which ends the request for
+// a takeover. There is one exception. It returns false if that majority could not continue without
+// an operator anyway, and all its members are among the takeover's survivors.
 func (m *Member) oldVotersAnswer() bool {
 	voters, answering := m.presentVoters(), m.answering()
 	compared := voters&idsOf(answering)&^m.request.survivors == 0

@@ -131,8 +131,8 @@ func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	}
 }
 
-// takeOverAgain lets one non-voter take over alone, the given entries and seconds after an epoch
-// began. It returns the new epoch.
+// takeOverAgain lets one non-voter take over alone, and returns the new epoch. The takeover comes
+// the given number of entries, and of seconds, after the beginning of the given epoch.
 func takeOverAgain(after Epoch, entries, seconds uint64) Epoch {
 	id := 4 + int(after.Number%2)
 	m, alone := twoSites(id, after, after.Base.Index+entries), consensus.Seats(0).With(id)

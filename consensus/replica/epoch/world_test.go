@@ -81,7 +81,7 @@ func (w *world) decide(l *life) {
 	l.decided = append(l.decided, entry{w.number, after})
 }
 
-// has reports whether the entries begin with all acknowledged entries.
+// has reports whether the given log begins with all acknowledged entries.
 func (w *world) has(entries []entry) bool {
 	n := len(w.released)
 	return n == 0 || len(entries) >= n && entries[n-1] == w.released[n-1]

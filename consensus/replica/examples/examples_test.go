@@ -188,7 +188,7 @@ func TestReplicaWithoutItsDirectory(t *testing.T) {
 	dead, other := c.bury()
 	c.start(dead)
 	c.leader()
-	// In the second round, the previous process had also started without a count of starts.
+	// In the second round, the killed process had itself started without an incarnation file.
 	for range 2 {
 		c.kill(dead)
 		if err := os.Remove(filepath.Join(c.dir, fmt.Sprintf("replica-%d.incarnation", dead))); err != nil {

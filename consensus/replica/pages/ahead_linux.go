@@ -23,10 +23,10 @@ const (
 )
 
 // KeepAhead makes the kernel allocate pages for the part of the heap that will be used next, until
-// done is closed. Otherwise the first write to each page waits for a page fault, which takes
+// the channel is closed. Otherwise the first write to each page waits for a page fault, which takes
 // microseconds in a virtual machine. That would delay the loop, and each client that connects after
-// a change of leader. KeepAhead pauses while giveWay reports that other work needs the processors.
-// It does not affect pages that are in use.
+// a change of leader. KeepAhead pauses while giveWay() is true, which means that other work needs
+// the processors. It does not affect pages that are in use.
 func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	var seen heapSize
 	var at, end uintptr
@@ -59,8 +59,8 @@ func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	}
 }
 
-// heapSize holds how many bytes the heap has mapped, and how many of them are in use or free but
-// not returned to the kernel.
+// heapSize holds two sizes of the heap, in bytes. The field mapped counts all its memory. The field
+// used leaves out the memory that was returned to the kernel.
 type heapSize struct{ mapped, used uint64 }
 
 func readHeapSize() (s heapSize) {

@@ -29,8 +29,8 @@ var hasBells = sync.OnceValue(func() bool {
 
 // SleepOn is like Sleep, but another process can also end the sleep through the bell. The bell is a
 // little-endian word in shared memory, which is used as a futex. SleepOn returns at once unless the
-// bell is 1. until is a time of CLOCK_MONOTONIC, in ns. The Parker must not be on a goroutine's
-// stack, because stacks may move.
+// bell is 1. The second argument is the deadline, a time of CLOCK_MONOTONIC in ns. The Parker must
+// not be on a goroutine's stack, because stacks may move.
 func (p *Parker) SleepOn(bell *uint64, until int64) {
 	ts := struct{ seconds, nanoseconds int64 }{until / 1e9, until % 1e9}
 	both := [2]waiter{
