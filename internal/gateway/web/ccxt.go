@@ -11,8 +11,12 @@ import (
 // message would mislead other clients, and ccxt cannot ask for it, so the gateway recognises ccxt's
 // subscription. marketdata/peers/ccxt tests this with ccxt itself.
 
-// ccxtLogin matches the order in which ccxt writes a subscription's login.
-var ccxtLogin = regexp.MustCompile(`"timestamp": ?\d+, ?"key": ?"[^"]*", ?"signature": ?"[^"]*", ?"passphrase"`)
+// ccxtLogin matches the order in which ccxt writes a subscription's login. ccxt for Go sorts the
+// keys, as other Go programs do, so its whole message must match. In both forms the timestamp is a
+// number, where Coinbase's manual has a string.
+var ccxtLogin = regexp.MustCompile(`"timestamp": ?\d+, ?"key": ?"[^"]*", ?"signature": ?"[^"]*", ?"passphrase"|` +
+	`^\{"channels":\["user"\],"key":"[^"]*","passphrase":"[^"]*","product_ids":\[[^]]*\],"signature":"[^"]*",` +
+	`"timestamp":\d+,"type":"subscribe"\}$`)
 
 // ccxtOrders has the open orders that a connection of ccxt knows.
 type ccxtOrders map[uint64]struct{}

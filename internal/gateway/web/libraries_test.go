@@ -127,14 +127,25 @@ func TestASubscriptionWithEmptyFields(t *testing.T) {
 }
 
 func TestCCXTGetsTheStateOfOpenOrders(t *testing.T) {
+	for language, form := range map[string]string{
+		"JavaScript": `{"type":"subscribe","channels":["user"],"timestamp":%v,"key":%q,"signature":%q,"passphrase":%q}`,
+		"Go": `{"channels":["user"],"key":%[2]q,"passphrase":%[4]q,"product_ids":["ABC-USD"],"signature":%[3]q,` +
+			`"timestamp":%[1]v,"type":"subscribe"}`,
+	} {
+		t.Run(language, func(t *testing.T) { followAsCCXT(t, form) })
+	}
+}
+
+// followAsCCXT subscribes with a form that takes the timestamp, key, signature and passphrase.
+func followAsCCXT(t *testing.T, form string) {
 	r := newReplica(t)
 	r.send(r.ann, post(`"side":"sell","price":"10","size":"10"`))
 	s := r.subscribe(r.bob, map[string]any{"type": "unsubscribe"})
 	s.expect("subscriptions")
 	secret, _ := base64.StdEncoding.DecodeString(r.ann.Secret)
 	signature := apikey.Sign(secret, fmt.Sprint(now.Unix()), "GET", verifyPath, nil)
-	if err := s.WriteMessage(1, fmt.Appendf(nil, `{"type":"subscribe","channels":["user"],"timestamp":%v,"key":%q,`+
-		`"signature":%q,"passphrase":%q}`, now.Unix(), r.ann.Key, signature, r.ann.Passphrase)); err != nil {
+	subscription := fmt.Appendf(nil, form, now.Unix(), r.ann.Key, signature, r.ann.Passphrase)
+	if err := s.WriteMessage(1, subscription); err != nil {
 		t.Fatal(err)
 	}
 	s.expect("subscriptions")
