@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"exchange/book"
 )
@@ -39,7 +40,9 @@ type page struct {
 	// start and end are times in whole ms since the Unix epoch, both included.
 	start, end int64
 	hasStart   bool
-	product    *product
+	// exactEnd is set if end_date is finer than a millisecond, as the time of an item is.
+	exactEnd bool
+	product  *product
 	// numbers tells of each instrument number whether it is the product's.
 	numbers []bool
 	// order is the id of the order whose fills are wanted; 0: those of all orders are.
@@ -75,16 +78,17 @@ func (p *page) takeCursors(from *params, parse cursorParser) *refusal {
 	return nil
 }
 
-// takeTime takes a time as whole ms, and leaves ms as it is if the request has no such time.
-func takeTime(from *params, name string, ms *int64) (found bool, _ *refusal) {
+// takeTime takes a time as whole ms, and leaves ms as it is if the request has no such time. It
+// also returns the exact time.
+func takeTime(from *params, name string, ms *int64) (ns int64, found bool, _ *refusal) {
 	text := from.takeSet(name)
 	ns, valid := parseTime(text)
 	if valid {
 		*ms = millisecond(ns)
 	} else if text != "" {
-		return false, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
+		return 0, false, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
 	}
-	return valid, nil
+	return ns, valid, nil
 }
 
 // listFormats are the parameters of lists that can have only one value. Coinbase's Go SDK writes
@@ -105,8 +109,9 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 		return p, invalid("limit must be a number from 1 to %d", maxPage)
 	}
 	badCursor := p.takeCursors(&c.params, cursor)
-	hasStart, badStart := takeTime(&c.params, "start_date", &p.start)
-	_, badEnd := takeTime(&c.params, "end_date", &p.end)
+	_, hasStart, badStart := takeTime(&c.params, "start_date", &p.start)
+	end, hasEnd, badEnd := takeTime(&c.params, "end_date", &p.end)
+	p.exactEnd = hasEnd && end%int64(time.Millisecond) != 0
 	bad = cmp.Or(badCursor, badStart, badEnd)
 	if bad != nil {
 		return p, bad

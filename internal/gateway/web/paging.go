@@ -45,7 +45,7 @@ func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T,
 	items, more, bad = cutPage(p, timeOf, find)
 	switch {
 	case bad != nil:
-	case len(items) == 0:
+	case len(items) == 0, !more && p.endsAt(timeOf(&items[0])):
 		bad = checkBackward(p, timeOf, find)
 	case more && p.beginsRange():
 		p.afterPrefix = towardNewer
@@ -57,6 +57,12 @@ func readPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (items []T,
 
 // beginsRange reports whether a page is the first one of a range from start_date on.
 func (p *page) beginsRange() bool { return p.byTime && p.hasStart }
+
+// endsAt reports whether the range's end_date seems to be taken from the item with this time. If
+// that item is the oldest of the range, the client asks for the items before its last page.
+func (p *page) endsAt(ns int64) bool {
+	return p.beginsRange() && p.exactEnd && p.start < p.end && millisecond(ns) == p.end
+}
 
 // cutPage finds the items of a page, and applies rules 1 and 2.
 func cutPage[T any](p *page, timeOf func(*T) int64, find finder[T]) (_ []T, more bool, _ *refusal) {
@@ -123,8 +129,9 @@ func checkPassed[T any](p *page, find finder[T]) *refusal {
 	return bad
 }
 
-// checkBackward is for an empty page. It refuses the page if the client has probably taken the
-// oldest items of a range for the newest, and has asked for the items before them.
+// checkBackward is for a page that ends a client's paging, because it is empty or only repeats the
+// oldest millisecond. It refuses the page if the client has probably taken the oldest items of a
+// range for the newest, and has asked for the items before them.
 func checkBackward[T any](p *page, timeOf func(*T) int64, find finder[T]) *refusal {
 	byEnd := p.byTime && p.end != math.MaxInt64
 	if !p.hasStart || !byEnd && !p.afterItem {
@@ -139,7 +146,7 @@ func checkBackward[T any](p *page, timeOf func(*T) int64, find finder[T]) *refus
 		first.limit = maxWhole
 	}
 	items, more, bad := cutPage(&first, timeOf, find)
-	if bad != nil || !more || byEnd && millisecond(timeOf(&items[0])) != p.end+1 {
+	if bad != nil || !more || byEnd && millisecond(timeOf(&items[0])) > p.end+1 {
 		return bad
 	}
 	return errBackward

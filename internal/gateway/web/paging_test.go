@@ -136,6 +136,20 @@ func TestALongRangeBeginsWithItsOldestItems(t *testing.T) {
 	r.readList(since, "", byEndDate).last.expect(t, "by end_date", 400, "paging backward")
 }
 
+// Some clients page backward with the oldest item's own time as end_date, and drop repeated items.
+func TestAnItemsTimeAsEndDateLosesNoItem(t *testing.T) {
+	r := newReplica(t)
+	r.sweep(3)
+	r.sweep(3)
+	const since = "GET /fills?start_date=2026-01-01&limit="
+	first := r.send(r.bob, since+"4").value.([]any)
+	oldest := timeText(millisecondOf(first[len(first)-1]))
+	exact := strings.TrimSuffix(oldest, "Z") + "250Z"
+	r.expect(r.bob, since+"4&end_date="+exact, 400, "paging backward")
+	r.expect(r.bob, since+"6&end_date="+exact, 200, `"trade_id":1,`)  // the first page had all fills
+	r.expect(r.bob, since+"4&end_date="+oldest, 200, `"trade_id":1,`) // ccxt's until
+}
+
 func TestACursorWithoutAnIDGivesAFullPage(t *testing.T) {
 	r := newReplica(t)
 	r.sweep(8)
