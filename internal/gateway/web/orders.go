@@ -20,7 +20,7 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 		first, _ := g.findOrder(c, 0, &command.ClientID)
 		if first.ID != 0 && (bad == errStopPassed || first.Instrument != command.Instrument) &&
 			g.product(first.Instrument).id == g.product(command.Instrument).id {
-			return g.appendOrder(dst, &first, c.key.Participant), nil
+			return g.appendRepeated(dst, c, &command, &first)
 		}
 	}
 	if bad != nil {
@@ -30,7 +30,34 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 	if bad != nil {
 		return dst, bad
 	}
+	if r.answer.Kind == book.Told {
+		return g.appendRepeated(dst, c, &command, &r.order)
+	}
 	return g.appendOrder(dst, &r.order, c.key.Participant), nil
+}
+
+// appendRepeated answers a request whose client_oid belongs to an earlier order. If the request
+// asks for another order, a success would tell the client that this order was entered. The size
+// proves nothing, because self-trade prevention and trade cancels change it. Prices are compared
+// only while the instrument has the same tick.
+func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, first *book.WebOrder) ([]byte, *refusal) {
+	asked := g.product(command.Instrument)
+	limitOrders := command.Type == book.Limit && first.Type == book.Limit && command.Instrument == first.Instrument
+	var field string
+	switch {
+	case asked.id != g.product(first.Instrument).id:
+		field = "product_id"
+	case command.Side != first.Side:
+		field = "side"
+	case typeOf(command.Type) != typeOf(first.Type):
+		field = "type"
+	case limitOrders && command.Price*asked.Tick != first.Price:
+		field = "price"
+	default:
+		return g.appendOrder(dst, first, c.key.Participant), nil
+	}
+	return dst, invalid("client_oid is in use: the order %s has it, and has another %s. No new order was entered: "+
+		"give each order its own client_oid", appendOrderID(nil, first.ID), field)
 }
 
 var errStopPassed = invalid("the last price is beyond stop_price already, so the order would come in at once: %s. "+

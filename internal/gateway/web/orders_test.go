@@ -49,6 +49,25 @@ func TestLifeOfAnOrder(t *testing.T) {
 	r.expect(r.ann, "GET /fills", 200, `"trade_id":1,`)
 }
 
+func TestAnotherOrderWithAUsedClientOIDIsRefused(t *testing.T) {
+	r := newReplica(t)
+	const first = `POST /orders {"product_id":"ABC-USD","side":"buy","price":"9","size":"5","client_oid":"1"}`
+	r.expect(r.ann, first, 200)
+	for field, change := range map[string][2]string{
+		"product_id": {"ABC-USD", "BTC-EUR"},
+		"side":       {"buy", "sell"},
+		"type":       {`"price":"9"`, `"type":"market"`},
+		"price":      {`"9"`, `"9.01"`},
+	} {
+		other := strings.Replace(first, change[0], change[1], 1)
+		r.expect(r.ann, other, 400, "client_oid is in use", idOf(1), "another "+field)
+	}
+	r.expect(r.ann, first, 200, idOf(1))
+	if r.m.Orders() != 1 {
+		t.Errorf("%d orders were entered", r.m.Orders())
+	}
+}
+
 func TestARepeatAfterANewTick(t *testing.T) {
 	r := newReplica(t)
 	order := post(`"side":"buy","price":"9.01","size":"1","client_oid":"a"`)
