@@ -201,6 +201,10 @@ func (r *databentoReader) parse(line *record, instrument int, flags uint64) (l d
 	if err != nil {
 		return l, err
 	}
+	// A size is a whole number, so three digits after a sign are thousands.
+	if size := line.at(r.column.size); r.in.Comma != ',' && likeThousands.MatchString(size) {
+		return l, fmt.Errorf("size %q has a thousands separator; save the file without those", size)
+	}
 	l.qty, err = r.amount(line, r.column.size, units.Quantity())
 	return l, err
 }

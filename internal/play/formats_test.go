@@ -54,14 +54,31 @@ func TestVendorsFilesAsPeopleHaveThem(t *testing.T) {
 		"several symbols": {File{}, two, "no orders in ABC; name the recorded symbol, such as MSFT, AAPL"},
 		"two publishers": {File{}, fixed + "1715175000000000001,1,160,3,11,A,B,1,5,1,130,MSFT\n",
 			`line 3: the file has the books`},
-		"a cut line":     {File{}, fixed + "17151750", "line 3: 1 fields, and the header has 12"},
-		"a rounded id":   {File{}, strings.Replace(fixed, ",5,1,", ",5,6.41E+12,", 1), `line 2: order_id "6.41E+12"`},
+		"a cut line":   {File{}, fixed + "17151750", "line 3: 1 fields, and the header has 12"},
+		"a rounded id": {File{}, strings.Replace(fixed, ",5,1,", ",5,6.41E+12,", 1), `line 2: order_id "6.41E+12"`},
+		"thousands": {File{}, strings.Replace(strings.ReplaceAll(fixed, ",", "\t"), "\t5\t", "\t1,000\t", 1),
+			`line 2: size "1,000" has a thousands separator`},
 		"a wrong action": {File{}, strings.Replace(fixed, ",A,B,", ",X,B,", 1), `line 2: action "X"`},
 		"a cut archive":  {File{}, packed(tardisLevels)[:120], "cut off"},
 	} {
 		got := read(c.File, c.content)
 		if got != c.want && (strings.HasPrefix(c.want, "add") || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAStartBeforeTheFileGetsANotice(t *testing.T) {
+	const evening = mbo + "2024-05-07T22:00:00.5Z,,160,2,11,A,B,13,5,1,130,ESM4\n"
+	for from, want := range map[time.Duration]string{
+		0:              "",
+		22 * time.Hour: "",
+		13 * time.Hour: "the file begins at 22:00:00, after the start at 13:00:00, so all of it is played",
+	} {
+		var said string
+		read(File{From: from, Notice: func(text string) { said += text }}, evening)
+		if said != want {
+			t.Errorf("from %v: got %q, want %q", from, said, want)
 		}
 	}
 }

@@ -52,6 +52,7 @@ type recordedBook[K comparable] struct {
 
 	now, from time.Duration
 	begun     bool
+	notify    func(string)
 }
 
 // instrumentBook is the part of a recordedBook that is about one instrument.
@@ -100,7 +101,8 @@ type recordedOrder struct {
 }
 
 func newRecordedBook[K comparable](f *File, emit func(step) error, c coverage) *recordedBook[K] {
-	b := &recordedBook[K]{emit: emit, coverage: c, open: map[K]*recordedOrder{}, from: f.From}
+	b := &recordedBook[K]{emit: emit, coverage: c, open: map[K]*recordedOrder{}, from: f.From,
+		notify: f.notify}
 	for i := range f.Instruments {
 		b.books = append(b.books, instrumentBook{Instrument: &f.Instruments[i]})
 	}
@@ -113,6 +115,11 @@ func (b *recordedBook[K]) advance(t time.Duration) {
 		b.settle()
 	}
 	if !b.begun && t >= b.from {
+		// A file of futures often begins in the evening, and its user means a time of the next day.
+		if b.from > 0 && b.now == 0 && b.lastID == 0 && t > b.from+time.Minute {
+			b.notify(fmt.Sprintf("the file begins at %s, after the start at %s, so all of it is played",
+				formatTime(t), formatTime(b.from)))
+		}
 		b.begun, b.now = true, b.from
 		for _, o := range b.inState(shown) {
 			b.send(o.step)
