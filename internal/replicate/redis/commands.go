@@ -154,6 +154,12 @@ func stopsReplication(script []byte) bool {
 // among the others, in whatever protocol the client has chosen.
 const refuse = "return redis.error_reply(ARGV[1])"
 
-func appendRefusal(dst []byte, why string) []byte {
+// appendRefusal appends the command that stands for a refused one. A transaction would queue the
+// script, and then execute its other commands. So there the reason is sent as the name of an
+// unknown command, which makes redis-server discard the transaction at EXEC.
+func appendRefusal(dst []byte, why string, inTransaction bool) []byte {
+	if inTransaction {
+		return appendCommand(dst, why)
+	}
 	return appendCommand(dst, "EVAL", refuse, "0", "ERR "+why)
 }

@@ -139,7 +139,7 @@ func (r *requests) ended(dst []byte) []byte {
 		return dst
 	}
 	if r.refused != "" {
-		dst = appendRefusal(dst, r.refused)
+		dst = appendRefusal(dst, r.refused, r.transaction)
 	}
 	for _, d := range r.defines {
 		r.defined = append(r.defined, definition{r.whole, d.words})

@@ -52,7 +52,7 @@ func TestRequests(t *testing.T) {
 		{
 			command("MULTI") + command("DISCARD", "x") + command("CONFIG", "SET", "hz", "1"),
 			command("MULTI") + command("DISCARD", "x") +
-				refused("CONFIG SET is refused: use a connection without a transaction or subscriptions"),
+				command("CONFIG SET is refused: use a connection without a transaction or subscriptions"),
 		},
 		{command("shutdown", "nosave"), shutdown},
 		{"\"\\x53HUTDOWN\"\r\n", shutdown},
