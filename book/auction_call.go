@@ -16,7 +16,7 @@ import (
 func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
 // bindsToAuction is like forAuction, but for the time in force in a request, which has not been
-// validated. From VenueBehaviour on, it is also true for all unknown values.
+// validated. So it is also true for all unknown values. Before VenueBehaviour, it is always false.
 func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
 	return tif >= OnOpen && rules.hasAuctionOrders()
 }
@@ -33,8 +33,8 @@ func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 }
 
 // phaseReason returns the reject reason if the instrument's phase does not accept an order or
-// replacement with these terms. While a change of phase is deferred, new requests are rejected, but
-// the requests that were already waiting are still accepted.
+// replacement with these terms. While a change of phase is deferred, new requests are rejected.
+// Requests that were already waiting for the busy instrument (match_turn.go) are still accepted.
 func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
 	case v.frozen() || v.deferred.due && m.turn.request == nil:
@@ -100,8 +100,9 @@ func (m *Market) collect(slot uint32) {
 }
 
 // release takes an order that was held outside the book, and collects it again as the newest order
-// at the given price. If the order has expired or a sweep selects it, release cancels it instead,
-// because the sweep may already have passed the order's new position.
+// at the given price. It cancels the order instead if a new price makes it exceed a value limit, or
+// if it has expired. It also cancels an order that a sweep (such as a mass cancel) selects, because
+// the sweep may already have passed the order's new position.
 func (m *Market) release(slot uint32, price int64) {
 	if why := m.endingReason(slot); why != NoReason {
 		m.end(slot, why, nil)
@@ -121,8 +122,8 @@ func (m *Market) release(slot uint32, price int64) {
 	m.collect(slot)
 }
 
-// auctionPrice returns the price, volume and imbalance that the auction would have now. Its time
-// grows with the number of price levels that cross.
+// auctionPrice returns the price, volume and imbalance that the auction would have now. The more
+// price levels cross, the longer the computation takes.
 func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	ladders := m.orders.Of(instrument)
 	var sides [2]auction.Side

@@ -11,15 +11,16 @@ import (
 // auction waits for the sweeps that may cancel orders in its instrument (order_overdue.go). Two
 // rules keep a firm from delaying the auction for ever by starting one sweep after another:
 //
-//   - The instrument is frozen while the auction waits, so it accepts no new orders. Once a cancel
-//     on disconnect that began after the freeze has finished, the session has no more orders for
-//     such a cancel. The auction ignores that session's later cancels on disconnect.
-//   - A client's mass cancel may leave orders open, so the auction waits for each mass cancel. When
-//     a participant has had sweepsPerSession of them, further mass cancels are rejected.
+//   - The instrument is frozen while the auction waits, so it accepts no new orders. So a cancel on
+//     disconnect that begins during the wait leaves no order that a later one could cancel. The
+//     auction therefore ignores that session's later cancels on disconnect.
+//   - A client's mass cancel may leave orders open, so the auction waits for each mass cancel.
+//     After sweepsPerSession mass cancels of one participant, its further mass cancels are
+//     rejected.
 
-// sweptSessions records the sweeps that have finished while an auction is in progress. Under a
-// sweptKey it has the first order id that was too new for the session's last cancel on disconnect.
-// Under a cancelsKey it has a participant's count of mass cancels.
+// sweptSessions records the sweeps that have finished while an auction is in progress. It has two
+// kinds of key. For a sweptKey, the value is the next order id at the time when the session's last
+// cancel on disconnect began. For a cancelsKey, the value is a participant's count of mass cancels.
 type sweptSessions map[uint32]uint64
 
 // sweptKey returns the key in sweptSessions for a cancel on disconnect. A sweep that spares
@@ -30,7 +31,8 @@ func sweptKey(s *sweep) uint32 { return uint32(s.of)<<8 | uint32(s.only) }
 func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) }
 
 // noteSwept is called for each finished sweep. While an auction is in progress, it records cancels
-// on disconnect and clients' mass cancels in venue.swept.
+// on disconnect in venue.swept, from IsolationBehaviour on. From TurnsBehaviour on, it also counts
+// clients' mass cancels there.
 func (m *Market) noteSwept(s *sweep) {
 	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
 	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {

@@ -17,7 +17,7 @@ const mostPrints = 1 << 17
 
 // crossPrint is an auction's Cross Trade message. Snapshots store this struct in its memory layout.
 type crossPrint struct {
-	// The match numbers of the auction's fills are greater than after and less than before.
+	// The match numbers of the auction's fills lie between these two values, excluding both.
 	after, before uint64
 	// match is the match number of the current Cross Trade, which changes with each reprint.
 	match         uint64
@@ -34,9 +34,10 @@ func (ve *venue) keepPrint(p crossPrint) {
 	ve.prints = append(ve.prints, p)
 }
 
-// reprint corrects an auction's volume on the feed after one of its trades was cancelled. It breaks
-// the auction's Cross Trade, and publishes a new one without the given lots. It does nothing if the
-// match number does not belong to a remembered auction.
+// reprint corrects an auction's volume on the feed after the trade with the given match number was
+// cancelled. It publishes a Broken Trade for the auction's Cross Trade, and then a new Cross Trade
+// whose volume is lower by the given lots. It does nothing if the trade does not belong to a
+// remembered auction.
 func (m *Market) reprint(instrument uint16, match uint64, lots int64) {
 	at := slices.IndexFunc(m.venue.prints, func(p crossPrint) bool {
 		return p.instrument == instrument && p.after < match && match < p.before

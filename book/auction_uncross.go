@@ -25,7 +25,8 @@ import (
 // During these steps the instrument is frozen: it accepts no order and no replacement. During step
 // 1, nothing can cancel or change an order that may get a fill.
 
-// step is the stage that an instrument's auction has reached. It is noStep if no such work is left.
+// step is the stage that an instrument's auction has reached. It is noStep if no work for an
+// auction is in progress.
 type step uint8
 
 const (
@@ -90,8 +91,8 @@ func (m *Market) uncross(number uint16, result auction.Result) {
 	m.beginStep(number, filling)
 }
 
-// beginStep starts a step of an instrument's auction, and does the first batch of work. In a small
-// book that finishes the work. Otherwise the instrument is queued for later Ticks.
+// beginStep starts a step of an instrument's auction, and does the first batch of work. If the book
+// is small, that batch finishes the work. Otherwise the instrument is queued for later Ticks.
 func (m *Market) beginStep(number uint16, s step) {
 	m.venue.of[number].step = s
 	if !m.continueStep(number) {
@@ -184,9 +185,9 @@ func (v *tradingDay) firstToFill(orders *openOrders, number uint16, side Side) u
 	return market
 }
 
-// fillPair trades the first buy order with the first sell order at the auction price. If value
-// limits have cancelled so many orders that one side has none left, fillPair lowers the auction's
-// volume instead.
+// fillPair trades the first buy order with the first sell order at the auction price. If an order
+// has reached max_value or max_day_value, fillPair cancels that order instead. If such cancels have
+// left one side without orders, it lowers the auction's volume to what has traded.
 func (m *Market) fillPair(number uint16) {
 	v := m.venue.of[number]
 	pair := [2]uint32{v.firstToFill(&m.orders, number, Buy), v.firstToFill(&m.orders, number, Sell)}
@@ -248,8 +249,8 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	}
 }
 
-// peakSpent reports whether an order is an iceberg whose displayed part the current auction has
-// filled. The feed gets the next part only in endFills.
+// peakSpent reports whether an order is an iceberg whose displayed part has been filled in the
+// current auction. The iceberg's next part is published only in endFills.
 func (ve *venue) peakSpent(orders *openOrders, slot uint32) bool {
 	o := orders.order(slot)
 	return ve.of[o.Instrument].spent[o.Side] != 0 && slot == orders.First(&orders.Of(o.Instrument)[o.Side])

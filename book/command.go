@@ -111,13 +111,14 @@ type CommandKind uint8
 const (
 	// ListInstrument adds an instrument under the next instrument number, which counts from 1.
 	// ClientID is the symbol (at most 8 bytes), Price is the tick size in units of 1/10,000, and
-	// Qty is the lot size in shares. The command changes nothing if the symbol is already listed.
-	// The record Listing does the same, but also reports why a listing is refused.
+	// Qty is the lot size in shares. The command changes nothing if the symbol is already listed, a
+	// value is invalid, or the market has no room. The record Listing does the same, but also
+	// reports why a listing is refused.
 	ListInstrument CommandKind = 1 + iota
 	// AddParticipant adds a participant under the next participant number, which counts from 1.
-	// ClientID is its name. OrigID may name another participant, whose group for self-trade
-	// prevention the new participant joins. The command changes nothing if the name already exists,
-	// or if OrigID names an unknown participant.
+	// ClientID is its name. If OrigID names another participant, the new participant joins that
+	// participant's group for self-trade prevention. The command changes nothing if the name is
+	// empty or has been used, if OrigID names an unknown participant, or if the market has no room.
 	AddParticipant
 	// AddSession adds a session under the next session number, which counts from 1. ClientID is the
 	// session's name: "SENDER>TARGET" for FIX, or the user name for OUCH. OrigID is the
@@ -125,10 +126,10 @@ const (
 	// MayReset and DropCopy. If the session already exists, the command can only change its
 	// SessionSettings.
 	AddSession
-	// SystemEvent moves the day to the point in Code, such as StartOfMarketHours. Orders are
-	// accepted only during market hours, and day orders end at EndOfMarketHours. A point that the
-	// day has already reached changes nothing. As an exception, StartOfMessages after market hours
-	// begins a new day, and frees the client order ids of the old day.
+	// SystemEvent moves the day to the stage that Code names, such as StartOfMarketHours. Orders
+	// are accepted only during market hours, and day orders end at EndOfMarketHours. The command
+	// changes nothing if the day has already reached that stage. As an exception, StartOfMessages
+	// after market hours begins a new day, and frees the client order ids of the old day.
 	SystemEvent
 	// TradingAction halts or resumes an Instrument. Code is StateHalted or StateTrading. From
 	// ReferenceBehaviour on, Instrument 0 means the whole market (day_halt.go).
@@ -145,7 +146,7 @@ const (
 	// Replace gives an order a new Price and a new total Qty, which includes the filled quantity.
 	// It identifies the order as a Cancel does. Display changes the display size of an iceberg, and
 	// StopPrice and Trail change an untriggered stop. A 0 in these three fields means no change.
-	// Say marks the other terms that the request states, such as SaidTIF.
+	// The method Say marks which other terms the request states, with bits such as SaidTIF.
 	//
 	// The order keeps its time priority if its prices, trail and display size stay the same and its
 	// quantity does not rise, unless Flags has Requeue.
@@ -213,7 +214,8 @@ const (
 	SetBounds
 	// SealIDs begins to move the client order ids from memory to disk (session_id_seal.go).
 	SealIDs
-	// ForgetIDs removes a sealed table of client order ids from memory. InSeq is the table's Mark.
+	// ForgetIDs removes a table of client order ids from memory, after SealIDs has closed the table
+	// and it has been written to disk. InSeq is the Mark that identifies the table.
 	ForgetIDs
 	// Recall brings one client order id of a Session back from disk, for the command that follows.
 	// IDRecord.Command creates a Recall.
@@ -231,8 +233,8 @@ const (
 	// phase is not extended. SetPhase exists from VenueBehaviour on.
 	SetPhase
 	// CallTimer ends the call phase of an Instrument, if Expire is the earliest end time of that
-	// call phase. With Expire 0, it publishes the indicative price instead. CallTimer exists from
-	// VenueBehaviour on.
+	// call phase and that time has come. With Expire 0, it publishes the indicative price instead.
+	// FinishClose creates a third variant. CallTimer exists from VenueBehaviour on.
 	CallTimer
 	// CaptureTrades is a step of FIX trade capture, from VenueBehaviour on.
 	// trade_capture_requests.go has its Codes.
@@ -339,7 +341,8 @@ type Command struct {
 	Credentials int64
 	// Fee is used only by CaptureTrades, for the fee of its TradeReport.
 	Fee int64
-	// Add new fields here, each with an entry in addedSince. See command_added_fields.go.
+	// Add new fields here, each with an entry in addedSince. command_added_fields.go explains how
+	// they are stored.
 }
 
 // addedSince gives the first cluster version of each field after Command.OrigID, in field order.

@@ -16,7 +16,8 @@ import (
 // encodings and hashes while they are 0. So a value that does not use a new field keeps its bytes
 // and its hash.
 
-// These are the sizes of the structs in 8-byte words. The fixed sizes exclude the added fields.
+// These are the sizes of the structs in 8-byte words. The sizes named "fixed" exclude the added
+// fields, which are the fields after OrigID (in Details, after Fields).
 const (
 	fixedCommandWords = 23
 	fixedEventWords   = 32
@@ -64,8 +65,8 @@ func (c *Command) HasAddedFields() bool {
 	return *(*addedWords)(c.added()) != addedWords{}
 }
 
-// MaxAddedLen returns the maximum size in bytes of the encoded added fields of a command or an
-// event. MaxCommandLen and MaxEventLen do not include these bytes.
+// MaxAddedLen returns the most bytes that the fields after OrigID (the added fields) take in an
+// encoded command or event. MaxCommandLen and MaxEventLen do not include these bytes.
 func MaxAddedLen() int {
 	n := int(max(commandWords-fixedCommandWords, eventWords-fixedEventWords))
 	return min(n, 1) + 8*n
@@ -94,8 +95,8 @@ func appendAdded(dst []byte, words []uint64) []byte {
 	return dst
 }
 
-// decodeAdded reverses appendAdded. It reads from src[at:] into words, which must be all 0, and
-// returns the offset in src after the last word.
+// decodeAdded reverses appendAdded. It decodes src[at:] into the slice words, which must be all 0
+// before the call. It returns the offset in src after the last word.
 func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 	if len(src) <= at {
 		return 0, ErrShort
@@ -116,8 +117,8 @@ func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 	return end, nil
 }
 
-// hashAdded adds the words that are not 0 to the hash h. owner says whose words they are: 0 for the
-// command, 1 for its first event, and so on.
+// hashAdded adds the words that are not 0 to the hash h. owner is 0 for the words of a command, 1
+// for the words of its first event, and so on.
 func hashAdded(h uint64, owner int, words []uint64) uint64 {
 	for i, w := range words {
 		if w != 0 {
@@ -128,9 +129,10 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 }
 
 // Restrict adapts a command to the cluster version in effect, before the leader proposes it. It
-// clears the added fields that this version does not have, because a replica with an older program
-// could not decode them. If an Enter or Replace used such a field, Restrict marks it to be rejected
-// with UnsupportedOrder. It does the same to any request that this version would misread.
+// clears the fields that only later versions have, because a replica with an older program could
+// not decode them. If an Enter or Replace used such a field, other than Credentials, Restrict marks
+// it to be rejected with UnsupportedOrder. It does the same to any request that this version would
+// misread.
 func (m *Market) Restrict(c *Command) {
 	if !m.rules.checksCredentialsInLog() {
 		c.Credentials = 0 // in this version, only the gateway checks credentials
@@ -143,8 +145,8 @@ func (m *Market) Restrict(c *Command) {
 	}
 }
 
-// clearNewer clears each word whose entry in since is newer than the given cluster version. It
-// reports whether any of those words was set.
+// clearNewer clears words[i] if since[i] is higher than the given cluster version. It reports
+// whether any of the cleared words was not 0.
 func clearNewer(words []uint64, since []uint8, version uint8) (used bool) {
 	for i := range words {
 		if since[i] > version && words[i] != 0 {

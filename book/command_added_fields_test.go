@@ -55,8 +55,8 @@ func TestFixedFieldsKeepTheirPlaces(t *testing.T) {
 	}
 }
 
-// Each added field must be an 8-byte integer. A smaller field would leave padding, whose content Go
-// does not define.
+// Each field that is added at the end of Command, Event or Details must be an 8-byte integer. A
+// smaller field would leave padding, whose content Go does not define.
 func TestAddedFieldsAreWords(t *testing.T) {
 	for value, fixed := range map[any]uintptr{Command{}: fixedCommandWords, Event{}: fixedEventWords, Details{}: fixedDetailsWords} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(value)) {

@@ -20,8 +20,8 @@ func (id *ClientID) Text() string { return string(clientid.Bytes(id.raw())) }
 
 func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
 
-// textOnly returns a copy of the id with only zeros after its text. A snapshot would not keep any
-// other bytes there.
+// textOnly returns a copy of the id in which all bytes after the first NUL byte are 0. Snapshots
+// store only the text of an id, so other bytes would be lost in a restore.
 func textOnly(id *ClientID) (only ClientID) {
 	copy(only[:], clientid.Bytes(id.raw()))
 	return only

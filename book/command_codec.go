@@ -19,9 +19,9 @@ import (
 //	then     ClientID and OrigID
 //
 // Version 1 has no order conditions. Version 2 adds them, in bytes 22 and 23 and in more words
-// before the ids. Version 3 also has the added fields (command_added_fields.go), after the ids. A
-// value is always written in the lowest version that can hold it. So each value has exactly one
-// encoding, and older programs can read all values that use nothing new.
+// before the ids. Version 3 also has the struct fields that follow OrigID, after the ids
+// (command_added_fields.go). A value is always written in the lowest version that can hold it. So
+// each value has exactly one encoding, and older programs can read all values that use nothing new.
 const (
 	plainVersion     = 1
 	conditionVersion = 2
@@ -32,7 +32,7 @@ const (
 	eventFields   = 28 + 18*8
 	eventTerms    = 2 * 8
 	// MaxCommandLen and MaxEventLen are the most bytes that AppendTo appends, not counting the
-	// added fields (MaxAddedLen).
+	// struct fields after OrigID (see MaxAddedLen).
 	MaxCommandLen = commandFields + commandTerms + 2*ClientIDLen
 	MaxEventLen   = eventFields + eventTerms + 2*ClientIDLen
 )
@@ -130,10 +130,10 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	return n, nil
 }
 
-// decodeFrame decodes the parts that commands and events have in common: the two ids and the added
-// fields. id, origID and added must be all zero. fields is the size of the fixed part in version 1,
-// and terms is the size that version 2 adds. decodeFrame returns the length of the whole encoded
-// value.
+// decodeFrame decodes the parts that commands and events have in common: the two ids, and the
+// struct fields that follow them. It stores them in id, origID and added, which must be all zero
+// before the call. The argument fields is the size of the fixed part in version 1, and terms is the
+// size that version 2 adds. decodeFrame returns the length of the whole encoded value.
 func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []uint64) (n int, err error) {
 	if len(src) < fields {
 		return 0, ErrShort

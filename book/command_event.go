@@ -8,9 +8,10 @@ package book
 type EventKind uint8
 
 const (
-	// InstrumentListed (feed R) announces an Instrument. Price is the tick size in units of
-	// 1/10,000, Qty is the lot size, and ClientID is the feed symbol. OrigID is the instrument's
-	// name, if that differs from the symbol. See also Event.Decimals and Event.Locate.
+	// InstrumentListed (feed R) announces an Instrument. Price is the tick size and Qty is the lot
+	// size, in the units of Event.Decimals (by default 1/10,000 and shares). ClientID is the feed
+	// symbol. OrigID is the instrument's name, if that differs from the symbol. See also
+	// Event.Locate.
 	InstrumentListed EventKind = 1 + iota
 	// TradingStateChanged (feed H) gives the state of an Instrument in Code, such as StateTrading.
 	// StateHalted is used for both a halted and a closed instrument, so use Event.TradingPhase and
@@ -18,9 +19,9 @@ const (
 	// no longer listed.
 	TradingStateChanged
 	// SystemEventOccurred (feed S, or a report to an OUCH session) says that the day has reached
-	// the point in Code. If ClientID is set, the event is the first message of a new feed session
-	// with that id. The flag ResetNumbers then means that the sequence numbers of all sessions were
-	// reset.
+	// the stage that Code names, such as StartOfMarketHours. If ClientID is set, the event is the
+	// first message of a new feed session with that id. The flag ResetNumbers then means that the
+	// sequence numbers of all sessions were reset.
 	SystemEventOccurred
 	// ParticipantAdded and SessionAdded tell the gateways about a new participant or session, whose
 	// name is in ClientID. They have no sequence number and no feed number.
@@ -45,9 +46,9 @@ const (
 	// Code Correction, OldRef is the match number of the corrected trade.
 	Filled
 	// Cancelled reports that an order's open quantity was cancelled, and Reason says why. It is
-	// feed D if the order was displayed. ClientID is the order's client order id. If a request
-	// caused the cancel, OrigID has that id too, and ClientID is the request's own id if it had
-	// one.
+	// feed D if the order was displayed. ClientID normally is the order's client order id. In the
+	// answer to a request for this one order, OrigID is the order's client order id, and ClientID
+	// is the request's own id, if it had one.
 	//
 	// For an OUCH session, a cancel by DecrementAndCancel or CancelOldest also describes the
 	// prevented trade in LastQty, LastPrice and Resting. With CancelOldest, Code is 'O'.
@@ -178,7 +179,8 @@ const (
 	ExpireTimePast
 	StopPriceOutOfRange
 	NoReferencePrice
-	// BudgetNotMet means that the book had enough quantity, but not at prices that meet the budget.
+	// BudgetNotMet means that the book had enough quantity for a Budget order, but not at prices
+	// that meet the order's budget.
 	BudgetNotMet
 	BudgetOutOfRange
 	// BudgetInexact means that a budget is not a multiple of the tick size times the lot size.
@@ -377,7 +379,8 @@ type Event struct {
 	// StopPrice is the order's stop price in ticks, or 0 if it has none.
 	StopPrice int64
 	// Shown is the quantity in lots that the feed publishes for an iceberg, if that differs from
-	// Leaves or LastQty. If Shown is 0, the feed uses Leaves or LastQty.
+	// Leaves or LastQty. If Shown is 0, the feed uses Leaves or LastQty. An event whose Reason is a
+	// limit has the limit's value here instead (see Event.Limit).
 	Shown int64
 	// Cum is the order's filled quantity after this event, and Leaves is its open quantity. While
 	// the order is open, Cum + Leaves = Qty.

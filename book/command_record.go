@@ -105,7 +105,9 @@ const MaxRecordLen = 4096
 var ErrBehaviour = errors.New("book: the cluster version in effect is too old")
 
 // AppendRecord appends the RecordPart commands that carry a record into the log. The caller must
-// propose them in this order. The event that answers the record will have request as its InSeq.
+// propose them in this order. The argument request is an id that the caller chooses, and the event
+// that answers the record has that id in InSeq. AppendRecord returns an error if the cluster
+// version is too old for the record, or if the record is too long.
 func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Command, error) {
 	v := reflect.Indirect(reflect.ValueOf(r))
 	c := state.Codec{}
@@ -142,8 +144,9 @@ func (u *unfinishedRecord) code(c *state.Codec) {
 	}
 }
 
-// take adds the RecordPart c to the record. If more parts must follow, last is false. Otherwise
-// take returns the record's encoded fields, or MalformedRecord if the parts do not fit together.
+// take adds the RecordPart c to the record. The result last is false if more parts must follow.
+// Otherwise take returns the record's encoded fields, or MalformedRecord if the parts do not fit
+// together.
 func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reason) {
 	head, offset := c.recordPart()
 	if offset == 0 {
@@ -195,8 +198,8 @@ func (m *Market) recordPart() {
 // A RecordReader assembles records from the commands of a log, and needs no Market for that.
 type RecordReader struct{ parts unfinishedRecord }
 
-// Read adds a RecordPart command. last is true if the command ends a record. In that case Read also
-// returns the record, or nil if the record is malformed or unknown.
+// Read takes the next RecordPart command. The result last is true if the command ends a record. In
+// that case Read also returns the record, or nil if the record is malformed or unknown.
 func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	fields, last, why := r.parts.take(c)
 	if last && why == NoReason {

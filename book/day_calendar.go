@@ -118,8 +118,9 @@ func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location
 }
 
 // CalendarChange is the Record that adds, changes or removes a calendar. After a change, an
-// instrument moves to the phase that the new calendar gives, unless that phase has the same start
-// time as the last change of phase that the old calendar made.
+// instrument moves to the phase that the new calendar gives for the current time. There is one
+// exception: if that phase begins at the same time as the last phase that the old calendar set, the
+// instrument stays in its phase.
 type CalendarChange struct {
 	Calendar
 	Op Op `record:"op"`
@@ -174,13 +175,13 @@ func (m *Market) Calendars() []Calendar { return slices.Clone(m.venue.calendars)
 // times a second, and proposes the commands. Proposing a command twice is harmless. The cost is
 // proportional to the count of instruments.
 //
-// secret is a random value that only the leader knows, and the random ends of call phases are
-// derived from it. If secret is 0, call phases have no random end.
+// The argument secret is a random value that only the leader knows. The random ends of call phases
+// are derived from it. If secret is 0, call phases have no random end.
 func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Location, secret uint64) []Command {
 	var points [MaxCalendars]struct {
 		phase TradingPhase
-		// since is the time at which the phase began, and closed is the time of the calendar's last
-		// close.
+		// The field since is the time at which the phase began. The field closed is the time of the
+		// calendar's last close.
 		since, closed int64
 	}
 	for i := range m.venue.calendars {
@@ -204,7 +205,7 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		switch {
 		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
 			v.next == PhaseClosed && m.rules.finishesExtendedClose():
-			// The closing call phase is still extended at the next opening.
+			// The calendar has opened again, but the last closing call phase is still extended.
 			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
@@ -224,8 +225,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 // daysAhead is how many days nextPoint looks ahead.
 const daysAhead = 31
 
-// nextPoint returns the calendar's first change of phase after the given time. at is 0 if there is
-// none within daysAhead days.
+// nextPoint returns the calendar's first change of phase after the given time: the new phase, and
+// the time at which it begins. That time is 0 if there is no change within daysAhead days.
 func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPhase, at int64) {
 	year, month, day := time.Unix(0, after).In(zone).Date()
 	for ahead := -1; ahead <= daysAhead; ahead++ { // yesterday's close may be after midnight

@@ -12,10 +12,11 @@ type opening struct {
 	busy bool
 	// pass is the position in a walk through all open orders. If an instrument has a new tick or
 	// lot size, a second walk may follow, during which pass.busy is true. It cancels the orders
-	// that could not be converted. This needs its own walk, because no order may end before all ids
-	// are registered.
+	// that do not fit the new sizes. The first walk cannot do that, because no order may end before
+	// the client order ids of all open orders are registered for the new day.
 	pass pass
-	// kept is the first number in the DetailsTable that belongs to the new day.
+	// kept is the first details number of the day that has ended. The DetailsTable keeps all
+	// details (optional order fields) from that number on.
 	kept uint32
 }
 

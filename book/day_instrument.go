@@ -12,8 +12,8 @@ import (
 // (day_calendar.go), auctions (auction_call.go, auction_uncross.go), price bands
 // (match_price_band.go), limits (order_limits.go) and the day's trades (trade_cancel.go).
 type venue struct {
-	// of is indexed by instrument number. An instrument gets a new number (a revision) when its
-	// tick or lot size changes, and all its numbers share one tradingDay.
+	// The slice "of" is indexed by instrument number. An instrument gets a new number (a revision)
+	// when its tick or lot size changes, and all its numbers share one tradingDay.
 	of        []*tradingDay
 	calendars []Calendar // sorted by name
 	// working lists the instruments that have an unfinished auction step. The next Tick continues
@@ -78,7 +78,7 @@ type callState struct {
 	// spent is indexed by Side. It is 1 if the auction has filled the whole displayed part of that
 	// side's first order, an iceberg whose next part is not yet on the feed.
 	spent [2]uint8
-	// origin says who set point.
+	// origin says whether the calendar, an operator or SetTime has set the field point.
 	origin pointOrigin
 }
 
@@ -93,8 +93,8 @@ const (
 	fromSetTime
 )
 
-// hasPassed reports whether the calendar's change of phase at the time point must be ignored,
-// because it has already been applied or an operator has overridden it.
+// hasPassed reports whether a change of phase that the calendar has scheduled for the given time
+// must be ignored, because it has already been applied or an operator has overridden it.
 func (s *callState) hasPassed(point int64) bool {
 	return point == s.point || s.origin == fromSetTime && point < s.point
 }
@@ -124,7 +124,7 @@ func (m *Market) renewVenue() {
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]
-		v.static = m.ref.LastPrice(uint16(number)) // if revisions share v, the newest one sets it last
+		v.static = m.ref.LastPrice(uint16(number)) // revisions of an instrument share v, so the newest wins
 		if v.phase.IsCall() {                      // the new feed session needs the indicative price
 			v.changed, v.indicatedAt, v.indicated = 1, 0, auction.Result{}
 		}

@@ -9,7 +9,8 @@ import (
 
 // This file has the basic commands that add instruments, participants and sessions. (reference.go
 // has the records that also change and remove them.) It also has SystemEvent, which moves the
-// market through the points of a day, from StartOfMessages to EndOfMessages.
+// market through the stages of a day, from StartOfMessages to EndOfMessages. The code calls these
+// stages points.
 
 // Listing is the Record that lists an instrument. Tick is in units of 1/10,000, and Lot is in
 // shares.
@@ -27,8 +28,9 @@ func (l Listing) apply(m *Market) Reason {
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
-// limitNow returns the limit on instruments or participants that applies under these rules. Before
-// ReferenceBehaviour, earlier applies if it is lower than limit and is not 0.
+// limitNow returns the limit on instruments or participants that applies under these rules. That is
+// normally the first argument. Before ReferenceBehaviour, it is the second argument if that is
+// lower and is not 0.
 func (rules rulesVersion) limitNow(limit, earlier int) int {
 	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
@@ -37,7 +39,7 @@ func (rules rulesVersion) limitNow(limit, earlier int) int {
 }
 
 // list adds an instrument, or returns the reason why it cannot. Like addParticipant and addSession,
-// it refuses a name that has been used and removed.
+// it also refuses the name of an entry that has been removed.
 func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 	symbol := id.Text()
 	switch {
@@ -128,8 +130,8 @@ func pointOfDay(code byte) int {
 		EndOfSystemHours, EndOfMessages}, code)
 }
 
-// systemEvent applies a SystemEvent command. The day may skip points, but never returns to an
-// earlier one, so a new leader can safely repeat StartOfMarketHours. As an exception,
+// systemEvent applies a SystemEvent command. The day may skip stages, but never returns to an
+// earlier stage, so a new leader can safely repeat StartOfMarketHours. As an exception,
 // StartOfMessages after market hours begins a new day. When the day reaches or skips
 // EndOfMarketHours, the day orders end, because they can no longer trade.
 func (m *Market) systemEvent() {
@@ -137,7 +139,7 @@ func (m *Market) systemEvent() {
 	newDay := now >= end && m.cmd.Code == StartOfMessages
 	// Unfinished auctions, matching and mass cancels must be completed at once before the day ends.
 	// From IsolationBehaviour on, they may continue after EndOfMarketHours, and the leader normally
-	// waits for them before it proposes a later point.
+	// waits for them before it proposes a later system event.
 	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
@@ -183,7 +185,7 @@ func (m *Market) newDay() {
 	m.ref.NewDay()
 	m.renewVenue()
 	if m.opening.busy {
-		return // continueOpening will take the orders over in batches
+		return // continueOpening will carry the orders into the new day, in batches
 	}
 	for slot := range m.orders.All {
 		m.takeOver(slot)
@@ -204,8 +206,9 @@ func (m *Market) takeOver(slot uint32) {
 	}
 }
 
-// finishTakeOver is called after takeOver has run for all open orders. It keeps each session's
-// latest details, and frees the old details that nothing refers to.
+// finishTakeOver is called after takeOver has run for all open orders. It keeps the details
+// (optional order fields) that each session sent last, and frees the old details that nothing
+// refers to.
 func (m *Market) finishTakeOver() {
 	for i := range m.sessions.All {
 		m.details.takeOver(&m.sessions.All[i].Details, m.opening.kept)

@@ -70,7 +70,7 @@ func (m *Market) nextDay() {
 	}
 	if len(m.sweeps.asked) == 0 && (!m.rules.hasWorkBudget() || len(m.venue.working)+len(m.matching.busy) == 0) {
 		if m.rules.copiesExpiriesAtNewDay() {
-			from = m.copied // also copy the expiries from the start of this command
+			from = m.copied // the orders that expired at the start of this command need drop copies too
 		}
 		m.changeDay(from)
 	}

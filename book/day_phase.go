@@ -11,8 +11,8 @@ import (
 // change it. A call phase ends in these steps:
 //
 //  1. A SetPhase or CallTimer command says that the end is due.
-//  2. Orders that wait in the busy instrument join the call phase. Orders whose cancel or expiry is
-//     still pending end (order_overdue.go).
+//  2. If the instrument is busy, the orders in its queues first join the call phase. Orders whose
+//     cancel or expiry is still pending are ended (order_overdue.go).
 //  3. The call phase may be extended, unless an operator ends it (match_price_band.go).
 //  4. The auction's price and fills are fixed, and the fills are reported in batches
 //     (auction_uncross.go).
@@ -91,7 +91,7 @@ func (m *Market) setPhase() {
 		return
 	}
 	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {
-		return // this missed close was proposed before an operator set a phase, and must not undo it
+		return // the calendar's late close must not undo a phase that an operator has set since
 	}
 	if byOperator && m.rules.operatorPassesPoint() && !planted.Bug("a point that is due undoes an operator's phase") {
 		v.point, v.origin = cmp.Or(p.due, v.point), fromOperator
@@ -142,8 +142,8 @@ func (v *tradingDay) isIn(phase TradingPhase) bool {
 	return phase == v.phase && v.endsAt == 0 && v.extended == 0
 }
 
-// changePhase moves an instrument to the phase to. The instrument must have no unfinished auction
-// step.
+// changePhase moves an instrument to the given phase. The instrument must have no unfinished
+// auction step.
 func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	switch v := m.venue.of[number]; {
 	case v.isIn(to):
@@ -207,9 +207,9 @@ func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 	}
 }
 
-// endCall tries to end a call phase with an auction, after which the phase next begins. The end may
-// be delayed by a halt, an outage, unfinished work or an extension. If the instrument closes during
-// a halt, there is no auction.
+// endCall tries to end a call phase with an auction. The argument next is the phase that follows
+// the auction. The end may be delayed by a halt, an outage, unfinished work or an extension. If the
+// instrument closes during a halt, there is no auction.
 func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	v := m.venue.of[number]
 	if v.phase == PhaseClosingCall && v.next != PhaseClosed && next != PhaseClosed && m.rules.endsOrdersOfOtherCall() {
@@ -250,7 +250,7 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	}
 }
 
-// leaveWithoutAuction moves an instrument to the phase next without an auction. It cancels the
+// leaveWithoutAuction moves an instrument to the given phase without an auction. It cancels the
 // orders that could trade only in that auction.
 func (m *Market) leaveWithoutAuction(number uint16, next TradingPhase) {
 	v := m.venue.of[number]
@@ -273,7 +273,8 @@ func (m *Market) resume(number uint16) {
 		return
 	}
 	m.tradingState(number, StateTrading)
-	// the halt may have made an all-or-none order rest without an attempt to fill it
+	// During the halt, an all-or-none order may have entered the book without an attempt to fill
+	// it.
 	if m.rules.retriesAfterHaltOrReplace() {
 		m.retry(number, Buy)
 		m.retry(number, Sell)

@@ -109,8 +109,9 @@ func (r ResetRule) apply(m *Market) Reason {
 	return NoReason
 }
 
-// Schedule returns the schedule in effect. since is the time at which BeginsAt or TimeZone last
-// changed, in ns since the Unix epoch. committed is false until a Schedule record has been applied.
+// Schedule returns the schedule in effect. The result since is the time at which BeginsAt or
+// TimeZone last changed, in ns since the Unix epoch. The last result is false until a Schedule
+// record has been applied.
 func (m *Market) Schedule() (s Schedule, since int64, committed bool) {
 	return m.schedule.Schedule, m.schedule.since, len(m.schedule.zones) > 0
 }

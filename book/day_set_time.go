@@ -14,9 +14,9 @@ func SetTime() Command { return Command{Kind: Tick, Code: setsTime} }
 // SetsTime reports whether c is a command that SetTime has returned.
 func SetsTime(c *Command) bool { return c.Kind == Tick && c.Code == setsTime }
 
-// setTime moves the market's time back. Running timers move by the same amount, so they keep their
-// remaining time. The times of past events are lowered to the new time, so that none of them lies
-// in the future.
+// setTime moves the market's time back to the command's time, from TurnsBehaviour on. Running
+// timers move by the same amount, so they keep their remaining time. Stored times that would lie in
+// the future, such as that of a session's last reset, are lowered to the new time.
 func (m *Market) setTime() {
 	now := m.cmd.Time
 	back := m.counters.time - now
@@ -31,8 +31,8 @@ func (m *Market) setTime() {
 	}
 	limit := func(past *int64) { *past = min(*past, now) }
 
-	// Always change day.began, if only by 1 ns. If two snapshots have the same value, a reader of
-	// the journal then knows that the time was not set back between them.
+	// Always change day.began, if only by 1 ns. So if two snapshots have the same day.began, a
+	// reader of the journal knows that the time was not set back between them.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
 	limit(&m.capture.horizon.earlier)

@@ -70,7 +70,7 @@ func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
 	expect(right+hour, PhaseClosed)
 	expect(right+24*hour, PhaseContinuous)
 
-	// If the calendar set the current phase, the phase changes with the time when that is set back.
+	// If the calendar has set the current phase, setting the time back also changes the phase.
 	apply(right+6*hour, SetTime())
 	expect(right+6*hour, PhaseClosed)
 }

@@ -42,8 +42,8 @@
 //	old_rules_*.go               code that only journals of earlier versions reach
 //
 // Commands and events are stored formats, so some fields have a different meaning in each kind.
-// Only the views (view_*.go) know these meanings. Store a new value in an added field or a change
-// record. Never give an existing field a second meaning.
+// Only the views (view_*.go) know these meanings. To store a new value, add a field at the end of
+// the struct, or use a change record. Never give an existing field a second meaning.
 //
 //	command.go                   Command and its kinds
 //	command_event.go             Event, its kinds, and the reject reasons

@@ -22,7 +22,7 @@ type feedOrder struct {
 	qty int64
 }
 
-// less removes qty from the displayed order with the order reference ref.
+// less removes qty lots from the displayed order with the given order reference.
 func (f *feedBook) less(ref uint64, qty int64, e *Event) error {
 	o, known := f.orders[ref]
 	if !known || qty < 1 || qty > o.qty {

@@ -20,7 +20,7 @@ type flow struct {
 	crowded int       // the approximate number of open orders to aim for
 	plain   bool
 	near    int   // the percentage of prices that are near the mid price
-	often   []int // the cases in the method condition that are chosen more often
+	often   []int // cases of the switch in flow.condition that are chosen more often
 	phase   byte
 	forgets bool // true if the market drops ids from memory, and so cannot find every order by order id
 	// venue is the market that encodes change records (oracle_venue_test.go), or nil if the flow
@@ -335,8 +335,8 @@ func (f *flow) condition(c *Command) {
 	}
 }
 
-// richest draws a few random open orders. Of those for which will returns true, it returns the
-// order with the most conditions, or nil.
+// richest draws a few random open orders, and ignores those for which the callback returns false.
+// It returns the remaining order with the most conditions, or nil.
 func (f *flow) richest(will func(*naiveOrder) bool) (best *naiveOrder) {
 	for range min(4, len(f.n.orders)) {
 		o := f.n.orders[f.r.IntN(len(f.n.orders))]
@@ -466,8 +466,8 @@ func (f *flow) newTerms(c *Command, o *naiveOrder) {
 	}
 }
 
-// leaveOut removes terms from a request that the market can take from the order. The bits of which
-// select the terms.
+// leaveOut removes terms from a request that the market can take from the order. The last argument
+// is a bit mask that selects the terms.
 func (f *flow) leaveOut(c *Command, o *naiveOrder, which int64) {
 	if which&1 != 0 && !f.forgets {
 		c.OrigID, c.NextIn = ClientID{}, cmp.Or(c.NextIn, o.id)

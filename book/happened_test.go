@@ -136,9 +136,9 @@ func (h *happened) sawReplace(o *naiveOrder, c *Command, price int64, keeps bool
 	}
 }
 
-// mayTrade reports whether an incoming order with the trait in can trade with a resting order with
-// the trait rest. An order that cannot rest is never the resting order. An incoming post-only order
-// can trade only with waiting all-or-none orders.
+// mayTrade reports whether an incoming order can trade with a resting order. The arguments are a
+// trait of each order, in that sequence. An order that cannot rest is never the resting order. An
+// incoming post-only order can trade only with waiting all-or-none orders.
 func mayTrade(in, rest int) bool {
 	is := func(trait int, names ...string) bool { return slices.Contains(names, traits[trait]) }
 	switch {
@@ -212,8 +212,8 @@ func each(pattern string) (all []string) {
 	return all
 }
 
-// check fails the test for each required case that occurred fewer than least times, and for each
-// impossible case that occurred.
+// check fails the test for each required case that occurred less often than the given minimum, and
+// for each impossible case that occurred.
 func (h *happened) check(t *testing.T, least int) {
 	t.Helper()
 	for _, what := range mustHappen {

@@ -26,8 +26,8 @@ type ledger struct {
 	// been required, or any instrument has had a MinValue. Neither is ever reset. They let a market
 	// that never used these features skip the checks.
 	charges, checksAll bool
-	// atOnce is the latest buy that had to trade a quantity at once. It matters only during its own
-	// command, so snapshots leave it out.
+	// atOnce describes the latest buy that had to trade a quantity at once, such as a fill-or-kill
+	// order. It matters only during that order's command, so snapshots leave it out.
 	atOnce purchase
 }
 
@@ -48,9 +48,9 @@ type ParticipantLimits struct {
 	MaxOrdersPerSecond int64 `record:"max_orders_per_second"`
 }
 
-// account has a participant's limits and funds, and the totals that count against the limits. open
-// is the value of the open orders, and orders is their count. Snapshots leave these two out,
-// because they follow from the open orders.
+// account has a participant's limits and funds, and the totals that count against the limits. The
+// field open is the value of the open orders, and the field orders is their count. Snapshots leave
+// these two fields out, because a restore computes them from the open orders.
 type account struct {
 	accountState
 	wallet
@@ -64,8 +64,8 @@ type account struct {
 type accountState struct {
 	ParticipantLimits
 	traded risk.Sum
-	// passed counts the orders that the rate limit has allowed in the current second. second is
-	// that second, counted from the Unix epoch.
+	// The rate limit counts in whole seconds. The field second is the current second since the Unix
+	// epoch, and passed counts the orders that the limit has allowed in it.
 	second, passed int64
 }
 
@@ -99,9 +99,9 @@ type claim struct {
 	// moreOrders are what the order adds to the value and the count of the open orders. Both values
 	// are in the units of MoneyDecimals.
 	value, moreValue, moreOrders int64
-	// position is how long a buyer, or how short a seller, would be if all its open orders on this
-	// side were filled. Its unit is given by decimals. raisesPosition is true if the order
-	// increases that position.
+	// position is the long position that a buyer would have, or the short position that a seller
+	// would have, if all its open orders on this side were filled. It is in the quantity units of
+	// the field decimals. raisesPosition is true if the order increases that position.
 	position       int64
 	raisesPosition bool
 	decimals       Decimals

@@ -18,8 +18,8 @@ func (a Accounts) Rows() iter.Seq[*LedgerRow] { return a.m.ledger.rows.of(a.m.co
 // Participant 0 means all participants. If transfers is true, it yields only deposits, withdrawals
 // and transfers. A row is valid until the next command, and must not be changed.
 //
-// The rows are complete for all commands whose index is above after. Older rows need a replay of
-// the log. If after is 0, no rows are missing.
+// The second result is a command index. The rows of all later commands are complete, and older rows
+// need a replay of the log. If that index is 0, no rows are missing.
 func (a Accounts) NewestRows(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	return a.m.ledger.rows.newest(participant, transfers)
 }
@@ -40,9 +40,9 @@ func (a Accounts) Terms(participant uint16) AccountTerms {
 }
 
 // Since returns the index of the command that added a participant, or 0 if that was before cluster
-// version 15. Several persons may have had the same name, each under its own participant number,
-// and the newest of them has the highest index. The index does not change when a removed
-// participant returns as the same customer.
+// version 15. The name of a removed participant can be given to a new customer, who gets a new
+// participant number and a higher index. The index does not change when a removed participant
+// returns as the same customer.
 func (a Accounts) Since(participant uint16) uint64 { return a.m.ref.Participants[participant].Since }
 
 // Rates returns the fee rates that currently apply to a participant in an instrument.
@@ -61,7 +61,7 @@ func (a Accounts) TradesWithoutCover(participant uint16) bool {
 }
 
 // Unbacked returns the currencies in which the sum of all balances exceeds the deposits minus the
-// withdrawals. The Unfunded of such a currency is negative by that amount.
+// withdrawals. In each returned Supply, Unfunded is that excess with a negative sign.
 func (a Accounts) Unbacked() (all []Supply) {
 	for _, s := range a.m.ledger.supplies {
 		if s.Unfunded.IsNegative() {

@@ -112,8 +112,8 @@ type units struct {
 }
 
 // value converts sum, in ticks times lots, to an amount of the quote currency. The multiplication
-// cannot overflow: the largest sum is that of a trailing stop above the highest price, and it stays
-// below 2^64 units.
+// cannot overflow. The largest sum comes from a trailing stop whose stop price is above the highest
+// valid price, and even that product stays below 2^64.
 func (u units) value(sum uint64) Amount {
 	return amountOf(sum*uint64(u.tick)*uint64(u.lot), u.decimals.Value())
 }
@@ -130,8 +130,8 @@ func (u units) lotsIn(a Amount) int64 {
 }
 
 // requiredFunds returns the buying power that an order needs for the given lots at a price. A sell
-// needs its quantity, in the base currency. A buy needs its value plus the fee at rate, in the
-// quote currency.
+// needs its quantity, in the base currency. A buy needs its value plus the fee at the given rate,
+// in the quote currency. For a Budget order, price is the whole budget.
 func (u units) requiredFunds(k levels.Kind, price, lots int64, rate int32) Amount {
 	switch {
 	case Side(k.Side) == Sell:

@@ -80,8 +80,9 @@ func (a *account) feeBound(s *feeSchedule) int32 {
 	return max(r.Maker, r.Taker, 0)
 }
 
-// fee returns the fee at rate for a value of sum, in ticks times lots. The result is in the units
-// of Decimals.Fee. A fee is rounded up, and a rebate is rounded towards 0.
+// fee returns the fee at the given rate on the value sum, which is in ticks times lots. The result
+// is in the units of Decimals.Fee, and is capped by maxFee. A fee is rounded up, and a rebate is
+// rounded towards 0.
 func (u units) fee(sum uint64, rate int32) int64 {
 	if rate == 0 {
 		return 0
@@ -107,14 +108,14 @@ func (u units) feeAmount(fee int64) Amount {
 	return amountOf(uint64(max(fee, -fee)), u.decimals.Fee()).times(fee)
 }
 
-// isBelow reports whether value is less than least, which is an instrument's MinValue in the units
-// of Decimals.Fee.
+// isBelow reports whether a value is below a minimum. The argument least is that minimum: an
+// instrument's MinValue, in the units of Decimals.Fee.
 func (u units) isBelow(value Amount, least int64) bool {
 	return value.Sub(u.feeAmount(least)).IsNegative()
 }
 
-// cost returns what a buyer pays for a value of sum, in ticks times lots, including the fee at
-// rate.
+// cost returns what a buyer pays for the value sum, which is in ticks times lots. It includes the
+// fee at the given rate.
 func (u units) cost(sum uint64, rate int32) Amount {
 	if rate == 0 {
 		return u.value(sum)
@@ -122,7 +123,8 @@ func (u units) cost(sum uint64, rate int32) Amount {
 	return u.value(sum).Add(u.feeAmount(u.fee(sum, rate)))
 }
 
-// capFee caps a fee at the amount most. The fee and the result are in the units of Decimals.Fee.
+// capFee lowers a fee if necessary, so that it does not exceed the given amount. The fee and the
+// result are in the units of Decimals.Fee.
 func (u units) capFee(fee int64, most Amount) int64 {
 	if !most.Sub(u.feeAmount(fee)).IsNegative() {
 		return fee
@@ -130,8 +132,8 @@ func (u units) capFee(fee int64, most Amount) int64 {
 	return int64(sort.Search(int(fee), func(n int) bool { return most.Sub(u.feeAmount(int64(n) + 1)).IsNegative() }))
 }
 
-// withoutFee returns the highest value that a buyer's funds pay for, if they must also pay the fee
-// at rate.
+// withoutFee returns the highest value that a buyer's funds pay for, if they must also pay a fee at
+// the given rate.
 func withoutFee(funds int64, rate int32) int64 {
 	const whole = 1_000_000
 	hi, lo := bits.Mul64(uint64(funds), whole)
@@ -189,10 +191,11 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	return fees
 }
 
-// withoutNewLoss lowers a rebate if the other order's fee bound keeps its fee below the current
-// rate. The trade then costs the payee no more than it would at the current rates, whose sum is
-// inForce. Otherwise a participant could earn money by trading with its own orders from before a
-// change of the rates.
+// withoutNewLoss takes the rates of a trade's two sides, and lowers a rebate if necessary. An order
+// from before a change of the rates may pay less than the current rate, because of its fee bound.
+// The other side's rebate must not then cause the payee a greater loss than the current rates
+// would. inForce is the sum of the current rates. Without this rule, a participant could earn money
+// by trading with its own old orders.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {
@@ -219,8 +222,8 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 }
 
 // limitRebates caps a trade's rebates at the fee that the other side pays plus the payee's
-// available balance. If the payee is itself the buyer or seller, its balance does not count. That
-// case comes here only before cluster version 15.
+// available balance. If the payee is itself the buyer or seller, its balance does not count. From
+// cluster version 15 on, limitRebateOfParty handles that case instead.
 func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
 	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] {
@@ -256,7 +259,7 @@ type purchase struct {
 	notional     int64
 }
 
-// costAfter returns the money that the purchase still needs after the fill f. It returns 0 if the
+// costAfter returns the money that the buy order still needs after the fill f. It returns 0 if the
 // fill belongs to another order or another command.
 func (b purchase) costAfter(p *product, f *fill) Amount {
 	o := f.orders[Buy]
@@ -294,7 +297,7 @@ func (l *ledger) codeTerms(c *state.Codec, participants int) {
 }
 
 // spendable converts an order's funds to ticks times lots. For a buy, it first sets aside the fee
-// at rate.
+// at the given rate.
 func (u units) spendable(funds int64, side Side, rate int32) int64 {
 	if side == Buy && rate != 0 {
 		funds = withoutFee(funds, rate)

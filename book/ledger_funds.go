@@ -51,8 +51,8 @@ func findCurrency[T interface{ currency() string }](list []T, name string) (at i
 	return slices.BinarySearchFunc(list, name, func(e T, name string) int { return strings.Compare(e.currency(), name) })
 }
 
-// entryOf returns the entry for the currency of empty in a sorted list. If the list has no such
-// entry, it first inserts empty.
+// entryOf returns a currency's entry in a sorted list. The argument empty is a blank entry for that
+// currency, which entryOf inserts if the list has no entry for it yet.
 func entryOf[T interface{ currency() string }](list *[]T, empty T) *T {
 	at, found := findCurrency(*list, empty.currency())
 	if !found {
@@ -64,8 +64,8 @@ func entryOf[T interface{ currency() string }](list *[]T, empty T) *T {
 // wallet holds a participant's balances. funded is true if the participant is pre-funded.
 type wallet struct {
 	funded bool
-	// since is the last match number before the participant became pre-funded. Trades up to that
-	// number have not moved its balances.
+	// The field since is the last match number before the participant became pre-funded. Trades up
+	// to that match number have not moved its balances.
 	since    uint64
 	balances []Balance // sorted by currency; the Holds are recomputed after a restore
 }
@@ -152,8 +152,8 @@ type product struct {
 }
 
 // hold adds the buying power that an order needs to the balance's Hold (sign 1), or releases it
-// (sign -1). A buy without a limit price is valued at stop, its stop price. stop is 0 for a market
-// buy whose matching has paused, so that order holds nothing.
+// (sign -1). The argument stop is the order's stop price, at which a buy without a limit price is
+// valued. It is 0 for a market buy whose matching has paused, so that order holds nothing.
 func (w *wallet) hold(p product, o *order, stop, sign int64) {
 	b := w.balance(p.paidWith[o.Side])
 	b.Hold = b.Hold.Add(p.requiredFunds(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))
@@ -284,10 +284,13 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 	return NoReason
 }
 
-// coverReason checks a trade cancel or a correction in a market that requires buying power. It
-// returns the reject reason if the legs change a currency's Unfunded on behalf of a participant
-// that is not exempt. As an exception, Unfunded may move towards 0 if the participant is pre-funded
-// by now. That happens when a trade from before its first deposit is cancelled.
+// coverReason checks a trade cancel or a correction in a market that requires buying power. If the
+// trade does not move a participant's balances (see movedBy), that participant's legs would change
+// the currency's Unfunded instead. coverReason refuses such a change with NotCovered, except in two
+// cases:
+//
+//   - The participant is exempt from required buying power.
+//   - The participant has become pre-funded since the trade, and Unfunded moves towards 0.
 func (l *ledger) coverReason(legs []leg, match uint64) Reason {
 	for _, one := range legs {
 		var change, before Amount

@@ -29,8 +29,8 @@ const (
 type lastingIDs struct {
 	idChunks
 	count int
-	// sum is the hash of all transfers, and tables is the index by id. Both are rebuilt after a
-	// restore.
+	// sum is the hash of all transfers, and the field tables is an index by transfer id. Both are
+	// rebuilt after a restore.
 	sum    uint64
 	tables []idTable
 }
@@ -122,8 +122,8 @@ func (l *lastingIDs) hash(h uint64) uint64 {
 // last section.
 const lastingSection = "transfer ids"
 
-// section returns the snapshot section of the transfers, for reading only. appendSection writes the
-// section, after all other sections.
+// section returns the snapshot section of the transfers. It is used only to read a snapshot,
+// because appendSection writes this section, after all other sections.
 func (l *lastingIDs) section() state.Section {
 	return state.Section{Name: lastingSection, Empty: true, Code: func(c *state.Codec) {
 		for range state.Each[uint32](c, 0, maxLastingIDs, "transfer ids") {

@@ -58,9 +58,9 @@ const (
 // newestRows holds the newest ledger rows, oldest first. All chunks except the last are full.
 type newestRows struct {
 	chunks [][]LedgerRow
-	// restored is the Index up to which rows are missing because the market came from a snapshot.
-	// lost is indexed by participant, and says which rows were dropped since then. lost[0] is for
-	// all participants together.
+	// Rows up to the command index in restored are missing, because the market was restored from a
+	// snapshot at that index. The slice lost says which rows were dropped since then. It is indexed
+	// by participant, and lost[0] is for all participants together.
 	restored uint64
 	lost     []lostRows
 	// index and time belong to the last command that produced rows, and parts counts its rows.
@@ -111,7 +111,8 @@ func (n *newestRows) grow() {
 	n.chunks = append(n.chunks, chunk[:0])
 }
 
-// lose records that readers no longer get a row, nor any older row of its participant.
+// lose marks a row as dropped. From then on, readers get neither that row nor any older row of its
+// participant.
 func (n *newestRows) lose(row *LedgerRow) {
 	for len(n.lost) <= int(row.Participant) {
 		n.lost = append(n.lost, lostRows{})
@@ -143,8 +144,8 @@ func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 }
 
 // newest yields a participant's rows, newest first, or the rows of all participants if participant
-// is 0. If transfers is true, it leaves out the rows of trades and fees. The rows are complete for
-// all commands whose index is above after.
+// is 0. If transfers is true, it leaves out the rows of trades and fees. The second result is a
+// command index, and the rows of all later commands are complete.
 func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	after = n.restored
 	if int(participant) < len(n.lost) {

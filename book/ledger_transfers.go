@@ -72,8 +72,9 @@ type holder struct {
 	retired, hasOrders bool
 }
 
-// transferReason returns the reject reason if a transfer cannot be booked. h is the participant in
-// r.Participant, and to is the participant in r.To.
+// transferReason returns the reject reason if a transfer cannot be booked. The argument h describes
+// the participant that r.Participant names, and the argument to describes the participant that r.To
+// names.
 func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) Reason {
 	amount, err := ParseAmount(r.Amount)
 	digest, w := r.digest(amount), &l.accounts[h.number].wallet

@@ -30,7 +30,7 @@ type Market struct {
 	delivery delivery
 	capture  capture
 
-	// copied is the index in out of the command's first event that still needs its drop copies.
+	// copied is the index in the slice out of the first event that still needs its drop copies.
 	copied     int
 	details    *DetailsTable
 	sweeps     sweeps
@@ -55,14 +55,14 @@ type Market struct {
 	phase byte
 	day   day
 
-	// cmd is the command that is being applied, or else the last applied command. out collects its
-	// events.
+	// cmd is the command that is being applied, or else the last applied command. The slice out
+	// collects its events.
 	cmd *Command
 	out []Event
-	// keptUpTo is how many events of out keepReports has processed.
+	// keptUpTo is the index in the slice out of the first event that keepReports has not processed.
 	keptUpTo int
-	// chargedDetails marks how far the order details (optional fields) have been counted against
-	// their sessions' shares. Details numbered from chargedDetails on are not counted yet.
+	// Order details (optional fields) count against their session's share of the DetailsTable.
+	// chargedDetails is the first details number that has not been counted yet.
 	chargedDetails uint32
 	// electedFirst and electedLast are the ends of a list of triggered stops, as slots (0 if the
 	// list is empty). These stops enter the book before the command ends. Only versions before
@@ -78,8 +78,8 @@ type Market struct {
 	limits  Limits
 	// maxOpenOrders is the maximum number of open orders under the bounds in effect.
 	maxOpenOrders int
-	// fewNodes is half of the bound on price nodes. When fewer nodes are free, each participant is
-	// limited to its share.
+	// fewNodes is half of the bound on price nodes (see Limits.PriceNodes). When fewer nodes are
+	// free, each participant may use only its share of them (order_quota.go).
 	fewNodes int
 	// ahead holds the prefetch state of the next commands (market_lookahead.go).
 	ahead       [aheadRing]levels.Ahead
@@ -94,11 +94,12 @@ type counters struct {
 	match, order, ref, volume uint64
 	stream                    uint64 // rolling hash
 	resting                   uint64
-	skipped                   uint64 // how many order ids were skipped at the start of new histories
+	skipped                   uint64 // how many order ids were skipped after restores and takeovers
 }
 
-// Instrument describes a listed instrument: its Symbol, its Tick in 1/10,000 of the currency, its
-// Lot in shares, and its ITCH trading State.
+// Instrument describes a listed instrument: its Symbol, its Tick and Lot, and its ITCH trading
+// State. Tick and Lot are in the units of the instrument's Decimals, by default 1/10,000 of the
+// currency and shares.
 type Instrument refdata.Instrument
 
 // NewMarket returns an empty market. It writes once to the memory for the first orders and ids, so
@@ -112,7 +113,8 @@ func NewMarket(l Limits) *Market { return makeMarket(l.clamp(), new(Market)) }
 // that was used before, it clears all of that memory, which is slow for large tables.
 func (m *Market) Renewed() *Market { return makeMarket(m.limits, m) }
 
-// makeMarket returns an empty market. It reuses the tables of old where their sizes fit.
+// makeMarket returns an empty market. It reuses the tables of the market old, where their sizes
+// fit.
 func makeMarket(l Limits, old *Market) *Market {
 	m := &Market{
 		limits:   l,
@@ -225,10 +227,10 @@ func (m *Market) chargeDetails() {
 	}
 }
 
-// ApplyAll applies the commands in order, as Apply does. After each command it calls then with the
-// command and its events. The events are valid only during that call. ApplyAll uses out as the
-// buffer for events and returns that buffer, which may have grown. The commands must not change
-// until ApplyAll returns.
+// ApplyAll applies the commands in order, as Apply does. After each command, it passes the command
+// and its events to the callback. The events are valid only during that call. The slice out is the
+// buffer for events, and ApplyAll returns that buffer, which may have grown. The commands must not
+// change until ApplyAll returns.
 func (m *Market) ApplyAll(commands []Command, out []Event, then func(*Command, []Event)) []Event {
 	return m.applyAll(commands, out, then, m.counters.resting >= aheadFrom && len(commands) >= aheadFewest)
 }
@@ -320,8 +322,9 @@ func (m *Market) executeKind(kind CommandKind) {
 		if m.cmd.Code == holdsCalls && m.rules.handlesOutages() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
-		// A Tick with a Code has another purpose, and may come before a halt or a cancel that is
-		// due. So from TurnsBehaviour on, it does not continue the matching of a large order.
+		// A Tick with a Code has a special purpose, such as SetTime, and may come before a halt or
+		// a cancel that is due. So from TurnsBehaviour on, it does not continue the matching of a
+		// large order.
 		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
 		m.continueCarrying()
 	}

@@ -33,8 +33,8 @@ func (b Bounds) valid() bool {
 	return b == Limits{Orders: b.Orders, ClientIDs: b.ClientIDs, PriceNodes: b.PriceNodes}.Bounds()
 }
 
-// Bounds returns the bounds in effect. decided is true if a SetBounds command has set them, and
-// false if they come from this market's Limits.
+// Bounds returns the bounds in effect. The second result is true if a SetBounds command has set
+// them, and false if they come from this market's Limits.
 func (m *Market) Bounds() (b Bounds, decided bool) {
 	if m.day.bounds != (Bounds{}) {
 		return m.day.bounds, true
@@ -45,8 +45,9 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 	return m.limits.Bounds(), false
 }
 
-// setBounds applies a SetBounds command. It cancels no order. If more orders are open than the new
-// bound allows, new orders are rejected.
+// setBounds applies a SetBounds command, unless its bounds are invalid or the cluster version is
+// too old. It cancels no order. If more orders are open than the new bound allows, new orders are
+// rejected.
 func (m *Market) setBounds() {
 	if b := m.cmd.bounds(); m.rules.hasSetBounds() && b.valid() {
 		m.day.bounds = b

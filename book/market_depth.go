@@ -103,8 +103,8 @@ func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder)
 	return dst
 }
 
-// EachResting calls give for each order that RestingOrders would return, until give returns false.
-// It reports whether give returned true for all orders.
+// EachResting calls the callback for each order that RestingOrders would return, until the callback
+// returns false. It reports whether the callback returned true for all orders.
 func (m *Market) EachResting(instrument uint16, side Side, give func(RestingOrder) bool) (whole bool) {
 	for s := m.orders.First(&m.orders.Of(instrument)[levels.InBook+uint8(side)]); s != 0; s = m.orders.After(s) {
 		if !give(m.resting(s)) {

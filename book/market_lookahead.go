@@ -16,8 +16,8 @@ const (
 	aheadLevel = 4
 	// aheadRing is the maximum number of commands that are being prefetched at one time.
 	aheadRing = 16
-	// aheadFrom is the number of open orders from which prefetching helps. A smaller market fits
-	// into the processor's second-level cache.
+	// ApplyAll prefetches only if at least aheadFrom orders are open. A smaller market fits into
+	// the processor's second-level cache.
 	aheadFrom = 1 << 14
 	// aheadFewest is the smallest batch of commands for which prefetching helps. A smaller batch is
 	// finished before the prefetched data arrives.

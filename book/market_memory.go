@@ -13,8 +13,8 @@ const (
 )
 
 // Touch writes once to the memory for the given numbers of open orders and client order ids, so
-// that later commands cause no page faults. The values from Limits touch the memory for all orders
-// and ids. Touch panics if the market has already applied a command.
+// that later commands cause no page faults. To touch all of that memory, pass Limits.Orders and
+// Limits.ClientIDs. Touch panics if the market has already applied a command.
 func (m *Market) Touch(orders, ids int) {
 	if m.counters.index != 0 {
 		panic("book: the tables of a market that was used are not touched again")

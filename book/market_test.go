@@ -175,7 +175,8 @@ func TestSnapshotRefusesWhatNeverRests(t *testing.T) {
 	}
 }
 
-// The seed input that budgets returns for FuzzApply fills two Budget orders and cancels two.
+// The function budgets returns a seed input for FuzzApply. That input must fill two Budget orders
+// and cancel two.
 func TestBudgetsAreMet(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 3, 4)
 	filled, refused := 0, 0

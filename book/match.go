@@ -62,7 +62,8 @@ func (m *Market) orderEvent(kind EventKind, slot uint32) *Event {
 }
 
 // enter executes an Enter command. It checks the new order, and rejects or accepts it. An accepted
-// order is then matched, or waits for its stop price, an auction or its turn.
+// order is then matched, or waits for its stop price, for an auction, or in the queue of a busy
+// instrument.
 func (m *Market) enter() {
 	c := m.cmd
 	if !m.accept() {
@@ -120,8 +121,9 @@ func (m *Market) enter() {
 	m.followUp()
 }
 
-// comeIn matches an accepted order that is not in any ladder. If the order is an untriggered stop,
-// comeIn triggers it if the last price has reached its stop price, and otherwise makes it wait.
+// comeIn processes an accepted order that is not in any ladder. It matches the order, unless the
+// order is an untriggered stop. Such a stop triggers if the last price has reached its stop price.
+// Otherwise it waits, or is cancelled if its participant has used up its share of the price nodes.
 func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
 	switch o := m.order(slot); {
 	case !untriggered:
@@ -189,8 +191,9 @@ func (c *Command) firstStop(ref *catalog) int64 {
 	return c.StopPrice
 }
 
-// entryReason returns the reason to reject the command's order, or NoReason. own is the result of
-// looking up its client order id. The caller checks the risk limits and the buying power.
+// entryReason returns the reason to reject the command's order, or NoReason. The argument own is
+// the result of looking up the order's client order id. The caller checks the risk limits and the
+// buying power.
 func (m *Market) entryReason(own *clientid.Place) Reason {
 	c := m.cmd
 	switch {
@@ -288,15 +291,16 @@ func (m *Market) arrive(slot, minimum uint32) {
 }
 
 // match trades an incoming order against the other side, by price and then by time. Each trade is
-// at the resting order's price. The first atOnce lots trade regardless of the work budget. After
-// them, match may pause the order until a later command, and then returns paused. Otherwise it
-// returns the reason to cancel the order's remainder, or NoReason.
+// at the resting order's price. The first atOnce lots trade regardless of the work budget
+// (match_budget.go). After those lots, match may leave the rest to a later command, and then
+// returns the special reason paused. Otherwise it returns the reason to cancel the order's
+// remainder, or NoReason.
 func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	allOrNone := m.orders.First(&ladders[levels.AllOrNones+side]) // the next resting all-or-none order
 	funds := m.fundsOf(o)
-	if funds != 0 { // an order by funds skips all-or-none orders, which could make a sale exceed its amount
+	if funds != 0 { // an order with funds skips all-or-none orders, whose fills could exceed its funds
 		allOrNone = 0
 	}
 	hasVoid, valued, busy := m.mayHaveVoid(), m.hasValueLimits(o), m.venue.of[o.Instrument].backlog.busy
@@ -424,8 +428,9 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 }
 
 // settle rests or cancels the remainder of an incoming order, as its type and time in force
-// require. why is the result of matching. If why is paused, the order is already queued. Any other
-// reason cancels the remainder, except that a triggered stop may join a call phase.
+// require. The argument why is the result of matching. The value paused means that the order is
+// already queued for a later command. Any other value but NoReason cancels the remainder, except
+// that a triggered stop may join a call phase.
 func (m *Market) settle(slot uint32, why Reason) {
 	o := m.order(slot)
 	switch {

@@ -28,17 +28,17 @@ import (
 const (
 	// mostAllOrNone is how many all-or-none orders may be open in an instrument.
 	mostAllOrNone = 4096
-	// retryingFirms bounds a search for an all-or-none order to fill. The search ends when it has
-	// used as many steps as this many participants may use (retrySteps each).
+	// retryingFirms bounds a search for an all-or-none order that can be filled. The search ends
+	// after retryingFirms * retrySteps steps of the work budget.
 	retryingFirms = 16
-	// retryPause is how long, in ns, searches skip a participant that has used up its retrySteps.
-	// The market remembers up to mostCostly such participants.
+	// A participant that has used up its retrySteps is skipped by later searches, for retryPause
+	// ns. The market remembers up to mostCostly such participants.
 	retryPause, mostCostly = second / 100, 256
 )
 
 // allOrNoneUsed reports whether a session's participant has used up its share of an instrument's
-// all-or-none orders. The share is used up when the participant has as many such orders as there
-// are free places.
+// all-or-none orders. The share is used up when the participant has at least as many such orders as
+// there are free places. Before IsolationBehaviour, the result is always false.
 func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
@@ -46,10 +46,11 @@ func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 		!planted.Bug("all-or-none orders are all tried")
 }
 
-// nextAllOrNone skips the all-or-none orders that the incoming order o cannot fill with the given
-// lots, or whose prices are outside r. It starts at the slot allOrNone, and returns the first order
-// that o can fill, or 0. decided is false if the search stopped early because the work budget ran
-// out.
+// nextAllOrNone returns the first resting all-or-none order, from the slot allOrNone on, that the
+// incoming order o can fill with the given lots. It returns 0 if there is none. From
+// IsolationBehaviour on, it also skips orders whose prices are outside the range r. The second
+// result is false if the search stopped early because the work budget ran out, which happens only
+// if mayPause is true.
 func (m *Market) nextAllOrNone(allOrNone uint32, o *order, lots uint32, r *reach,
 	mayPause bool) (_ uint32, decided bool) {
 	for ; allOrNone != 0; allOrNone = m.orders.After(allOrNone) {
@@ -69,8 +70,9 @@ func (m *Market) nextAllOrNone(allOrNone uint32, o *order, lots uint32, r *reach
 	return 0, true
 }
 
-// retry tries again to fill the waiting all-or-none orders of one side. From IsolationBehaviour on,
-// it only adds that work to the instrument's backlog.
+// retry tries again to fill the waiting all-or-none orders of one side, if the instrument is in
+// continuous trading. From IsolationBehaviour on, it only adds that work to the instrument's
+// backlog.
 func (m *Market) retry(instrument uint16, side Side) {
 	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.tradesContinuously(instrument) {
 		m.retryFrom(m.orders.First(l))
@@ -163,8 +165,9 @@ type costlyFirm struct {
 }
 
 // initialRetrySteps returns the steps that count as used at the start of a search, indexed by
-// participant. A participant that the search must skip has retry steps, and all others have 0.
-// initialRetrySteps also drops the expired and the excess entries from t.costly.
+// participant. A participant that the search must skip gets the value of the argument retry, which
+// is the limit. All others get 0. initialRetrySteps also drops the expired and the excess entries
+// from t.costly.
 func (t *matching) initialRetrySteps(participants int, retry int, now int64, instrument uint16, side Side) []int {
 	if len(t.tried) <= participants {
 		t.tried = make([]int, participants+1)

@@ -42,9 +42,11 @@ type matching struct {
 	// busy lists the instruments that have a backlog. The first instrument gets the next piece of
 	// work.
 	busy []uint16
-	// due is the instrument whose backlog the current command has begun to fill, or 0.
+	// due is the instrument to whose empty backlog the current command has added work, or 0.
+	// followUp starts that work.
 	due uint16
-	// arrivals holds the arrival of each queued order, by order id. Zero values are not stored.
+	// arrivals holds the values that each queued order needs later, by order id. Zero values are
+	// not stored.
 	arrivals map[uint64]arrival
 	costly   []costlyFirm // oldest first
 
@@ -81,8 +83,8 @@ type backlog struct {
 	// and the final price.
 	prices uint8
 	traded [3]tradedPrice
-	// begun is true if the paused order has passed its dry run and begun to match. reach then holds
-	// the price range that was fixed for the order.
+	// begun is true if the paused order has passed its dry run and begun to match. The field reach
+	// then holds the price range that was fixed for the order.
 	begun bool
 	reach reach
 
@@ -91,8 +93,9 @@ type backlog struct {
 	// rounds tracks the last incoming order that traded with other firms' icebergs.
 	rounds rounds
 	// charges holds the work charged to each participant, sorted by participant (match_shares.go).
-	// wayUntil is the command index at which an order first gave way, or 0 if none has. Waiting
-	// requests up to that index are executed before the orders in the queue Arrived.
+	// A participant with too much charged work must let waiting requests go first, and its orders
+	// move to the queue Arrived. wayUntil is the command index at which that first happened, or 0.
+	// Waiting requests up to that index are executed before those orders.
 	charges  []charge
 	wayUntil uint64
 }
@@ -141,9 +144,8 @@ func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered b
 	m.place(slot, queue, 0)
 }
 
-// countQueuedStop adds more (1 or -1) to the instrument's count of trailing stops, if o is a
-// trailing stop. An untriggered trailing stop must still count against the limit while it is
-// queued.
+// countQueuedStop changes the instrument's count of trailing stops by 1 or -1, if o is a trailing
+// stop. An untriggered trailing stop must still count against the limit while it is queued.
 func (m *Market) countQueuedStop(o *order, more int) {
 	if trailing.has(o.typ()) {
 		m.trails[o.Instrument].count(m.sessions.All[o.Session].Participant, more)
@@ -186,8 +188,9 @@ func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 	return paused
 }
 
-// notePrice adds a trade price to the backlog, so that it later moves and triggers the waiting
-// stops. moved is true if the price differs from the previous last price.
+// notePrice adds a trade price to the backlog, so that the price later moves and triggers the
+// waiting stops. It does nothing if no stop is waiting. The argument moved is true if the price
+// differs from the previous last price.
 func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
 	if l := m.orders.Of(instrument); l[levels.Stopped].Best|l[levels.Stopped+1].Best == 0 {
 		return
@@ -419,7 +422,7 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	case m.live(o.Instrument) && queue == levels.Arrived:
 		return m.dayValueReason(o)
 	case m.live(o.Instrument):
-	// the order can rest until trading resumes
+	// The instrument is halted or the market is closed. This order can rest until trading resumes.
 	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0):
 	case m.phase != StartOfMarketHours:
 		return MarketClosed
@@ -429,8 +432,9 @@ func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	return NoReason
 }
 
-// codeMatching writes or reads the snapshot section for bounded work: the budget, the costly firms,
-// the backlogs, the deferred changes of phase, and the thresholds of the trailing stops.
+// codeMatching writes or reads the snapshot section for the work budget. It has the budget itself,
+// the firms whose all-or-none orders are skipped, the backlogs, the deferred changes of phase, and
+// the thresholds of the trailing stops.
 func (m *Market) codeMatching(c *state.Codec) {
 	t := &m.matching
 	if left := state.Count[uint32](c, m.work.left); c.Reading {

@@ -43,8 +43,9 @@ var (
 // work is the budget of steps for matching.
 type work struct {
 	left int
-	// first is true until a Tick's piece of work has completed its first action. That action may
-	// exceed the budget, so that every piece makes progress.
+	// A Tick does one batch of work, called a piece. The field first is true until the piece has
+	// completed its first action. That action may exceed the budget, so that every piece makes
+	// progress.
 	first bool
 	workSizes
 	// looked counts the orders and levels that were examined, regardless of the budget. It is not
@@ -56,7 +57,7 @@ type work struct {
 func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps
 	for i := range m.trails {
-		// older snapshots lack this value, so replicas may differ in it
+		// Older snapshots lack the threshold, so replicas may have different values. Reset it.
 		m.trails[i].threshold = [2]int64{-endless, -endless}
 	}
 }

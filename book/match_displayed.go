@@ -14,7 +14,8 @@ import (
 // maxKnownLevels is the maximum number of price levels that a check of one order examines.
 const maxKnownLevels = 128
 
-// knownLevels yields the best maxKnownLevels displayed levels of a side, best first.
+// knownLevels yields the displayed price levels of a side, best first, but at most maxKnownLevels
+// of them.
 func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Level] {
 	return func(yield func(*levels.Level) bool) {
 		ladder := &m.orders.Of(instrument)[side]
@@ -43,7 +44,8 @@ func (m *Market) bestKnown(instrument uint16, side Side) int64 {
 }
 
 // shownCost returns the sum of price times quantity of the fills that an order without a limit
-// price would get from the displayed book.
+// price would get from the displayed book. It counts at most maxKnownLevels price levels, and only
+// prices inside the price band and the collar.
 func (m *Market) shownCost(o *order) (sum int64) {
 	need, r := int64(o.Open), m.venue.reachOf(&m.ref, o)
 	for l := range m.knownLevels(o.Instrument, 1-o.side()) {

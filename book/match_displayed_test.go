@@ -36,9 +36,9 @@ func (h *hiddenMarket) propose(r Record) {
 	}
 }
 
-// newHiddenMarket returns a random market. The generator public decides everything that FIRM can
-// know, and secret decides the rest. The orders that FIRM will meet are all on one side, at prices
-// near 100 ticks.
+// newHiddenMarket returns a random market. It takes two random generators: public decides
+// everything that FIRM can know, and secret decides the rest. The orders that FIRM will meet are
+// all on one side, at prices near 100 ticks.
 func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h := &hiddenMarket{m: NewMarket(Limits{Orders: 32, ClientIDs: 64, PriceNodes: 128, Instruments: 1, Participants: 2, Sessions: 3})}
 	for _, c := range []Command{{Kind: RaiseBehaviour, Code: knownBehaviour},
@@ -55,7 +55,7 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false})
 		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false})
 	}
-	// an order that the probe can replace
+	// FIRM enters an order, so that the request under test (the probe) can be a Replace.
 	h.apply(Command{Kind: Enter, Session: hiddenFIX, Side: 1 - side, Qty: 2, Price: 100 - 80*(2*int64(side)-1)})
 	for range public.IntN(3) {
 		c := Command{Kind: Enter, Session: uint16(1 + public.IntN(2)), Side: side, Price: price(public), Qty: 1 + public.Int64N(3)}

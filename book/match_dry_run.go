@@ -16,10 +16,15 @@ import (
 // A dry run may meet void orders. These have expired or are waiting for a mass cancel or another
 // sweep, so they cannot trade (order_overdue.go).
 
-// fillable returns NoReason if the order could trade the given lots now, and a Budget order would
-// meet its budget. It returns lacking if the book does not have the quantity, and paused if the
-// order must wait for a later command's work budget. Any other result is the reason why the order
-// cannot trade. placed is true if the order is already resting.
+// fillable does a dry run, and returns one of these results:
+//
+//   - NoReason, if the order could trade the given lots now, and a Budget order would meet its
+//     budget.
+//   - The reason in the argument lacking, if the book does not have the quantity.
+//   - The special reason paused, if the order must wait for a later command's work budget.
+//   - Any other reason why the order cannot trade.
+//
+// The argument placed is true if the order is already resting.
 func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
 	t := m.dryRun(o, lots)
 	if t.stopped == TooManyFills && len(m.matching.voids) != 0 && !placed && m.rules.endsVoidsBeforeRefusing() {
@@ -67,9 +72,10 @@ func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool)
 	return NoReason
 }
 
-// trial is the state of a dry run for an order that must trade goal lots. qty is the quantity that
-// would have traded so far, and notional is its sum of price times quantity. goalNotional is that
-// sum for the first goal lots only.
+// trial is the state of a dry run. The field goal is the number of lots that the order must trade.
+// qty is the quantity that would have traded so far, and notional is its sum of price times
+// quantity. The last fill may take qty beyond goal, and goalNotional is the sum without that
+// excess.
 type trial struct {
 	o                      *order
 	goal, qty              uint32
@@ -88,8 +94,8 @@ func (t *trial) fill(price, qty int64) {
 	t.qty, t.notional = t.qty+uint32(qty), t.notional+price*qty
 }
 
-// dryRun simulates match until goal lots have traded, or until matching would stop. It uses steps
-// of the work budget, but changes no order.
+// dryRun simulates the function match until the given number of lots has traded, or until matching
+// would stop. It uses steps of the work budget, but changes no order.
 func (m *Market) dryRun(o *order, goal uint32) trial {
 	t := trial{o: o, goal: min(goal, o.Open)}
 	m.matching.voids = m.matching.voids[:0]
@@ -152,7 +158,7 @@ type reserve struct{ slot, open uint32 }
 // further parts of the icebergs in rotation, and then the hidden orders.
 func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
 	if !m.rules.hasWorkBudget() && t.o.selfTrade() == SelfTradeAllowed {
-		t.fill(lv.Price, lv.Qty) // these older rules do not limit the number of fills, so the total is enough
+		t.fill(lv.Price, lv.Qty) // older rules do not limit the fills, so the level's total is enough
 		return
 	}
 	slot, reserves := lv.Head, m.matching.reserves[:0]

@@ -21,8 +21,9 @@ func (m *Market) refresh(slot uint32) {
 	}
 }
 
-// shrink lowers a resting order's quantity by off, and keeps its time priority. An iceberg loses
-// hidden quantity first. The caller must send the returned event to the order's owner.
+// shrink lowers a resting order's quantity by the given number of lots, and keeps its time
+// priority. An iceberg loses hidden quantity first. The caller must send the returned event to the
+// order's owner.
 func (m *Market) shrink(slot, off uint32) *Event {
 	seen := m.lowerOpen(slot, off, false)
 	m.order(slot).Qty -= off

@@ -104,8 +104,9 @@ func (m *Market) drop(slot uint32, why Reason) {
 	m.forget(slot, why)
 }
 
-// end cancels an order that is in a ladder. request is the client order id of the cancel request,
-// which is empty if the request had no id. request is nil if the owner did not ask for the cancel.
+// end cancels an order that is in a ladder. If the cancel answers a request for this one order, the
+// argument request is that request's client order id, which may be empty. In all other cases, such
+// as an expiry or a mass cancel, it is nil.
 func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
@@ -127,8 +128,8 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	m.forget(slot, why)
 }
 
-// forget frees the slot of an order that has ended. It first stores the order's outcome and the
-// reason, for later requests about the order.
+// forget frees the slot of an order that has ended. It first calls keepOutcome, which stores the
+// order's final state and the reason for later requests about the order.
 func (m *Market) forget(slot uint32, why Reason) {
 	m.keepOutcome(slot, why)
 	if o := m.order(slot); trailing.has(o.typ()) {

@@ -81,10 +81,12 @@ func (ve *venue) reachOf(ref *catalog, o *order) reach {
 }
 
 // stopAt is called when an incoming order meets a resting order whose price is outside the collar
-// or the price band. In the second case it begins a volatility call phase. It returns the reason to
-// cancel the incoming order's remainder, or NoReason. If the resting order is hidden and the
-// incoming order cannot rest, the best displayed price decides, so that the answer does not reveal
-// the hidden order.
+// or the price band. If the price is inside the collar, stopAt begins a volatility call phase. It
+// returns the reason to cancel the incoming order's remainder, or NoReason.
+//
+// The answer must not reveal a hidden order. So if the resting order is hidden and the incoming
+// order cannot rest, stopAt first looks at the best displayed price. If the incoming order does not
+// cross that price, no call phase begins.
 func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument
@@ -126,8 +128,8 @@ func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
 
 // extend extends a call phase if the auction result r requires it, and reports whether the phase
 // goes on. The phase is extended once for a price outside the price band, and once for market
-// orders that would stay unfilled. After that, a price outside the wide band keeps it open for an
-// operator.
+// orders that would stay unfilled. If the price is then outside the wide price band, the call phase
+// lasts until an operator ends it.
 func (m *Market) extend(number uint16, r auction.Result) bool {
 	v := m.venue.of[number]
 	endsAt := m.counters.time + cmp.Or(v.ExtensionSeconds*second, v.callLength())

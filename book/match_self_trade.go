@@ -21,8 +21,8 @@ type prevented struct {
 }
 
 // addPrevented adds the quantity and price of the prevented trade to a report, if the session's
-// protocol reports them. resting says whether the report is about the resting order. send must
-// already have set the event's Session.
+// protocol reports them. The argument resting is true if the report is about the resting order.
+// Call addPrevented after Market.send, which sets the event's Session.
 func (m *Market) addPrevented(e *Event, resting bool) {
 	if m.has(e.Session, reportsDecrement) {
 		e.LastQty, e.LastPrice, e.Resting = int64(m.lastPrevented.qty), m.lastPrevented.price, resting

@@ -9,8 +9,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// From TurnsBehaviour on, three rules limit how much work one firm's orders can put before the
-// requests that wait in a busy instrument:
+// From TurnsBehaviour on, three rules limit how long one firm's orders can delay the requests that
+// wait in a busy instrument:
 //
 //   - Each participant may have only a limited number of stop orders in an instrument. Further
 //     stops are rejected.
@@ -40,14 +40,14 @@ type shareSizes struct{ stops, charged, parts, waiting, waitingPerFirm int }
 var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaiting, waitingPerFirm}
 
 // stopsUsed reports whether a session's participant already has the maximum number of stop orders
-// in an instrument.
+// in an instrument. Before TurnsBehaviour, the result is always false.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
 	return m.rules.sharesStops() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
 }
 
-// charge is the work, in budget steps, that has been charged to one participant while others
-// waited. nextRequest resets the charges.
+// charge is the work, in budget steps, that one participant's orders have caused while requests or
+// triggered stops were waiting. nextRequest resets the charges.
 type charge struct {
 	participant uint16
 	steps       int64
@@ -68,8 +68,8 @@ func (m *Market) hasWaiters(instrument uint16) bool {
 	return b.busy && m.rules.sharesWork() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
 }
 
-// charge charges steps to an order's participant, if requests or triggered stops are waiting in the
-// order's instrument.
+// charge adds steps to the work that is counted against an order's participant. It does so only
+// while requests or triggered stops are waiting in the order's instrument.
 func (m *Market) charge(o *order, steps int) {
 	if steps == 0 || !m.hasWaiters(o.Instrument) {
 		return
@@ -147,8 +147,8 @@ func (m *Market) nextRequest(number uint16) *waitingRequest {
 // iceberg trades one part, and then moves to the back of the queue with a new order reference.
 // Snapshots store this struct in its memory layout.
 type rounds struct {
-	// of is the order reference of the incoming order. met counts the iceberg parts that the order
-	// has traded with, at all prices.
+	// The field "of" is the order reference of the incoming order. The field met counts the iceberg
+	// parts that the order has traded with, at all prices.
 	of  uint64
 	met int64
 	// The current round consists of the orders at price whose references are at most lastRef.
@@ -158,9 +158,10 @@ type rounds struct {
 }
 
 // furtherLots is called when an incoming order takes the displayed part of an iceberg. It counts
-// that part, and returns how many lots of the iceberg's reserve trade together with it. It merges
-// only rounds that the order is certain to complete, and never the first round at a price. So no
-// resting order loses its time priority.
+// that part, and returns how many lots of the iceberg's reserve trade together with it. The result
+// is 0 before TurnsBehaviour, and for an iceberg of the same firm. furtherLots merges only rounds
+// (see the type rounds) that the order is certain to complete, and never the first round at a
+// price. So no resting order loses its time priority.
 func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	resting := m.order(iceberg)
 	if !m.rules.mergesIcebergParts() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
@@ -188,8 +189,9 @@ func (m *Market) sameFirm(a, b *order) bool {
 	return m.sessions.All[a.Session].Participant == m.sessions.All[b.Session].Participant
 }
 
-// sharesSection returns the snapshot section for the used shares: the iceberg rounds and charges of
-// each busy instrument, and each session's count of former UserRefNums.
+// sharesSection returns the snapshot section that says how much of its limits each firm has used.
+// It has the iceberg rounds and the charged work of each busy instrument, and each session's count
+// of former UserRefNums.
 func (m *Market) sharesSection() state.Section {
 	return state.Section{Name: "shares", Empty: !m.rules.sharesWork(), Code: func(c *state.Codec) {
 		for _, number := range m.matching.busy {

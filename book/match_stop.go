@@ -58,8 +58,8 @@ func (m *Market) waitAnew(slot uint32) {
 	}
 }
 
-// traded adds a trade to the instrument's statistics, and then applies its price to the stops. From
-// IsolationBehaviour on, that second part goes into the backlog.
+// traded adds a trade to the instrument's statistics, and then moves and triggers the stops by its
+// price. From IsolationBehaviour on, it only adds the work on the stops to the backlog.
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last

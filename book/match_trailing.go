@@ -21,11 +21,11 @@ type trails struct {
 	// oldest and newest are the slots at the ends of each side's list, or 0 if the list is empty.
 	oldest, newest [2]uint32
 	all            int
-	of             []uint32 // the counts, indexed by participant; grown on demand
-	// threshold is a threshold for each side, on the scale of the function away. A trade price up
-	// to the threshold moves no stop. The threshold is not raised when a stop leaves, and it
-	// decides how much of the work budget a trade uses. So it is part of the replicated state from
-	// IsolationBehaviour on.
+	of             []uint32 // each participant's count; grown on demand
+	// threshold has one value for each side. A trade moves no stop of that side if away(side,
+	// price) is at most the value. The value is not raised when a stop leaves the list, so it
+	// cannot be computed from the remaining stops. It also decides how much of the work budget a
+	// trade uses. So it is part of the replicated state from IsolationBehaviour on.
 	threshold [2]int64
 }
 
@@ -38,8 +38,8 @@ func (t *trails) count(participant uint16, more int) {
 }
 
 // trailingUsed reports whether a session's participant has used up its share of an instrument's
-// trailing stops. The share is used up when the participant has as many trailing stops as there are
-// free places.
+// trailing stops. The share is used up when the participant has at least as many trailing stops as
+// there are free places. Before answersBehaviour, the result is always false.
 func (m *Market) trailingUsed(instrument, session uint16) bool {
 	b, own, participant := &m.trails[instrument], 0, int(m.sessions.All[session].Participant)
 	if participant < len(b.of) {
@@ -73,8 +73,9 @@ func (t *trails) lowerThreshold(side uint8, stop *levels.Terms) {
 	t.threshold[side] = min(t.threshold[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
 }
 
-// away maps a price to a value that rises as the price moves away from a side's stops. It negates
-// the price for buy stops, so that both sides can use the same comparisons.
+// away maps a price to a value that rises as the price moves away from a side's stops. It returns
+// the price for sell stops and the negated price for buy stops, so that both sides can use the same
+// comparisons.
 func away(side uint8, price int64) int64 {
 	if Side(side) == Buy {
 		return -price
@@ -108,9 +109,9 @@ func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
 }
 
 // trail moves each trailing stop that is further from the trade price than its trailing distance.
-// It moves the stops of each side in the order of their order ids, and cancels a stop if there is
-// no room at its new price. It examines every trailing stop of a side, unless mayMove shows that
-// none can move.
+// It leaves out stops that a sweep (such as a mass cancel) is about to end. It moves the stops of
+// each side in the order of their order ids, and cancels a stop if there is no room at its new
+// price. It examines every trailing stop of a side, unless mayMove shows that none can move.
 func (m *Market) trail(instrument uint16, price int64) {
 	b := &m.trails[instrument]
 	for side := range uint8(2) {

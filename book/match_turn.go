@@ -28,7 +28,7 @@ type turn struct {
 	// request is nil unless a waiting request is being executed.
 	request *waitingRequest
 	// If unmatched is true, the request's order is accepted but not matched, and stays in the queue
-	// Arrived. slot is then set to that order's slot.
+	// Arrived. The field slot is then set to that order's slot.
 	unmatched bool
 	slot      uint32
 }
@@ -89,8 +89,8 @@ func (m *Market) waitsForTurn() bool {
 }
 
 // freeNumber lets an OUCH request reuse the UserRefNum of a waiting Replace whose order has ended.
-// It executes that Replace at once. Such a Replace has no effect and consumes no UserRefNum, and
-// the client may know that from the order's last report.
+// It executes that Replace at once. Such a Replace has no effect and consumes no UserRefNum. The
+// client may already know this from the order's last report, and so use the UserRefNum again.
 func (m *Market) freeNumber() {
 	c := m.cmd
 	if c.Protocol != OUCH || c.InSeq == 0 || m.connection() == nil {
@@ -133,7 +133,7 @@ func (m *Market) consumeNumber() {
 	}
 }
 
-// findPlace reports whether the command has to wait, and if so sets r's instrument and chain. A
+// findPlace reports whether the command has to wait. If so, it sets r.instrument and r.chain. A
 // request that refers to the client order id of a waiting request always waits after that request,
 // even if it is certain to be rejected. The book does not know that id yet, so an immediate answer
 // would wrongly say that the order is unknown.
@@ -167,9 +167,10 @@ func (m *Market) requestBefore() *waitingRequest {
 	return m.waiting.named(c.Session, &c.ClientID)
 }
 
-// orderWaits does the work of findPlace for an Enter. The order does not wait if its answer is
-// already certain, as for a duplicate id. The answer may also depend on an id that was recalled
-// from disk, and such an id is known only during this command.
+// orderWaits reports whether an Enter has to wait, and sets r.instrument and r.chain. The order
+// does not wait if its answer is already certain, as for a duplicate client order id. Such an
+// answer could not be delayed anyway, because an id that was recalled from disk is known only
+// during this command.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
@@ -179,8 +180,9 @@ func (m *Market) orderWaits(r *waitingRequest) bool {
 	return m.hasNewID() && !m.repeatsEarlierDay()
 }
 
-// hasLine reports whether new requests for an instrument have to wait. Once the end of a call phase
-// is due, new requests are rejected instead. Otherwise they could delay the auction for ever.
+// hasLine reports whether new requests for an instrument have to wait, because it is busy. It
+// returns false during an auction, and once the end of a call phase is due. New orders are then
+// rejected instead, because they could otherwise delay the auction for ever.
 func (m *Market) hasLine(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.busy(instrument) && !v.frozen() && !v.deferred.due
@@ -203,8 +205,9 @@ func (m *Market) repeatsEarlierDay() bool {
 	return m.cmd.Flags&PossResend != 0 && m.repeatsPastOrder()
 }
 
-// requestWaits does the work of findPlace for a request about an open order. The requests about one
-// order are executed in the sequence of their arrival, except that a cancel never waits.
+// requestWaits reports whether a request about an open order has to wait, and sets r.instrument and
+// r.chain. The requests about one order are executed in the sequence of their arrival, except that
+// a cancel never waits.
 func (m *Market) requestWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.cancelsWhole() || c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
@@ -234,8 +237,9 @@ func (c *Command) cancelsWhole() bool {
 	return c.Kind == Cancel && (c.Protocol != OUCH || c.Qty == 0)
 }
 
-// reduces reports whether the request c cannot add risk to an open order: it is no Replace, or it
-// is a Replace that only lowers the quantity. An OUCH Replace never counts as a reduction.
+// reduces reports whether the request c cannot add risk to an open order. That is true for any
+// request other than a Replace, and for a Replace that only lowers the quantity or ends the order.
+// It is never true for an OUCH Replace.
 func (m *Market) reduces(c *Command, slot uint32) bool {
 	if c.Kind != Replace || c.Protocol == OUCH {
 		return c.Kind != Replace
@@ -288,9 +292,9 @@ func (m *Market) cancelAtOnce(named *waitingRequest) {
 	m.dispatch()
 }
 
-// shortenLine executes waiting requests with the budget steps that the current command has added,
-// if the instrument has no other work left. So the number of waiting requests falls, however fast
-// new requests arrive.
+// shortenLine executes waiting requests, if the instrument has no other work left. It may use only
+// the steps that the current command has added to the work budget. So the number of waiting
+// requests falls, however fast new requests arrive.
 func (m *Market) shortenLine(number uint16) {
 	b := &m.venue.of[number].backlog
 	if b.prices > 0 || b.retry != [2]bool{} || m.orders.firstQueued(number) != 0 {
@@ -377,8 +381,8 @@ func (m *Market) execute(r *waitingRequest, unmatched bool) (slot uint32) {
 	return slot
 }
 
-// endRequest stores the reports and charges the order details of the current command. It must run
-// before another command replaces m.cmd.
+// endRequest passes the current command's reports to keepReports, and counts its order details
+// against the session's share. It must run before another command replaces m.cmd.
 func (m *Market) endRequest() {
 	m.keepReports()
 	m.chargeDetails()

@@ -52,8 +52,8 @@ type turnFlow struct {
 	step  int
 	ids   map[string][]string // each session's client order ids, newest last
 	fresh uint32              // the last UserRefNum
-	// symbols has only one instrument if the firms have limits or funds. These make the results in
-	// one instrument depend on the other instruments.
+	// If the firms have limits or funds, symbols has only one instrument. Limits and funds would
+	// make the results in one instrument depend on the other instruments.
 	symbols  []string
 	hasFunds bool
 	hasRate  bool

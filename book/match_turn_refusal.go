@@ -41,7 +41,8 @@ func (m *Market) refuseChain(chain uint64, why Reason) {
 }
 
 // refuseWaiting answers a waiting request at once. It rejects a new order or a replacement with the
-// given reason. It executes any other request, such as a reduction.
+// given reason, unless that request has an empty or duplicate client order id. It executes any
+// other request unchanged, such as a reduction.
 func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
 	if r.givesID() {
 		r.Reason = why

@@ -79,7 +79,8 @@ func TestWhatMeetsABusyInstrument(t *testing.T) {
 		"A enter o sell 9@130 ABC; O enter 1 buy 5@130 ABC; O cancel 1 2":           "then, " + high + ", 1 accepted 5/5, 1 reduced 2/2, 1 filled 0/2",
 		// The requests about one order are executed in sequence.
 		"B enter b buy 5@90 ABC; B replace c b 7@91; B replace d b 3@90": "then, " + high + ", b accepted 5/5, c replaced 7/7, d replaced 3/3",
-		// The close overtakes the waiting order, but its auction waits until that order has joined.
+		// The closing call phase begins before the waiting order is executed, but the auction waits
+		// until that order has joined it.
 		"B enter b buy 5@130 ABC on-close; phase ABC closed": "then, b accepted 5/5, b filled 0/5, " + high,
 	} {
 		if got := lineStory(t).reportsOfOther(lines); got != want {
@@ -170,7 +171,7 @@ func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
 }
 
 // A firm has too many waiting requests, and asks for the status of a waiting order. The market
-// first rejects that order, so that the status answer is true.
+// first rejects that order, so that the status answer does not call the order unknown.
 func TestARequestPastTheShareDeniesNoOrder(t *testing.T) {
 	s := lineStory(t)
 	s.m.shares.waitingPerFirm = 2

@@ -13,7 +13,7 @@ import (
 
 const (
 	// mostWaiting is how many requests may wait in the whole market. A participant may add a
-	// request while it has fewer than waitingPerFirm, and fewer than there are free places.
+	// request only while its own count is below waitingPerFirm, and below the count of free places.
 	mostWaiting    = 1 << 16
 	waitingPerFirm = 1 << 12
 )
@@ -28,8 +28,8 @@ type waitingRequest struct {
 	// chainOfWaiting while the order itself waits. It is 0 for a request that cannot change any
 	// order.
 	chain uint64
-	// details identifies the optional fields that the session's Describe commands had given when
-	// the request arrived.
+	// details is the number in the DetailsTable of the optional fields that the session had last
+	// sent when the request arrived.
 	details    uint32
 	instrument uint16
 	// overRate is true if the request exceeded its participant's max_orders_per_second when it
@@ -83,8 +83,8 @@ func (l *line) remove(kind int, r *waitingRequest) {
 	l.len--
 }
 
-// requestKey identifies a request by its session and client order id. Of an OUCH id, the key has
-// only the UserRefNum and the channel.
+// requestKey identifies a request by its session and client order id. For an OUCH request, the id
+// consists only of the UserRefNum and the channel.
 type requestKey struct {
 	session uint16
 	id      ClientID

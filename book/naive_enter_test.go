@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// why returns the reject reason for an order's instrument, price or quantity, or NoReason. room is
-// true if the order may need room in the book.
+// why returns the reject reason for an order's instrument, price or quantity, or NoReason. The last
+// argument is true if the order may need room in the book.
 func (n *naive) why(instrument uint16, typ OrderType, price, qty int64, room bool) Reason {
 	probe := naiveOrder{Command: Command{Type: typ}}
 	switch {

@@ -58,8 +58,8 @@ func rank(a, b *naiveOrder) int {
 	return cmp.Or(cmp.Compare(pa, pb), cmp.Compare(hidden(a), hidden(b)), cmp.Compare(a.place, b.place))
 }
 
-// opposite returns the orders that o could trade with, in priority order. The all-or-none orders
-// are returned separately, in wholes.
+// opposite returns the orders that o could trade with, in priority order. The first result has the
+// ordinary orders, and the second has the all-or-none orders.
 func (n *naive) opposite(o *naiveOrder) (book, wholes []*naiveOrder) {
 	for _, r := range n.orders {
 		switch {
@@ -112,8 +112,8 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 	return filled
 }
 
-// triedFor is like tried, but stops when the given lots have traded. met is the number of resting
-// orders that o would meet on the way.
+// triedFor is like the method tried, but stops when the given lots have traded. The second result
+// is the number of resting orders that o would meet on the way.
 func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
 		nextOut: slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
@@ -139,7 +139,8 @@ func (n *naive) reachOf(o *naiveOrder) *naiveReach {
 func (r *naiveReach) has(price int64) bool { return r.corridor.has(price) && r.collar.has(price) }
 
 // trade matches o as far as possible, and returns the reason if it has to stop. The order can pause
-// only after its first atOnce lots. reach is nil unless the order has paused before.
+// only after its first atOnce lots. The argument reach is the price range of an order that has
+// paused before, and otherwise nil.
 func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	if reach == nil {
 		reach = n.reachOf(o)

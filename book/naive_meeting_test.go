@@ -10,8 +10,8 @@ import (
 // docs/book.md. They cover the last price, void orders, value limits, and the end of the closing
 // call phase. They apply from IsolationBehaviour on (naiveWork.on).
 
-// lastPrice returns the last price, or 0 while a reference price that an operator has set replaces
-// it.
+// lastPrice returns the last trade price. It returns 0 while an operator's reference price takes
+// the place of that price.
 func (n *naive) lastPrice(i uint16) int64 {
 	if n.listings[i].setHolds {
 		return 0
@@ -41,8 +41,8 @@ func (n *naive) standing(i uint16) []*naiveTrade {
 	return slices.DeleteFunc(slices.Clone(n.day[i]), func(t *naiveTrade) bool { return t.cancelled })
 }
 
-// recount computes the last price again, and also the centre of the static price band if static is
-// true.
+// recount computes the last price again. If the second argument is true, it also computes the
+// centre of the static price band again.
 func (n *naive) recount(i uint16, static bool) {
 	l := &n.listings[i]
 	n.last[i], n.lastQty[i], l.setHolds = n.closes[i].price, n.closes[i].qty, l.set
@@ -227,8 +227,8 @@ func (n *naive) keepValuation(o *naiveOrder) {
 }
 
 // valueFault returns the value limit that an order would exceed, or NoReason. It assumes that qty
-// shares trade for a total of sum ticks, and values the remainder at the limit price. shared is
-// true if both orders of the trade belong to the same firm.
+// shares trade, and values the remainder at the limit price. The argument sum is the value of those
+// shares in ticks, and shared is true if both orders of the trade belong to the same firm.
 func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
 	limit, l, f := int64(0), &n.listings[o.Instrument], n.firmOf(o)
 	if o.canRest() {

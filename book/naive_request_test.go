@@ -104,7 +104,7 @@ func (n *naive) named(c *Command) *naiveOrder {
 	if c.OrigID == (ClientID{}) {
 		c.OrigID = o.ClientID
 	}
-	if c.RefTag&AnyInstrument != 0 { // all have ticks of 100 and lots of 1
+	if c.RefTag&AnyInstrument != 0 { // all instruments have a tick size of 100 and a lot size of 1
 		if c.Reason == NoReason && (c.Price%100 != 0 || c.StopPrice%100 != 0 || c.Trail%100 != 0) {
 			c.Reason = PriceOffTick
 		}

@@ -61,8 +61,8 @@ func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 	return t
 }
 
-// settle moves qty shares, and money worth sum ticks, between the balances of a trade's buyer and
-// seller.
+// settle moves shares and money between the balances of a trade's buyer and seller. qty is the
+// number of shares, and sum is the money in ticks.
 func (n *naive) settle(t *naiveTrade, qty, sum int64) {
 	for _, o := range t.orders {
 		if f := n.firmOf(o); f.funded && t.match > f.since {
@@ -76,8 +76,8 @@ func (n *naive) likelyPrice(o *naiveOrder) int64 {
 	return cmp.Or(n.reference(o.Instrument), n.bestKnown(o.Instrument, 1-o.Side))
 }
 
-// valueOf returns the value of qty shares of an order. It uses the price otherwise if the order has
-// no limit price and no stop price.
+// valueOf returns the value of qty shares of an order. The last argument is the price to use if the
+// order has no limit price and no stop price.
 func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
 	if o.Type == Budget {
 		return o.Price * naiveTick
@@ -162,8 +162,8 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	return NoReason
 }
 
-// usedBy returns how much of each limit o's participant has used, not counting the order old. The
-// position is for o's instrument and side.
+// usedBy returns how much of each limit o's participant has used. It does not count the order in
+// the argument old, which o replaces. The position is for o's instrument and side.
 func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, position int64 }) {
 	f := n.firmOf(o)
 	for _, x := range n.orders {
@@ -209,7 +209,7 @@ func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
 }
 
 // availableTo returns a firm's balance minus the holds of its open orders. It ignores the hold of
-// the order but.
+// the order in the last argument.
 func (n *naive) availableTo(f *naiveFirm, currency uint16, but *naiveOrder) int64 {
 	amount := f.balances[currency]
 	for _, o := range slices.Concat(n.orders, n.elected) {
@@ -364,8 +364,8 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	return NoReason
 }
 
-// allowsPrice reports whether a correction's price is acceptable for the order that the new price
-// is worse for.
+// allowsPrice reports whether a trade may be corrected to the given price. It checks the order for
+// which the new price is worse.
 func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
 	day := n.day[t.orders[0].Instrument]
 	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]

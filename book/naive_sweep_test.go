@@ -9,8 +9,8 @@ import (
 // searches all orders for each next order to cancel. So the comparison fails if the real market
 // misses an order that has moved to a place which its scan has already passed.
 
-// naivePieces is the state of the work that is done in batches. most is the number of orders in one
-// batch, or 0 for no limit.
+// naivePieces is the state of the work that is done in batches. The field most is the number of
+// orders in one batch, or 0 for no limit.
 type naivePieces struct {
 	most   int
 	sweeps []*naiveSweep
@@ -19,8 +19,8 @@ type naivePieces struct {
 	// working lists the instruments with unfinished auctions. The first instrument gets the next
 	// batch.
 	working []uint16
-	// swept records the cancels on disconnect that have finished during an auction. For each, it
-	// has the first order id that was too new for it.
+	// swept records the cancels on disconnect that have finished during an auction. Each value is
+	// the next order id at the time when that cancel began.
 	swept map[naiveAbsence]uint64
 }
 
@@ -93,8 +93,8 @@ func (n *naive) join(k int) {
 	}
 }
 
-// endSome cancels the next orders that the sweeps of scan k select. It cancels up to most orders,
-// or all of them if most is 0.
+// endSome cancels the next orders that the sweeps of scan k select. The second argument limits
+// their number, and 0 means no limit.
 func (n *naive) endSome(k, most int) {
 	for ended := 0; most == 0 || ended < most; ended++ {
 		var next *naiveOrder
@@ -163,8 +163,8 @@ func (n *naive) sweepOn() {
 	n.matchingOn()
 }
 
-// atOnce does sweeps and auctions without a limit on the batch size, as long as unfinished returns
-// true.
+// atOnce does sweeps and auctions without a limit on the batch size, as long as the callback
+// returns true.
 func (n *naive) atOnce(unfinished func() bool) {
 	most := n.pieces.most
 	n.pieces.most = 0

@@ -48,7 +48,7 @@ type naive struct {
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
 	boundsChanges     bool              // true if corrections must respect the orders' limit prices
-	newest            bool              // true from VenueBehaviour on
+	newest            bool              // true if the oracle has raised the cluster version to 13 or higher
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // today's count of requests, indexed by session
 	pieces            naivePieces
@@ -85,8 +85,8 @@ type naiveOrder struct {
 	// minimum and reach are kept for a queued order until its matching continues.
 	minimum int64
 	reach   *naiveReach
-	// A trailing stop follows the trades after the match number since. It started at the stop price
-	// floor, or from the last price if fromLast is true.
+	// A trailing stop follows the trades whose match numbers are above the field since. The field
+	// floor is its initial stop price. If fromLast is true, it started from the last price instead.
 	floor    int64
 	fromLast bool
 	since    uint64

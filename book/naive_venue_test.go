@@ -14,8 +14,9 @@ import (
 type naiveListing struct {
 	InstrumentLimits
 	calendar bool
-	// listed is the configured reference price, and static is the centre of the static price band.
-	// valuation is the price at which market orders are valued while they wait for an auction.
+	// The field listed is the configured reference price, and static is the centre of the static
+	// price band. The field valuation is the price at which market orders are valued while they
+	// wait for an auction.
 	listed, static, valuation int64
 	phase, next               TradingPhase
 	point, endsAt             int64
@@ -28,9 +29,9 @@ type naiveListing struct {
 	// collar and print belong to the auction that is in progress.
 	collar band
 	print  *naivePrint
-	// set is true if an operator has set the reference price, after the match number setAfter.
-	// setHolds is true while that price replaces the last price. complete is true once a record has
-	// described the instrument.
+	// The field set is true if an operator has set the reference price, and setAfter is the last
+	// match number at that time. setHolds is true while that price replaces the last price. The
+	// field complete is true once a record has described the instrument.
 	complete, set, setHolds bool
 	setAfter                uint64
 
@@ -71,8 +72,8 @@ func (n *naive) collects(o *naiveOrder) bool {
 	return n.listings[o.Instrument].phase != PhaseContinuous || o.TIF == OnClose
 }
 
-// in returns the instrument's open orders for which the function is returns true, sorted as by the
-// method all.
+// in returns the instrument's open orders for which the callback returns true. They are sorted as
+// in naive.all.
 func (n *naive) in(i uint16, is func(*naiveOrder) bool) (list []*naiveOrder) {
 	for _, o := range n.orders {
 		if o.Instrument == i && is(o) {
@@ -190,8 +191,9 @@ func (n *naive) enterPhase(i uint16, phase TradingPhase) {
 	}
 }
 
-// sweepOut starts a sweep that cancels the instrument's orders for which means returns true. It
-// starts no sweep unless has returns true for one of the instrument's orders.
+// sweepOut starts a sweep that cancels some of an instrument's orders. The second callback selects
+// those orders. The sweep starts only if the first callback returns true for at least one order of
+// the instrument.
 func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool) {
 	if len(n.in(i, has)) > 0 {
 		n.sweep(&naiveSweep{why: why, instrument: i, means: func(o *naiveOrder) bool { return o.Instrument == i && means(o) },

@@ -23,8 +23,8 @@ import (
 const partEvents = 1 << 14
 
 type eventParts struct {
-	// from is the number of events at which a part is packed. It is math.MaxInt if the caller wants
-	// all events at once.
+	// A part is packed when the command has produced this many events. The value is math.MaxInt if
+	// the caller wants all events at once.
 	from   int
 	packed []eventPart
 	// tradesAfter counts the trades in the parts that follow the part which the caller is
@@ -38,9 +38,10 @@ type eventPart struct {
 }
 
 // ApplyInParts is like ApplyAll, but keeps the memory for events small. For a command with very
-// many events it calls then several times, each time with the next part of the events. During all
-// these calls, the market is already in its state after the command. The two fills of a trade are
-// always in the same part. Only cluster versions before IsolationBehaviour have such commands.
+// many events, it calls the callback several times, each time with the next part of the events.
+// Only cluster versions before IsolationBehaviour have such commands. During all these calls, the
+// market is already in its state after the command. The two fills of a trade are always in the same
+// part.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
 	if !m.rules.hasWorkBudget() {
 		m.parts.from = partEvents
@@ -95,13 +96,13 @@ func (m *Market) finishParts(c *Command) {
 	for _, part := range m.parts.packed {
 		m.out = part.unpack(m.out)
 		for i := range m.out {
-			l.take(m.out[i].words()[:fixedEventWords]) // events have no added fields in these cluster versions
+			l.take(m.out[i].words()[:fixedEventWords]) // in these versions, events use no field after OrigID
 		}
 	}
 	m.counters.stream = hashAdded(l.fold(m.counters.stream, m.counters.time), 0, c.added())
 }
 
-// give unpacks each part and passes its events to then. It frees the parts as it goes.
+// give unpacks each part and passes its events to the callback. It frees each part after use.
 func (t *eventParts) give(c *Command, out []Event, then func(*Command, []Event)) []Event {
 	for _, part := range t.packed {
 		t.tradesAfter += part.trades

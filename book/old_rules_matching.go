@@ -7,7 +7,7 @@ import "exchange/book/internal/levels"
 // put that work into the instrument's backlog (match_backlog.go).
 
 // followTradeAtOnce moves the trailing stops after a trade, and queues the stops that the trade's
-// price reaches. last is the price of the previous trade.
+// price reaches. The argument last is the price of the previous trade.
 func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 	if price != last {
 		m.trail(instrument, price)
@@ -62,7 +62,7 @@ func (m *Market) runElected() {
 }
 
 // holdElected adds (sign 1) or removes (sign -1) the hold on funds of a triggered stop that waits
-// in the list of elect. Without the hold, a market order earlier in the list could spend the stop's
+// for runElected. Without the hold, a market order earlier in the list could spend the stop's
 // buying power.
 func (m *Market) holdElected(slot uint32, sign int64) {
 	if o := m.order(slot); m.accountOf(o.Session).funded {
@@ -70,11 +70,11 @@ func (m *Market) holdElected(slot uint32, sign int64) {
 	}
 }
 
-// retryEachOnce tries once to fill each all-or-none order from slot on. It stops at the first order
-// that does not cross the other side.
+// retryEachOnce tries once to fill each all-or-none order, beginning with the order in the given
+// slot. It stops at the first order that does not cross the other side.
 func (m *Market) retryEachOnce(slot uint32) {
-	// next stays valid: an attempt can remove no order from this ladder except the order that is
-	// tried.
+	// The slot in the variable next stays valid. An attempt can remove only the tried order from
+	// this ladder.
 	for slot != 0 && m.orders.crossesAny(m.order(slot)) {
 		next := m.orders.After(slot)
 		m.tryAgain(slot)

@@ -34,7 +34,7 @@ func (m *Market) supportsOldRequest(c *Command) bool {
 	return true
 }
 
-// appendHaltOfEach appends a command for each instrument that halts it.
+// appendHaltOfEach appends one halt command for each instrument.
 func (ref *catalog) appendHaltOfEach(dst []Command) []Command {
 	for number := 1; number <= ref.numInstruments(); number++ {
 		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})

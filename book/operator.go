@@ -50,7 +50,7 @@ func (m *Market) Blocked(participant uint16) bool {
 }
 
 // operate executes an Operate command. It does nothing if the command has an unknown code,
-// participant, session or instrument.
+// participant, session or instrument, or if the cluster version is below OperateBehaviour.
 func (m *Market) operate() {
 	c, o := *m.cmd, &m.operations
 	participant, isParticipant := m.ParticipantByName(c.OrigID.Text())
@@ -102,8 +102,8 @@ func (m *Market) finishAction(number uint64, orders int64) {
 }
 
 // code writes or reads the snapshot section with the count of actions and the blocked participants.
-// withActions adds the actions themselves, as rules before cluster version 12 store them. Later
-// rules use codeActions.
+// If withActions is true, the section also has the actions themselves, in the format of the cluster
+// versions before 12. Later versions store them with codeActions.
 func (o *operations) code(c *state.Codec, withActions bool) {
 	c.Values(&o.count)
 	if withActions {

@@ -10,8 +10,8 @@ import (
 
 // Action is an entry of the audit log. It describes one action of an operator.
 type Action struct {
-	// Number numbers all actions from 1. Request is the InSeq of the action's command, by which
-	// ActionByRequest finds the action.
+	// Number is the action's position among all actions, from 1. Request is the InSeq of the
+	// action's command, by which ActionByRequest finds the action.
 	Number, Request uint64
 	Time            int64 // ns since the Unix epoch
 	Code            byte
@@ -135,7 +135,7 @@ func (o *operations) hashActions(h uint64) uint64 {
 	for _, list := range o.lists() {
 		for i := range list {
 			h = list[i].hash(h)
-			if o.hasRoutine() { // Without routine actions, the numbers follow from o.count and need no hash.
+			if o.hasRoutine() { // Without routine actions, the numbers can be computed from o.count.
 				h = state.HashWords(h, list[i].Number)
 			}
 		}

@@ -24,9 +24,10 @@ import (
 //
 // Before cluster version 15, only a takeover does step 1, and no mark does step 2.
 
-// idsSince is the time from which a new history counts microseconds to choose its first ids. It is
-// in ns since the Unix epoch. Using the clock gives different ids to two histories that begin from
-// the same state. The late start keeps all ids small enough for a JSON number.
+// idsSince is a fixed time, in ns since the Unix epoch. The ids of a new history are at least the
+// number of microseconds since that time. Using the clock gives different ids to two histories that
+// begin from the same state. Counting from 2026 and not from 1970 keeps all ids small enough for a
+// JSON number.
 var idsSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 
 // leastSkipped is the minimum number of ids that a new history skips, even if the clock is wrong.
@@ -87,7 +88,7 @@ func (m *Market) resetAndHalt() {
 			period.oldFirst = 2 // The client may have logged on at the lost site, although this site saw no Logon.
 		}
 		// The client may have sent many more messages to the lost site. So a Logon with a much
-		// higher sequence number must also count as continuing the old numbers.
+		// higher sequence number may also come from a client that has missed the reset.
 		period.expectOld(leastSkipped)
 		flags := s.Flags
 		m.closeSession(number, NumbersWereReset, true)
@@ -98,10 +99,10 @@ func (m *Market) resetAndHalt() {
 	m.haltMarket(true)
 }
 
-// skipIDs raises the order ids, order references and match numbers to at least least, which comes
-// from the clock. Soon after another new history, they may already be above that value. So each
-// counter also advances by an amount that depends on least, and two histories from the same state
-// still get different ids.
+// skipIDs raises the order ids, order references and match numbers to the given minimum or above.
+// The minimum comes from the clock. If another new history began shortly before, the counters may
+// already be above it. So each counter also advances by an amount that depends on the minimum, and
+// two histories from the same state still get different ids.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {

@@ -20,8 +20,8 @@ import (
 const SetAsideVerb = "set-aside"
 
 // SetAside takes the commands of the next log entry, and returns a copy in which commands[at] is
-// set aside. It changes neither the market nor its arguments. Before cluster version 12 the note is
-// left out, because the audit log cannot store it.
+// set aside. It changes neither the market nor its arguments. Before cluster version 12, the result
+// has no ActionNote, because the audit log cannot store it.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)
@@ -55,9 +55,10 @@ func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
 	return ref.appendHaltOfEach(dst)
 }
 
-// refusalOf returns the command that rejects c. It returns false if no reject can or need be sent,
-// for example because c does not come from a client. If c is itself such a reject and is set aside
-// again, the new reject repeats less of the request, so that it is less likely to crash.
+// refusalOf returns the command that rejects the request c. It returns false if no reject can or
+// need be sent, for example because c does not come from a client. A reject may itself crash the
+// replicas and be set aside. The next reject then repeats fewer fields of the request, so that it
+// is less likely to crash.
 func refusalOf(c Command) (_ Command, is bool) {
 	again := c.Reason == SetAsideByOperator
 	c.Reason = SetAsideByOperator
@@ -141,7 +142,7 @@ func (m *Market) explainBacklog(number uint16) string {
 }
 
 // explainAuthor describes who probably sent a command. It names the operator if the newest action
-// in the audit log is still in progress.
+// in the audit log is an ActionNote that has no result yet.
 func (o *operations) explainAuthor() string {
 	a := o.byNumber(o.count)
 	if a != nil && !a.Done && a.Code == OperateNote {

@@ -144,7 +144,8 @@ type oracle struct {
 	feed   *feedBook
 	played []playedCommand
 	out    []Event
-	// If often is true, the oracle runs all checks and restores the market after every command.
+	// If this field is true, the oracle runs all checks and restores the market after every
+	// command.
 	often bool
 }
 
@@ -313,7 +314,7 @@ func restored(t *testing.T, l Limits, m *Market) *Market {
 }
 
 // compareBooks compares the open orders of both markets. It does not need to check that every lot
-// is filled, open or cancelled, because that follows from the equal events.
+// is filled, open or cancelled, because the comparison of the events has already shown that.
 func compareBooks(m *Market, n *naive) error {
 	var got, want []RestingOrder
 	for i := 1; i <= m.NumInstruments(); i++ {

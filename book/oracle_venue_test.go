@@ -117,7 +117,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k < 956: // an order arrives during a mass cancel by the exchange
 		session := uint16(1 + r.IntN(4))
 		if l.phase == PhaseContinuous && n.work.on && n.pieces.most <= 2 {
-			firm = "" // cancel for all firms, so that some void orders are left for the order to meet
+			firm = "" // cancel for all firms, so that the order meets orders that await their cancel
 		}
 		f.pending = append(f.pending, Command{Kind: MassCancel, Code: CancelOfParticipant, OrigID: name(firm), Instrument: i},
 			Command{Kind: Enter, Session: session, Epoch: n.epoch[session], InSeq: n.nextIn[session], Instrument: i,
@@ -140,7 +140,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k < 964:
 		f.propose(f.instrumentRules(i))
 	case k < 970:
-		// sets one limit at most
+		// The record sets at most one limit, which k selects.
 		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] }
 		number, _ := f.venue.ParticipantByName(firm)
 		used := f.venue.Exposure(number)

@@ -19,9 +19,9 @@ func (r CoverRule) apply(m *Market) Reason {
 }
 
 // minValueReason returns the reject reason if an order is worth less than its instrument's
-// MinValue. An order with funds or a budget is valued at that amount of money, and secondBoundBelow
-// also checks the value of its quantity. A market order passes if there is no price at which to
-// value it.
+// MinValue. An order with funds or a budget is valued at that amount of money. From cluster version
+// 15 on, secondBoundBelow also checks the value of its quantity. A market order passes if there is
+// no price at which to value it.
 func (m *Market) minValueReason(p *proposal) Reason {
 	least, u := m.ref.Entries[p.Instrument].MinValue, m.ref.units(p.Instrument)
 	if least == 0 {
@@ -54,8 +54,9 @@ func (m *Market) minValueReason(p *proposal) Reason {
 }
 
 // secondBoundBelow is for an order that has both a quantity and an amount of money (funds or a
-// budget). minValueReason checks only one of the two. secondBoundBelow reports whether the other is
-// worth less than least, the instrument's MinValue.
+// budget). It reports whether the one that minValueReason has not checked is worth less than the
+// argument least, the instrument's MinValue. For a stop with funds, it checks the funds. For a
+// market order with funds or a Budget buy, it checks the quantity.
 func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 	u := m.ref.units(p.Instrument)
 	var size int64

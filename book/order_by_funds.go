@@ -22,15 +22,16 @@ import (
 type sizing struct {
 	// active is true if sizeByFunds must compute the order's quantity.
 	active bool
-	// most is the upper bound of the quantity, in lots, or 0 if there is no bound. It is the
-	// client's quantity, which sizeByFunds may lower to what a seller has.
+	// The field most is the upper bound of the quantity, in lots, or 0 if there is no bound. It
+	// starts as the client's quantity, and sizeByFunds may lower it to the quantity that a seller
+	// has.
 	most int64
 	// order is the order id that the order gets if it is accepted.
 	order uint64
 }
 
-// sizeByFunds sets the quantity of the command's order (steps 2 and 3). It returns the reject
-// reason if the order cannot be accepted.
+// sizeByFunds sets the quantity of the command's order from its funds, in steps 2 and 3 at the top
+// of this file. It returns the reject reason if the order cannot be accepted.
 func (m *Market) sizeByFunds() Reason {
 	c := m.cmd
 	breached := func() Reason {
@@ -64,7 +65,7 @@ func (m *Market) sizeByFunds() Reason {
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	steps := commandSteps // Every command earns these steps, so the size does not depend on other work.
+	steps := commandSteps // Each command gets this budget, so other work does not affect the size.
 	if !m.rules.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
@@ -93,8 +94,9 @@ func (m *Market) tradesAtOnce() bool {
 }
 
 // wholeSize returns how many lots the command's funds pay for, counting displayed and hidden
-// orders. It looks at no more than steps orders or price levels. Like match, it skips all-or-none
-// orders, because a fill with such an order could take a sell beyond its funds.
+// orders. The argument most limits the result unless it is 0, and steps limits how many orders or
+// price levels are examined. Like the function match, wholeSize skips all-or-none orders, because a
+// fill with such an order could take a sell beyond its funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
 	c, s := m.cmd, m.newPurse(most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
@@ -120,11 +122,11 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 // purse counts the lots that an order's funds pay for. The caller passes it the opposite side of
 // the book, best price first.
 type purse struct {
-	// left is the unspent money in ticks times lots, and lots is the quantity counted so far. price
-	// is the last price that was passed to take.
+	// The field left is the unspent money in ticks times lots, and lots is the quantity counted so
+	// far. The field price is the last price that the method take was given.
 	left, lots, price int64
-	// most is the order's own bound on its quantity, or 0 if it has none. largest is the highest
-	// quantity that any order in the instrument may have.
+	// The field most is the order's own bound on its quantity, or 0 if it has none. The field
+	// largest is the highest quantity that any order in the instrument may have.
 	most, largest int64
 }
 
@@ -136,8 +138,8 @@ func (m *Market) newPurse(most int64) purse {
 }
 
 // take spends funds on qty lots at a price, and reports whether the caller should continue with the
-// next orders. If the funds run out at this price, take only records the price, and size counts the
-// remaining lots.
+// next orders. If the funds run out at this price, or the order's bound is reached, it only records
+// the price. The method size then counts the remaining lots.
 func (p *purse) take(price, qty int64) bool {
 	p.price = price
 	if p.left/price <= qty || p.most != 0 && p.lots >= p.most {

@@ -67,8 +67,8 @@ func (m *Market) unknownOrderReason(id *ClientID) Reason {
 }
 
 // refuseRequest sends a CancelRejected for the command, and stores the request's client order id if
-// possible. If the order is open, slot is not 0. If the order has ended, over is its outcome. If
-// neither is set, no order was found.
+// possible. The argument slot identifies the order if it is open, and the argument over is its
+// outcome if it has ended. If neither is set, no order was found.
 func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *clientid.Outcome, why Reason) {
 	c := m.cmd
 	e := m.event(CancelRejected)
@@ -100,8 +100,8 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	m.send(e, c.Session)
 }
 
-// amendedFlag returns Amended if an order was replaced or reduced, and otherwise 0. number is the
-// order's Number, which holds that fact in one bit.
+// amendedFlag returns Amended if an order was replaced or reduced, and otherwise 0. The argument is
+// the order's field Number, which holds that fact in one bit.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended
@@ -129,9 +129,9 @@ func (m *Market) mayRemember(p clientid.Place) bool {
 	return m.cmd.ClientID[0] > NumberedID && p.State == clientid.NeverSeen && m.idQuotaReason() == NoReason
 }
 
-// remember stores the client order id of a request, if mayRemember allows that, and reports whether
-// it did. number is the Number of the order that the request refers to, or 0 if there is no order.
-// Later requests can then find that order by this id.
+// remember stores the client order id of a request if mayRemember allows that, and reports whether
+// it did. The argument number is the field Number of the order that the request refers to, or 0 if
+// there is no order. Later requests can then find that order by this id.
 func (m *Market) remember(p clientid.Place, number uint32) (kept bool) {
 	kept = m.mayRemember(p)
 	if kept {
@@ -184,9 +184,10 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	return before
 }
 
-// lower reduces an open order by off lots at its owner's request, and sends the report. The order
-// keeps its time priority. before is the order's previous client order id. A smaller all-or-none
-// order may become fillable, so all-or-none orders are then tried again.
+// lower reduces an open order by the given number of lots at its owner's request, and sends the
+// report. The order keeps its time priority. The argument before is the order's previous client
+// order id. A smaller all-or-none order may become fillable, so all-or-none orders are then tried
+// again.
 func (m *Market) lower(slot, off uint32, before ClientID) {
 	o := m.order(slot)
 	e := m.shrink(slot, off)

@@ -128,7 +128,7 @@ func (m *Market) detailsOf(c *Command) uint32 {
 }
 
 // describeIncoming sets the details number in the event of a rejected order, if the table has room.
-// OUCH events get no details, because they use that field for another value.
+// OUCH events get no details number, because they store another value in its place.
 func (m *Market) describeIncoming(e *Event) {
 	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
@@ -209,7 +209,8 @@ func hasAccount(fields []byte, account *ClientID) bool {
 	return hasFields(fields, field)
 }
 
-// hasFields reports whether every field in some also occurs in all, with the same value.
+// hasFields reports whether every field in the second list also occurs in the first list, with the
+// same value.
 func hasFields(all, some []byte) bool {
 	for rest := all; len(some) > 0; {
 		if len(rest) == 0 {

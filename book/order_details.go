@@ -75,9 +75,12 @@ const Amended uint8 = 1 << 1
 type DetailsTable struct {
 	view atomic.Pointer[detailsView]
 
-	// Only the market's goroutine uses the remaining fields. next is the next unused details
-	// number, today is the first number of this day, and limit is how many numbers a day may use.
-	// key is a buffer for the encoded details that are being looked up.
+	// Only the market's goroutine uses the remaining fields:
+	//
+	//   - next is the next unused details number.
+	//   - today is the first details number of this day.
+	//   - limit is how many details numbers a day may use.
+	//   - key is a buffer for the encoded details that are being looked up.
 	index detailsIndex
 	next  uint32
 	today uint32
@@ -138,8 +141,9 @@ func (t *DetailsTable) fields(number uint32) []byte {
 	return nil
 }
 
-// fieldsEnd returns the offset at which the Fields end in encoded details. If added fields
-// (command_added_fields.go) follow, a NUL byte separates them from the Fields.
+// fieldsEnd returns the offset at which the Fields end in encoded details. If the struct Details
+// has further fields after Fields (command_added_fields.go), a NUL byte comes before their
+// encoding.
 func fieldsEnd(b []byte) int {
 	if detailsWords > fixedDetailsWords {
 		if n := bytes.IndexByte(b[detailsFixed:], 0); n >= 0 {
@@ -149,8 +153,8 @@ func fieldsEnd(b []byte) int {
 	return len(b)
 }
 
-// appendTo appends the encoding of d to dst. The fields in more are encoded as if they followed
-// d.Fields.
+// appendTo appends the encoding of d to dst. The argument more has further client fields, which are
+// encoded as if they followed d.Fields.
 func (d *Details) appendTo(dst, more []byte) []byte {
 	for _, w := range [...]int64{d.Expire, d.Trail, d.MinQty, d.Display} {
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(w))
@@ -191,8 +195,9 @@ func (t *DetailsTable) has(number uint32, key []byte) bool {
 // number are added again, under a new number.
 func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(t.renews)) }
 
-// number returns the details number for d with the fields in more appended. It adds the details to
-// the table if they are new, and returns 0 if they are empty.
+// number returns the details number for d. The argument more has further client fields, which count
+// as appended to d.Fields. The method adds the details to the table if they are new, and returns 0
+// if they are empty.
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
 	return t.numberOfKey(t.renewBelow())
@@ -224,8 +229,9 @@ func (t *DetailsTable) beginDay() (kept uint32) {
 	return kept
 }
 
-// takeOver keeps the details of an order that stays open over a change of day. If *number is below
-// kept, the details could be dropped, so takeOver replaces it with a number that is kept.
+// takeOver keeps the details of an order that stays open over a change of day. The argument kept is
+// the result of beginDay, and details with a lower number may be dropped. So if *number is lower,
+// takeOver replaces it with a newer number for the same details.
 func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
 	if *number != 0 && *number < kept {
 		d, _ := t.Get(*number)
@@ -240,9 +246,9 @@ const (
 	maxOlderDetailsBytes = 128 << 20
 )
 
-// endDay completes a change of day by dropping old details. It keeps all details from the number
-// kept on. It also keeps older details down to the number inUse, newest first, as far as
-// maxOlderDetails and maxOlderDetailsBytes allow.
+// endDay completes a change of day by dropping old details. The argument kept is the result of
+// beginDay, and all details from that number on stay. Older details down to the number inUse stay
+// too, newest first, as far as maxOlderDetails and maxOlderDetailsBytes allow.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
 	t.index.endDay(kept)
@@ -266,7 +272,7 @@ func (t *DetailsTable) code(c *state.Codec) {
 	c.Values(&first, &t.today, &next)
 	if first == 0 || first > next || t.today > next {
 		c.Fail("details %d to %d", first, next)
-	} else if c.Reading && first > 1 { // Set first even if the table is empty, because the hash starts there.
+	} else if c.Reading && first > 1 { // Even an empty table needs its first number, for the hash.
 		t.next = first
 		t.view.Store(&detailsView{first: first})
 	}
@@ -292,8 +298,8 @@ func (t *DetailsTable) hash(h uint64) uint64 {
 	return state.HashWords(h, uint64(t.next), uint64(t.today))
 }
 
-// withFields merges two lists of fields. A field in more replaces the field of the same name in
-// fields.
+// withFields merges two lists of fields. A field in the second list replaces the field of the same
+// name in the first list.
 func withFields(fields, more string) string {
 	if fields == "" || more == "" {
 		return fields + more

@@ -5,10 +5,10 @@ import (
 	"hash/maphash"
 )
 
-// detailsIndex finds the number of details that are already in the table. No command takes time in
-// proportion to the size of the index: each day has its own map, so a change of day moves no
-// entries, and a Go map grows in parts of at most 1,024 entries. The index is not in snapshots or
-// hashes.
+// detailsIndex finds the details number for details that are already in the table. No command takes
+// time in proportion to the size of the index: each day has its own map, so a change of day moves
+// no entries, and a Go map grows in parts of at most 1,024 entries. The index is not in snapshots
+// or hashes.
 type detailsIndex struct {
 	// days[0] is today's map and days[1] is yesterday's. days[2] holds the day before yesterday,
 	// but only during a change of day.
@@ -27,8 +27,8 @@ var detailsSeed = maphash.MakeSeed()
 
 func hashOfDetails(key []byte) uint32 { return uint32(maphash.Bytes(detailsSeed, key)) }
 
-// find returns the number of the encoded details in key, or 0 if they are not in the map. place is
-// the map key under which they are stored, or should be stored.
+// find returns the details number for the encoded details in key, or 0 if they are not in the map.
+// The second result is the map key under which they are stored, or should be stored.
 func (d detailsOfDay) find(v *detailsView, key []byte, hash uint32) (number, place uint32) {
 	for place = hash; ; place++ {
 		number = d[place]
@@ -47,13 +47,13 @@ func (d *detailsOfDay) put(place, number uint32) {
 
 func (x *detailsIndex) beginDay() { x.days = [3]detailsOfDay{nil, x.days[0], x.days[1]} }
 
-// endDay removes the details from before yesterday from the index. yesterday is the first details
-// number of that day.
+// endDay makes the index forget all details that are older than yesterday. The argument is
+// yesterday's first details number.
 func (x *detailsIndex) endDay(yesterday uint32) { x.days[2], x.lowest = nil, yesterday }
 
-// numberOfKey returns the number of the encoded details in t.key, or 0 if they are empty. If the
-// table has no equal details with a number of at least lowest, it adds them. It allocates only in
-// that case.
+// numberOfKey returns the details number for the encoded details in t.key, or 0 if they are empty.
+// The argument is the lowest details number that it may reuse. If the table has no equal details
+// from that number on, numberOfKey adds them. It allocates only in that case.
 func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	if string(t.key) == string(noDetailsKey[:]) {
 		return 0

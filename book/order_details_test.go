@@ -122,8 +122,8 @@ func TestDetailsOfNoRecentDay(t *testing.T) {
 	}
 }
 
-// written returns the bytes that a snapshot section's code function writes. read passes such bytes
-// back to a code function.
+// written returns the bytes that a snapshot section's Code function writes. The function read below
+// passes such bytes back to a Code function.
 func written(code func(*state.Codec)) []byte {
 	var c state.Codec
 	code(&c)

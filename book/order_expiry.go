@@ -2,8 +2,9 @@ package book
 
 import "math"
 
-// These constants limit how many expired orders one command ends: a Tick, or any other command. If
-// more orders expire at the same time, later commands end the rest.
+// A Tick ends at most expireByTick expired orders at its start, and any other command at most
+// expireByAny. If more orders expire at the same time, later commands end the rest. Before cluster
+// version 4, there is no limit.
 const (
 	expireByTick = pieceSteps / endSteps
 	expireByAny  = 4

@@ -107,7 +107,8 @@ func (m *Market) feeBoundAfter(o *order, price, total int64) int32 {
 }
 
 // chargeFees computes the fees of a new trade between two orders, and stores them in t. If the
-// trade is a correction, corrected has the fees of the cancelled trade, and the same rates apply.
+// trade is a correction, the last argument has the fees of the cancelled trade, and the same rates
+// apply.
 func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *trades.Fees) {
 	switch s := &m.venue.of[t.Instrument].fees; {
 	case t.Code == Correction:
@@ -170,8 +171,9 @@ func (m *Market) termsSection() state.Section {
 	}}
 }
 
-// feesSection returns the snapshot section with the fees of open orders, kept trades and blotters.
-// The formats of their own sections have no room for fees. This section is not hashed, because the
+// feesSection returns the snapshot section with the fees of three parts of the state: the open
+// orders, the trades in memory, and the blotters (the lists of orders and fills for REST). The
+// formats of their own sections have no room for fees. This section is not hashed, because the
 // hashes of those three parts already include the fees.
 func (m *Market) feesSection() state.Section {
 	return state.Section{Name: "fees", Empty: !m.ledger.charges, Large: true, Code: func(c *state.Codec) {

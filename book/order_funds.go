@@ -87,9 +87,10 @@ func (m *Market) costNow(o *order) int64 {
 	return m.dryRun(o, o.Open).notional
 }
 
-// payable returns how many of qty lots an order without a limit price can trade at a price. The
-// fill must stay within the order's own funds, and a pre-funded buyer must be able to pay for it.
-// funds is in ticks times lots, or 0 if the order has no funds.
+// payable returns how many of qty lots an order without a limit price can trade at a price. A
+// pre-funded buyer must be able to pay for the fill. If the order was entered for an amount of
+// money, the fill must also stay within that amount. The argument funds is that amount in ticks
+// times lots, or 0 for other orders.
 func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	if funds != 0 && m.rules.capsFillsByFunds() {
 		lots := max(funds-o.Notional, 0) / price
@@ -109,10 +110,11 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, price*int64(lots+1), 1) }))
 }
 
-// stopUnpaid handles an incoming order that cannot pay for a fill with the resting order in slot
-// met. It returns the reason for ending the incoming order, normally InsufficientFunds. If the
-// resting order is not displayed and the incoming order has no fill yet, the result must not reveal
-// the resting order. It is then the same as if only the displayed orders existed.
+// stopUnpaid handles an incoming order that cannot pay for a fill with a resting order. The
+// argument met is the resting order's slot. stopUnpaid returns the reason for ending the incoming
+// order, normally InsufficientFunds. If the resting order is not displayed and the incoming order
+// has no fill yet, the result must not reveal the resting order. It is then the same as if only the
+// displayed orders existed.
 func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	if o := m.order(slot); m.orders.conceals(m.rules, met) && o.cum() == 0 {
 		if shown := m.bestKnown(o.Instrument, 1-o.side()); shown == 0 || !r.has(shown) {
@@ -129,9 +131,8 @@ func (m *Market) buysWithoutHold(o *order) bool {
 	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
 }
 
-// canPay reports whether the owner of a buy has enough available balance for sum, in ticks times
-// lots, plus the fees. fills is the number of fills. It matters because each fill rounds its fee
-// up.
+// canPay reports whether the owner of a buy has enough available balance for the value sum, in
+// ticks times lots, plus the fees. The number of fills matters because each fill rounds its fee up.
 func (m *Market) canPay(o *order, sum int64, fills int) bool {
 	p := m.product(o.Instrument)
 	need := p.cost(uint64(sum), o.FeeBound)

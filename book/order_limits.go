@@ -226,8 +226,9 @@ func (m *Market) expose(o *order, sign int64) {
 	}
 }
 
-// lowerOpen takes off lots from an order's open quantity, like levels.Store.Lower, and keeps the
-// totals of expose up to date. It returns by how much the displayed quantity fell.
+// lowerOpen reduces an order's open quantity by the given number of lots, like levels.Store.Lower.
+// It also updates the totals of open orders (see expose). It returns by how much the displayed
+// quantity fell.
 func (m *Market) lowerOpen(slot, off uint32, fill bool) (seen uint32) {
 	m.expose(m.order(slot), -1)
 	seen = m.orders.Lower(slot, off, fill, m.counters.index)
@@ -286,8 +287,8 @@ func (m *Market) hasLimits(session, instrument uint16) bool {
 	return m.venue.of[instrument].limited || a.limited() || a.funded || m.ledger.checksAll
 }
 
-// changeReason returns the reject reason if the order in slot would exceed a limit with a new
-// price, stop price and total quantity. A replacement that keeps both prices and does not raise the
+// changeReason returns the reject reason if an open order would exceed a limit with a new price,
+// stop price and total quantity. A replacement that keeps both prices and does not raise the
 // quantity always passes.
 func (m *Market) changeReason(slot uint32, price, stop, total int64) Reason {
 	o := m.order(slot)
@@ -400,7 +401,7 @@ func (m *Market) hasRate(session uint16) bool {
 }
 
 // breach remembers the value of the limit that an order exceeded, so that the order's reject or
-// cancel can report it. It returns why unchanged.
+// cancel can report it. It returns the given reason unchanged.
 func (ve *venue) breach(why Reason, limit int64) Reason {
 	if why != NoReason {
 		ve.breached = limit

@@ -72,8 +72,9 @@ func (m *Market) exchangeCancels() {
 	m.sweep(s)
 }
 
-// keepReport stores the answer to a mass cancel, so that a resent request can get the same answer.
-// The answer is stored among the outcomes of orders, as an outcome whose Number is 0.
+// keepReport stores the answer to a mass cancel, from answersBehaviour on, so that a resent request
+// can get the same answer. The answer is stored among the outcomes of orders, as an outcome whose
+// Number is 0.
 func (m *Market) keepReport(e *Event) {
 	if m.rules.repeatsMassCancelReport() {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
@@ -83,6 +84,7 @@ func (m *Market) keepReport(e *Event) {
 // reportAgain handles a resent mass cancel, and reports whether its client order id belongs to an
 // earlier mass cancel. If the earlier mass cancel has finished, reportAgain repeats its answer. If
 // it is still in progress, reportAgain sends nothing, because the answer follows when it finishes.
+// Before answersBehaviour, the result is always false.
 func (m *Market) reportAgain() bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {

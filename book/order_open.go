@@ -98,13 +98,13 @@ func (orders *openOrders) show(e *Event, slot uint32) {
 }
 
 // conceals reports whether answers must not reveal a resting order, because it is hidden or
-// all-or-none.
+// all-or-none. Before IsolationBehaviour, the result is always false.
 func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced. It is
-// for events that do not answer a request, such as Triggered.
+// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced, from
+// answersBehaviour on. It is for events that do not answer a request, such as Triggered.
 func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
@@ -126,8 +126,9 @@ func (orders *openOrders) holdsOrders(instrument uint16) bool {
 	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
 }
 
-// firstHeld returns the slot of the first order in a pair of ladders, or 0 if both are empty. pair
-// is the buy ladder, which is searched first. The sell ladder is pair+1.
+// firstHeld returns the slot of the first order in a pair of ladders, or 0 if both are empty. The
+// argument pair is the index of the buy ladder, which is searched first. The sell ladder has the
+// next index.
 func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	ladders := orders.Of(instrument)
 	if slot := orders.First(&ladders[pair]); slot != 0 {
@@ -172,9 +173,9 @@ func (orders *openOrders) crossesAny(o *order) bool {
 }
 
 // postPrice returns the price at which a post-only order rests. If the order would trade at its own
-// price, an order with PostOnlySlide gets the best price that does not trade, and any other order
-// gets the reason WouldTrade. Waiting all-or-none orders are ignored: if such an order trades with
-// the post-only order later, it is the taker.
+// price, an order with PostOnlySlide gets the best valid price that does not trade. If there is no
+// such price, or the order may not slide, postPrice returns WouldTrade. Waiting all-or-none orders
+// are ignored: if such an order trades with the post-only order later, it is the taker.
 func (orders *openOrders) postPrice(ref *catalog, instrument uint16, side Side, price int64,
 	conditions Conditions) (int64, Reason) {
 	best := orders.Of(instrument)[1-side].Best
@@ -201,8 +202,8 @@ func (orders *openOrders) overdue(now int64) bool {
 	return slot != 0 && at <= now
 }
 
-// ofParticipant returns the slots of all open orders of a participant, oldest first. of is any
-// session of that participant. The result reuses the memory of dst.
+// ofParticipant returns the slots of all open orders of a participant, oldest first. The second
+// argument is the number of any session of that participant. The result reuses the memory of dst.
 func (orders *openOrders) ofParticipant(sessions *session.Table, of uint16, dst []uint32) []uint32 {
 	dst = slices.Grow(dst[:0], sessions.OpenOrders(of))
 	for _, session := range sessions.Siblings(of) {

@@ -10,7 +10,8 @@ import (
 // those orders.
 
 // keepOutcome stores the outcome of an order that is ending, with the reason. It stores nothing if
-// the order's Number is 0, which is the case for most OUCH orders.
+// the table of client order ids has no id of the order, so that the order's Number is 0. That is
+// the case for most OUCH orders.
 func (m *Market) keepOutcome(slot uint32, why Reason) {
 	o := m.order(slot)
 	if m.ids.Uncarried() > 0 {
@@ -96,9 +97,9 @@ func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over
 	return slot, m.rules.ownOutcome(session, over)
 }
 
-// ownOutcome returns over if that outcome belongs to the session, and otherwise nil. The check is
-// needed because client order ids are looked up by their hash, and a client could construct an id
-// with the same hash as another session's id.
+// ownOutcome returns the given outcome if it belongs to the session, and otherwise nil. The check
+// is needed because client order ids are looked up by their hash, and a client could construct an
+// id with the same hash as another session's id. Before IsolationBehaviour, there is no check.
 func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
 	if over != nil && levels.KindOf(over.Kind).Session != session && rules.checksOwnerOfID() {
 		return nil

@@ -26,7 +26,7 @@ func (m *Market) mayHaveVoid() bool {
 }
 
 // isVoid reports whether an open order must not trade, because it has expired or a sweep in
-// progress has selected it.
+// progress has selected it. Before cluster version 15, a client's own mass cancel does not count.
 func (m *Market) isVoid(slot uint32) bool {
 	if planted.Bug("orders trade after their end") {
 		return false
@@ -46,10 +46,10 @@ func (m *Market) isVoid(slot uint32) bool {
 	return false
 }
 
-// purge does one step of the work that must precede the auction of instrument number. If an order
-// in any instrument has expired, purge ends it and returns ended. It returns waits if the auction
-// must wait for a sweep, or for the fills of another auction. If both results are false, the
-// auction can begin.
+// purge does one step of the work that must precede an instrument's auction. The result ended is
+// true if purge has ended an expired order, which may be in any instrument. The result waits is
+// true if the auction must wait for a sweep, or for the fills of another auction. If both results
+// are false, the auction can begin.
 func (m *Market) purge(number uint16) (ended, waits bool) {
 	if planted.Bug("an auction does not wait for expiries") {
 		return false, false
@@ -104,7 +104,8 @@ func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 
 // finishClose ends a closing call phase that cannot be extended any longer, because the day ends or
 // the instrument opens again. It skips the auction if auctions are still delayed after an outage,
-// or if the auction price would be outside the wide price band.
+// or if the auction price would be outside the wide price band. It does nothing in other phases, or
+// before IsolationBehaviour.
 func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
 	if !m.rules.finishesExtendedClose() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {

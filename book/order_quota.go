@@ -9,7 +9,7 @@ import "exchange/internal/planted"
 // until the table is nearly full.
 
 // orderShareUsed reports whether a session's participant has used up its share of the table of open
-// orders.
+// orders. Before cluster version 4, the result is always false.
 func (m *Market) orderShareUsed(session uint16) bool {
 	resting := int(m.counters.resting)
 	left := m.maxOpenOrders - resting
@@ -38,6 +38,7 @@ func (m *Market) levelsUsed(o *order) bool {
 // of the table free.
 
 // nodesUsed reports whether a session's participant has used up its share of the price nodes.
+// Before cluster version 15, the result is always false.
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.sharesPriceNodes() &&
@@ -54,7 +55,8 @@ func (m *Market) addsNode(o *order) bool {
 
 // addsLevel reports whether an order would add a price level although its participant has at least
 // fewOrders open orders in the instrument. A level with only hidden orders counts as new, so that
-// the answer does not reveal those orders.
+// the answer does not reveal those orders. The result is always false for an all-or-none order, and
+// before cluster version 14.
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
 	return m.rules.sharesLevels() && own >= fewOrders && restingLadder(o) == o.Side &&

@@ -66,8 +66,8 @@ func (m *Market) replace() {
 	}
 }
 
-// wanted returns the terms that the order would have after the Replace, or the reject reason. is
-// has the order's current terms.
+// wanted returns the terms that the order would have after the Replace, or the reject reason. The
+// second argument has the order's current terms.
 func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	c, o := m.cmd, m.order(slot)
 	if why := m.fixedTermsReason(slot, is); why != NoReason {
@@ -210,7 +210,8 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 }
 
 // endAsFilled ends an order whose Replace leaves nothing open. The total quantity becomes the
-// filled quantity, so the order counts as filled. before is the order's previous client order id.
+// filled quantity, so the order counts as filled. The argument before is the order's previous
+// client order id.
 func (m *Market) endAsFilled(slot uint32, before ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)

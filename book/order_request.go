@@ -75,9 +75,10 @@ func (m *Market) findByOrderID(session uint16, id uint64) (slot uint32, over *cl
 	return 0, over
 }
 
-// completeRequest fills in the terms that a request has left out, from the open order in slot or
-// from the outcome over. It does not change the original command, but replaces m.cmd with a
-// completed copy.
+// completeRequest fills in the terms that a request has left out. It takes them from the open order
+// in the given slot, or else from the outcome of the ended order. It does not change the original
+// command, but replaces m.cmd with a completed copy. It does nothing for OUCH requests, or before
+// cluster version 11.
 func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0

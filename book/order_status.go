@@ -76,9 +76,10 @@ func (m *Market) sendStatus(id *ClientID) {
 	m.sendStatusOf(id, slot, over)
 }
 
-// sendStatusOf sends the status of an order under the client order id in id. If the order is open,
-// slot is not 0. If the order has ended, over is its outcome. If neither is set, the answer says
-// that no order was found.
+// sendStatusOf sends the status of an order under the given client order id. The argument slot
+// identifies the order if it is open, and the argument over is its outcome if it has ended. If
+// neither is set, the answer says that no order was found. If a Status command contradicts the
+// order, the answer is OrderDiffers.
 func (m *Market) sendStatusOf(id *ClientID, slot uint32, over *clientid.Outcome) {
 	checked := m.cmd.Kind == Status
 	switch {
@@ -148,8 +149,8 @@ func (m *Market) sendTold(e *Event, code byte) {
 	m.send(e, c.Session)
 }
 
-// sendNoSuchOrder sends a Told event without an order, which has the reason why no order is
-// reported.
+// sendNoSuchOrder answers a request with a Told event that describes no order. The event's Reason
+// says why.
 func (m *Market) sendNoSuchOrder(why Reason) {
 	c := m.cmd
 	e := m.event(Told)

@@ -25,24 +25,26 @@ import (
 // Sweeps and passes are part of the replicated state. So a new leader, or a restored market,
 // continues with the next order.
 //
-// An order that a sweep has selected is void, and does not trade (order_overdue.go). A request
-// about such an order ends it at once, and is rejected as too late. A selected stop neither
-// triggers nor trails. So no selected order can move to a position that the pass has already
-// visited. A sweep never selects orders that were entered after it began.
+// From cluster version 14 on, an order that a sweep has selected is void, and does not trade
+// (order_overdue.go has the details). A request about a selected order ends it at once, unless an
+// auction is filling it, and is rejected as too late. A selected stop neither triggers nor trails.
+// So no selected order can move to a position that the pass has already visited. A sweep never
+// selects orders that were entered after it began.
 //
 // Before cluster version 4, the first piece is always the whole sweep.
 
 // sweep is one request to end many orders. It has the criteria that select the orders, and says who
 // gets the answer.
 type sweep struct {
-	// last is the highest order id when the sweep began. Newer orders are not selected.
+	// The field last is the highest order id at the start of the sweep. Newer orders are not
+	// selected.
 	last  uint64
 	count int64 // how many orders the sweep has ended so far
 	// pattern selects orders by client order id. An id must equal the pattern in each byte where
 	// the pattern is not 0. With onlyAccount, pattern holds the account instead.
 	pattern ClientID
-	// whose says which orders are selected. For ofSession and ofParticipant, the field named of has
-	// the session or participant number.
+	// The field whose says which orders are selected. For ofSession and ofParticipant, the field
+	// "of" has the session or participant number.
 	whose sweepScope
 	why   Reason
 	pass  uint8 // 1 + the index of the sweep's pass, or 0 while the sweep waits for a pass
@@ -60,8 +62,8 @@ type sweep struct {
 	id      ClientID
 	// action is the audit log number of the operator's action that started the sweep, or 0.
 	action uint64
-	// only is a further filter for the orders, and details is the details number for the answer.
-	// Both are used from cluster version 11 on.
+	// The field only is a further filter for the orders. The field details identifies the request's
+	// optional fields, which the answer repeats. Both are used from cluster version 11 on.
 	only    sweepFilter
 	details uint32
 }
@@ -106,7 +108,8 @@ const (
 type sweeps struct {
 	asked  []sweep // oldest first
 	passes [passes]pass
-	// of is indexed by session. Bit k is set if pass k may have to end orders of that session.
+	// The slice "of" is indexed by session. Bit k is set if pass k may have to end orders of that
+	// session.
 	of []uint8
 	// turn is the index of the pass that did the last piece. pieces counts the pieces that Ticks
 	// have done.
@@ -121,7 +124,8 @@ type sweeps struct {
 type sizes struct{ piece, look, end int }
 
 // pass is a cursor over the open orders. It visits each ladder of each instrument, from the best
-// price to the worst. If only is not 0, it visits only that instrument.
+// price to the worst. If the field "only" is not 0, it is the number of the single instrument to
+// visit.
 type pass struct {
 	busy             bool
 	ladder           uint8
@@ -149,7 +153,9 @@ func (m *Market) Unfinished() (piece uint64) {
 	return m.sweeps.pieces + 1
 }
 
-// sweep starts a sweep. If a pass is free, it also does the first piece of the work.
+// sweep starts a sweep. If the sweep gets a pass at once (see startPass), this call also does the
+// first piece of the work. From cluster version 15 on, a sweep that cannot find any order is
+// answered at once.
 func (m *Market) sweep(s sweep) {
 	if m.waiting.len != 0 {
 		m.acceptSwept(&s)
@@ -169,9 +175,9 @@ func (m *Market) sweep(s sweep) {
 // sweepOn does the next piece of all unfinished work, including continuous matching.
 func (m *Market) sweepOn() { m.pieceOfAll(true) }
 
-// pieceOfAll does one piece each of the next sweep, of an auction, and of a busy instrument's
-// backlog. If mayTrade is false, it skips continuous matching. While a new day is opening, it does
-// only a piece of that work.
+// pieceOfAll does one piece (a batch of work) of each kind: of the next sweep, of an auction, and
+// of a busy instrument's backlog. If mayTrade is false, it skips continuous matching. While orders
+// are being carried into a new day, it does a piece of that work instead.
 func (m *Market) pieceOfAll(mayTrade bool) {
 	t := &m.sweeps
 	if m.Unfinished() == 0 {
@@ -193,8 +199,8 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 	m.continueBacklog(mayTrade)
 }
 
-// atOnce calls piece without a limit on the size of a piece, so that the work is not spread over
-// later commands. It is for work that must be complete before the market continues.
+// atOnce calls the given function while the size of a piece is unlimited, so that the work is not
+// spread over later commands. It is for work that must be complete before the market continues.
 func (m *Market) atOnce(piece func()) {
 	steps, c := m.sweeps.piece, m.cmd
 	m.sweeps.piece = math.MaxInt
@@ -203,8 +209,8 @@ func (m *Market) atOnce(piece func()) {
 }
 
 // startPass starts pass k for the sweeps that wait for a pass, and reports whether it took any
-// sweep. The mass cancels of one participant use only one pass at a time, so that the other passes
-// stay free for other participants.
+// sweep. From cluster version 15 on, the mass cancels of one participant use only one pass at a
+// time, so that the other passes stay free for other participants.
 func (m *Market) startPass(k int) bool {
 	t := &m.sweeps
 	p, first := &t.passes[k], true
@@ -353,8 +359,9 @@ func (m *Market) finishSweep(s *sweep) {
 }
 
 // answerSweep reports the result of a sweep to the operator or session that requested it: the count
-// of ended orders, or the reject reason. It also closes the sessions that the sweep has retired. It
-// returns the MassCancelled event, or nil if no session gets an answer.
+// of ended orders, or the reject reason. If the sweep ended the orders of removed or moved
+// sessions, it also closes those sessions. It returns the MassCancelled event, or nil if no session
+// gets an answer.
 func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
 		m.finishAction(s.action, s.count)
@@ -409,9 +416,9 @@ func (m *Market) skipInPasses(slot uint32) {
 	}
 }
 
-// moved is called when the order in slot has moved further back in its price level. A pass that
-// would visit this order next continues with behind, the order that followed it. The pass reaches
-// the moved order later.
+// moved is called when an order has moved further back in its price level. The second argument is
+// the slot of the order that followed it before the move. A pass that would have visited the moved
+// order next continues there, and reaches the moved order later.
 func (t *sweeps) moved(slot, behind uint32) {
 	for k := range t.passes {
 		if t.passes[k].next == slot {

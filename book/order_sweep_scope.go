@@ -94,8 +94,8 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 	return goesOn
 }
 
-// sweepOf returns the oldest sweep that selects an order, or nil. If pass is not 0, it considers
-// only the sweeps of that pass.
+// sweepOf returns the oldest sweep that selects an order, or nil. If the argument pass is not 0, it
+// considers only the sweeps whose field pass has that value.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.isSweptBy(s, slot) {

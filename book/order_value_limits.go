@@ -17,8 +17,8 @@ import (
 //     trades as much as fits, and its remainder is cancelled.
 
 // valuedAt returns the price at which the limits value an order, in ticks. The result is never
-// below price, which is the order's limit price, or else its stop price, or else likelyPrice. waits
-// is true for a stop that has not been triggered.
+// below the argument price, which is the order's limit price, or else its stop price, or else
+// likelyPrice. The argument waits is true for a stop that has not been triggered.
 func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	reference, side := m.ref.referencePrice(p.Instrument), Side(p.Side)
 	switch {
@@ -58,10 +58,15 @@ func (m *Market) keepValuation(slot uint32, waits bool) {
 	}
 }
 
-// headroom says how much more an order's fills may be worth than they would be at the price bound.
-// bound is the order's limit price if the order can rest, and otherwise 0. order is the room left
-// in max_value, and day is the room left in max_day_value, both in ticks times lots. A negative
-// value means that the limit is already exceeded.
+// headroom says how much extra value an order's fills may have, compared with fills at a base
+// price:
+//
+//   - bound is that base price. It is the order's limit price if the order can rest, and otherwise
+//     0.
+//   - order is the extra value that max_value allows, in ticks times lots.
+//   - day is the extra value that max_day_value allows, in ticks times lots.
+//
+// A negative value means that the limit is already exceeded.
 type headroom struct{ bound, order, day int64 }
 
 // hasValueLimits reports whether each fill of an order must be checked against max_value or
@@ -71,8 +76,8 @@ func (m *Market) hasValueLimits(o *order) bool {
 		!planted.Bug("orders count at their own prices")
 }
 
-// headroomOf returns an order's headroom. placed is true if the order is in a ladder, so that its
-// participant's open value already includes it.
+// headroomOf returns an order's headroom. The argument placed is true if the order is in a ladder,
+// so that its participant's open value already includes it.
 func (m *Market) headroomOf(o *order, placed bool) headroom {
 	h, u := headroom{order: math.MaxInt64, day: math.MaxInt64}, m.ref.units(o.Instrument)
 	if rests(o.typ(), o.tif()) {
@@ -102,8 +107,8 @@ func (h headroom) lots(price int64, qty uint32) uint32 {
 	return uint32(min(int64(qty), max(min(h.order, h.day), 0)/(price-h.bound)))
 }
 
-// reason returns the reject reason if excess does not fit into the headroom. excess is how much
-// more the fills are worth than at the price bound, in ticks times lots.
+// reason returns the reject reason if an extra value does not fit into the headroom. The argument
+// excess is how much more the fills are worth than at the price h.bound, in ticks times lots.
 func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 	switch {
 	case excess > h.order:
@@ -115,7 +120,7 @@ func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 }
 
 // fillsReason returns the reject reason if an order would exceed max_value or max_day_value by
-// trading lots for a total of sum, in ticks times lots.
+// trading the given lots. The argument sum is the value of those fills, in ticks times lots.
 func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reason {
 	if !m.hasValueLimits(o) {
 		return NoReason
@@ -161,7 +166,7 @@ func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 
 // endInAuction cancels an order while the fills of its auction are in progress.
 func (m *Market) endInAuction(slot uint32, why Reason) {
-	// The order is an iceberg whose displayed part is filled, so the feed needs no delete message.
+	// If the order is an iceberg whose displayed part is filled, the feed needs no delete message.
 	if o := m.order(slot); m.venue.peakSpent(&m.orders, slot) {
 		m.venue.of[o.Instrument].spent[o.Side] = 0
 		m.withdraw(slot)
