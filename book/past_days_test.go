@@ -125,7 +125,8 @@ func TestReadsStoredResets(t *testing.T) {
 }
 
 // A client that resends yesterday's order must get that order's status, even if the tick size, lot
-// size or decimals have changed. The order must not be rejected or entered a second time.
+// size or decimals have changed. Only an order with a different price or quantity is treated as a
+// new order.
 func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	change := func(op Op, d Decimals, tick, lot int64) InstrumentChange {
 		return InstrumentChange{InstrumentSpec{Name: "ABC", Decimals: d, Tick: tick, Lot: lot}, op}
@@ -133,7 +134,7 @@ func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 	relisted := []InstrumentChange{change(OpRemove, 0, 0, 0), change(OpPut, MakeDecimals(2, 1), 1, 1)}
 	for i, c := range []struct {
 		changes    []InstrumentChange
-		qty, price int64 // the gateway's values for 7 at 10.02, or for a different order
+		qty, price int64 // the gateway's conversion of 7 at 10.02, or of a different order
 		reason     Reason
 		want       EventKind
 	}{

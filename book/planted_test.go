@@ -8,8 +8,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// The search for the worst case must find each planted bug that makes commands too costly, without
-// help from the known plans.
+// The search in worst_case_test.go must find each planted (deliberate) bug that makes commands too
+// costly. It must do so without the costly sequences of requests in knownWorst.
 func TestPlantedFaultsOfCost(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{"an order has any number of fills", "all-or-none orders are all tried", "funds are sized before the checks"} {

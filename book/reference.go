@@ -84,8 +84,8 @@ type Preview struct {
 	// Reason says why the record would be refused, or is NoReason.
 	Reason Reason
 	// Orders is how many open orders the record would cancel at once. Pending is true if a new tick
-	// or lot size would take effect only on the next day. OrdersNextDay is then how many of the
-	// open orders would be cancelled because they do not fit.
+	// or lot size would take effect only on the next day. OrdersNextDay is then how many good-till
+	// orders would be cancelled on that day, because they do not fit the new tick or lot size.
 	Orders, OrdersNextDay int
 	Pending               bool
 }
@@ -111,8 +111,9 @@ func (m *Market) Preview(r Record) (p Preview) {
 	return p
 }
 
-// ReferenceRevision returns a counter that rises with each change of the reference data, the
-// schedule or a Note.
+// ReferenceRevision returns a counter that rises when the reference data, the schedule or a Note
+// changes. Before cluster version 12, it rises only with a new cluster version, instrument,
+// participant or session.
 func (m *Market) ReferenceRevision() uint64 {
 	return m.reference.changes + uint64(m.Behaviour()+m.NumInstruments()+m.NumParticipants()+m.NumSessions())
 }
@@ -132,7 +133,7 @@ func (m *Market) changed(of byte, number uint16, name string) {
 }
 
 // isWord reports whether text consists only of printable ASCII characters other than the space, and
-// is no longer than most bytes. An empty text is a word.
+// is not too long. The parameter most is the maximum length in bytes. An empty text is a word.
 func isWord(text string, most int) bool {
 	return len(text) <= most && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
 }

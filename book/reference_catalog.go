@@ -90,7 +90,8 @@ func (ref *catalog) symbolFor(name string) string {
 	return symbol
 }
 
-// listingReason returns the reject reason if a new instrument cannot be listed.
+// listingReason returns the reject reason if a new instrument cannot be listed. The parameter most
+// is the maximum count of listed instruments.
 func (ref *catalog) listingReason(most int, s InstrumentSpec) Reason {
 	_, nameTaken := ref.BySymbol(s.Name)
 	_, symbolTaken := ref.BySymbol(s.Symbol)

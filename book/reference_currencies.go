@@ -38,13 +38,17 @@ func (m *Market) Currencies(instrument uint16) (base, quote string) {
 	return m.ledger.currenciesOf(&s)
 }
 
-// Moves returns the base and quote currencies that the instrument's trades move. It uses the first
-// of these that exists:
+// Moves returns the base and quote currencies that the instrument's trades move. For each of the
+// two, it uses the first of these that exists:
 //
-//  1. The instrument's Base and Quote.
-//  2. The two halves of its name, if the name is a currency pair.
+//  1. The instrument's field Base or Quote.
+//  2. The first or second half of its name, if the name is a currency pair (SplitPair).
 //  3. Its name as the base, and marketCurrency as the quote. Dashes and slashes in the name become
-//     underscores, as in the product id on REST, unless the instrument is listed like a share.
+//     underscores, as in the product id on REST.
+//
+// An instrument counts as a share if it has the default decimals, a Symbol that equals its Name,
+// and no Base or Quote. A share's name is split only if SplitPair is certain that it is a pair.
+// Otherwise the unchanged name is the base.
 func (s *InstrumentSpec) Moves(marketCurrency string) (base, quote string) {
 	base, quote, certain := SplitPair(s.Name)
 	likeShare := s.Decimals.WithFee(0) == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""

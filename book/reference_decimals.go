@@ -46,8 +46,8 @@ const (
 	maxFeeDecimals = 8
 )
 
-// WithFee returns d with fees that have at least places decimals. places must not exceed 8. The
-// decimals of prices and quantities stay the same.
+// WithFee returns a copy of d in which fees have at least the given number of decimal places. That
+// number must not exceed 8. The decimals of prices and quantities stay the same.
 //
 // WithFee(0) removes the setting, and so returns a value as MakeDecimals makes it. Any other value
 // needs cluster version 15. The feed and Event.Decimals never include the setting.

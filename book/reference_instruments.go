@@ -172,9 +172,11 @@ func (r InstrumentChange) apply(m *Market) Reason {
 }
 
 // addInstrument lists an instrument, and returns its number. A removed instrument gets its old
-// number back, with its old tick and lot size, if its symbol and decimals are the same. While any
-// participant is pre-funded, its currencies must be the same too. From cluster version 14 on, the
-// instrument must also never have traded.
+// number back, with its old tick and lot size, if all of these conditions hold:
+//
+//   - Its symbol and decimals are the same, and no other instrument has used the symbol since.
+//   - Its currencies are the same, or no participant is pre-funded.
+//   - From cluster version 14 on, hasPast is false: no prices or statistics are left over.
 func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	old := m.ref.LastNamed(s.Name)
 	if s.Symbol == "" {

@@ -17,9 +17,10 @@ import (
 //  2. A sweep cancels its open orders in batches (order_sweep.go), with reports and drop copies.
 //  3. The session is closed: its connection ends, and it gets no further drop copies.
 //
-// If the name is added again for the same participant, it gets its old session number back, with
-// its sequence numbers and undelivered reports. For another participant it gets a new session
-// number, so that the client cannot ask for the reports or orders of the old participant.
+// If the name is added again for the same participant and the same kind of session, it gets its old
+// session number back, with its sequence numbers and undelivered reports. For another participant
+// it gets a new session number, so that the client cannot ask for the reports or orders of the old
+// participant.
 
 // ParticipantSpec has the settings of a participant, as a ParticipantChange record carries them.
 // Self-trade prevention treats all participants with the same Group as one participant, unless
@@ -229,8 +230,8 @@ type SessionChange struct {
 	Op Op `record:"op"`
 }
 
-// keeps reports whether the record's session can keep an existing session number. The protocol, the
-// participant and the flag DropCopy must be unchanged.
+// keeps reports whether the session in the record can keep the given session number, which it has
+// had so far. The protocol, the participant and the flag DropCopy must be unchanged.
 func (r *SessionChange) keeps(m *Market, number uint16) bool {
 	s := &m.sessions.All[number]
 	return number != 0 && Protocol(s.Protocol) == r.Protocol && s.Flags&DropCopy == r.Flags&DropCopy &&
@@ -268,9 +269,9 @@ func (r SessionChange) check(m *Market) Preview {
 // can be reused. By then the market has forgotten the session's client order ids (clientid.Past).
 const daysRetired = 8
 
-// unusedSession returns a session number that can be reused for a session of the given protocol. It
-// chooses the closed session that has been retired longest, for at least daysRetired days. It
-// returns 0 if there is none.
+// unusedSession returns a session number that can be reused for a session of the given protocol, or
+// 0 if there is none. The old session must be closed, and must have been retired for at least
+// daysRetired days. Among such sessions, it chooses the one that was retired first.
 func (r *reference) unusedSession(sessions *session.Table, protocol Protocol) (oldest uint16) {
 	all := r.sessions
 	for number := range all {
@@ -310,8 +311,8 @@ func (r SessionChange) apply(m *Market) Reason {
 }
 
 // renumber gives a session's name a new session number, and returns that number. If the table of
-// sessions is full, it reuses the number of a retired session. old is the name's previous number,
-// which is retired, or 0 for a new name.
+// sessions is full, it reuses the number of a retired session. The parameter old is the name's
+// previous session number, or 0 for a new name. renumber retires that previous number.
 func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	if e := &m.reference.sessions[old]; old != 0 {
 		e.replaced = true
@@ -390,8 +391,8 @@ func (m *Market) sessionsOf(s *sweep) []uint16 {
 	return m.sessions.Of(s.of)
 }
 
-// retire marks the sessions of a sweep as retired, and starts the sweep to cancel their orders. If
-// they have no open orders, it closes the sessions at once.
+// retire marks the sessions that s selects as retired. It then starts s as a sweep, which cancels
+// their orders in batches. If they have no open orders, it closes the sessions at once.
 func (m *Market) retire(s sweep) {
 	open := 0
 	for _, number := range m.sessionsOf(&s) {

@@ -10,8 +10,8 @@ package book
 // that money afterwards. With ParticipantChange.SameCustomer, the removed person returns under the
 // old number instead.
 
-// needsNumber reports whether the record adds a new person, who needs a new participant number.
-// last is the number that the name has had so far, or 0.
+// needsNumber reports whether the record adds a new person, who needs a new participant number. The
+// parameter last is the participant number that the name has had so far, or 0 for a new name.
 func (r *ParticipantChange) needsNumber(m *Market, last uint16) bool {
 	return last == 0 || m.rules.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
 }
@@ -32,9 +32,9 @@ func (r *ParticipantChange) admissionReason(m *Market) Reason {
 	return NoReason
 }
 
-// addPerson adds a new person with a name, and returns the participant number. last is the number
-// that the name has had so far, or 0. If the table of participants is full, addPerson reuses the
-// number of a removed participant.
+// addPerson adds a new person with a name, and returns the participant number. The parameter last
+// is the participant number that the name has had so far, or 0 for a new name. If the table of
+// participants is full, addPerson reuses the number of a removed participant.
 func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 	if last != 0 {
 		m.replacePerson(last)

@@ -19,8 +19,8 @@ import (
 //  3. A command that still has the old number is converted in the same way, or is rejected
 //     (followRevision).
 
-// revise creates a revision of instrument old with a new tick and lot size, and returns the new
-// instrument number.
+// revise creates a revision of an instrument with a new tick and lot size. It takes the old
+// instrument number, and returns the new instrument number.
 func (m *Market) revise(old uint16, tick, lot int64) uint16 {
 	m.finishStep(m.venue.of[old])
 	m.addBook()
@@ -125,8 +125,9 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	v.sum(&r.Notional)
 	r.Qty, r.Open, t.Display, t.Shown = uint32(qty), uint32(open), uint32(display), uint32(shown)
 	fits = v.why == NoReason && qty <= m.limits.MaxQty || planted.Bug("orders that do not fit are kept")
-	// Convert the prices that the owner last received. If they are not on the new tick, a Replace
-	// cannot repeat them, so the current prices are stored instead.
+	// Convert the limit price and the stop price that were last reported to the owner. If they are
+	// not on the new tick, the owner could not send them in a Replace, so store the order's current
+	// prices instead.
 	v.prices(&t.ToldStop, &t.ToldPrice)
 	if v.why != NoReason {
 		t.ToldStop, t.ToldPrice = t.Stop, r.Price
@@ -159,8 +160,8 @@ func (m *Market) refit(slot uint32) bool {
 	return true
 }
 
-// hasMisfits reports whether any retired instrument number still has open orders, which refit could
-// not move.
+// hasMisfits reports whether a retired instrument number still has open orders, such as orders that
+// refit could not move. It returns false if no instrument has ever had a second revision.
 func (orders *openOrders) hasMisfits(ref *catalog) bool {
 	for number := 1; ref.Revised && number < len(ref.Instruments); number++ {
 		if ref.Instruments[number].Retired && orders.hasOrders(uint16(number)) {

@@ -26,13 +26,14 @@ func (rules rulesVersion) sharesLevels() bool { return rules >= IsolationBehavio
 // while its day is ending, so that no firm can delay the next day.
 func (rules rulesVersion) refusesMassCancelAtDayEnd() bool { return rules >= IsolationBehaviour }
 
-// notesFinishedSweeps reports whether the market records the cancels on disconnect that finish
-// while an auction waits. A session then cannot delay the auction by disconnecting repeatedly
+// notesFinishedSweeps reports whether an auction that waits for cancels on disconnect remembers
+// which of them have finished. A session then cannot delay the auction by disconnecting repeatedly
 // (auction_purge.go).
 func (rules rulesVersion) notesFinishedSweeps() bool { return rules >= IsolationBehaviour }
 
 // hasVoidOrders reports whether an order stops trading as soon as it expires or is due to be
-// cancelled, even if it is still waiting for its batch (order_overdue.go).
+// cancelled, even if the batch that will remove it from the book has not run yet
+// (order_overdue.go).
 func (rules rulesVersion) hasVoidOrders() bool { return rules >= IsolationBehaviour }
 
 // hidesOrders reports whether answers and the feed reveal nothing about a hidden order until it
@@ -72,7 +73,7 @@ func (rules rulesVersion) countsOpenValueForDay() bool { return rules >= Isolati
 func (rules rulesVersion) countsRateFirst() bool { return rules >= IsolationBehaviour }
 
 // checksBuyingPowerAtOnce reports whether a buy without a limit price needs buying power for the
-// whole quantity that it must trade at once, as a fill-or-kill order does.
+// whole quantity that it must trade at once. For a fill-or-kill order, that is its full quantity.
 func (rules rulesVersion) checksBuyingPowerAtOnce() bool { return rules >= IsolationBehaviour }
 
 // fillsWhatBalancePays reports whether a buy without a limit price gets a smaller fill if its owner
@@ -182,19 +183,20 @@ func (rules rulesVersion) hasTakeovers() bool { return rules >= IsolationBehavio
 // (match_turn.go). In earlier versions, an order is accepted at once and then queued.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
-// sharesWork reports whether a firm is charged for the work with which it delays waiting requests
-// (match_shares.go).
+// sharesWork reports whether the market counts the matching work by which each firm delays waiting
+// requests, and limits that work (match_shares.go).
 func (rules rulesVersion) sharesWork() bool { return rules >= TurnsBehaviour }
 
 // sharesStops reports whether a participant may have only stopsPerFirm stop orders in an
 // instrument.
 func (rules rulesVersion) sharesStops() bool { return rules >= TurnsBehaviour }
 
-// mergesIcebergParts reports whether an order that has met many parts of other firms' icebergs
-// trades several parts in one fill.
+// mergesIcebergParts reports whether one fill may cover several displayed parts of an iceberg, once
+// the incoming order has met many parts of other firms' icebergs.
 func (rules rulesVersion) mergesIcebergParts() bool { return rules >= TurnsBehaviour }
 
-// sharesPriceNodes reports whether a participant has only a share of the price nodes.
+// sharesPriceNodes reports whether a participant may use only a share of Limits.PriceNodes, which
+// bounds the memory for finding price levels.
 func (rules rulesVersion) sharesPriceNodes() bool { return rules >= TurnsBehaviour }
 
 // sharesIDsByFirm reports whether all sessions of a participant have one common share of the client
@@ -222,8 +224,8 @@ func (rules rulesVersion) voidsOnMassCancel() bool { return rules >= TurnsBehavi
 // incoming order is cancelled with TooManyFills.
 func (rules rulesVersion) endsVoidsBeforeRefusing() bool { return rules >= TurnsBehaviour }
 
-// tradesOnPlainTicksOnly reports whether only a Tick without a Code continues the backlog of an
-// instrument in continuous trading.
+// tradesOnPlainTicksOnly reports whether a Tick command must have the Code 0 to continue the
+// unfinished matching of an instrument in continuous trading.
 func (rules rulesVersion) tradesOnPlainTicksOnly() bool { return rules >= TurnsBehaviour }
 
 // sizesInFixedSteps reports whether the quantity of an order for an amount of money is computed in
@@ -259,7 +261,8 @@ func (rules rulesVersion) valuesBySizeAndFunds() bool { return rules >= TurnsBeh
 // keepsTransferIDs reports whether the market keeps transfer ids permanently, and accepts long ids.
 func (rules rulesVersion) keepsTransferIDs() bool { return rules >= TurnsBehaviour }
 
-// keepsRoutineApart reports whether transfers and sign-ups have their own lists in the audit log.
+// keepsRoutineApart reports whether the audit log keeps transfers and sign-ups in lists of their
+// own, apart from the other actions of operators.
 func (rules rulesVersion) keepsRoutineApart() bool { return rules >= TurnsBehaviour }
 
 // knowsPersons reports whether a participant that is added under the name of a removed participant

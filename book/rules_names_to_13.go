@@ -30,8 +30,9 @@ func (rules rulesVersion) endsOrdersInPieces() bool { return rules >= piecesBeha
 // sharesOpenOrders reports whether a participant may use only a share of the limit on open orders.
 func (rules rulesVersion) sharesOpenOrders() bool { return rules >= placesBehaviour }
 
-// renewsDetails reports whether an open order's details (its optional fields) get a new number each
-// day. The order's reports can then be read until the next day ends.
+// renewsDetails reports whether an open order's optional fields (its details) are stored again each
+// day, under a new number in the DetailsTable. The fields then stay available for the order's
+// reports until the next day ends.
 func (rules rulesVersion) renewsDetails() bool { return rules >= piecesBehaviour }
 
 // hasOperate reports whether the command Operate cancels orders, blocks participants and
@@ -82,9 +83,10 @@ func (rules rulesVersion) hasSetBounds() bool { return rules >= BoundsBehaviour 
 func (rules rulesVersion) sealsIDs() bool { return rules >= SealBehaviour }
 
 // -------------------------------------------------------------------------------------------------
-// Version 9: the proof of an OUCH login.
+// Version 9: a new leader recognizes the checked password of an OUCH login.
 
-// keepsOUCHProof reports whether an OUCH session keeps the Proof of its last Logon.
+// keepsOUCHProof reports whether an OUCH session stores the value from its last Logon that shows
+// that the password was checked (Market.Proof).
 func (rules rulesVersion) keepsOUCHProof() bool { return rules >= ouchProofBehaviour }
 
 // -------------------------------------------------------------------------------------------------

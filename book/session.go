@@ -69,7 +69,8 @@ const DayOrdersOnly = 'D'
 
 // Proof returns the latest value that an accepted Logon of the session has carried in ClientID.
 // With this value, a new leader recognizes a password that has already been checked. The market
-// only stores the value.
+// does not interpret the value. For an OUCH session, it stores the value only from cluster version
+// 9 on.
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
 // SessionByName returns the number of the session with the given name, and whether it exists.
@@ -106,8 +107,12 @@ func (m *Market) connection() *session.State {
 
 // accept reports whether the market should execute the command. The command must come from the
 // session's current connection, and must have the expected inbound sequence number or none. If so,
-// accept consumes the sequence number. Otherwise it usually answers with CommandDropped. A web
-// session has no connections and no sequence numbers, so only the command's Protocol is checked.
+// accept consumes the sequence number. Otherwise it answers with CommandDropped, unless the session
+// does not exist or has since logged on at a gateway again (hasMoved).
+//
+// A request that has waited for a busy instrument passes, because it was checked when it arrived. A
+// web session has no connections and no sequence numbers, so only the command's Protocol is
+// checked.
 func (m *Market) accept() bool {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil {
@@ -242,8 +247,8 @@ func (m *Market) answerLogon(s *session.State, p *period, flags uint8) {
 	}
 }
 
-// refuseNumbers refuses a Logon with a wrong sequence number. The Logout's text begins with why,
-// and gives the expected and the received value.
+// refuseNumbers refuses a Logon with a wrong sequence number. The Logout has the given text,
+// followed by the expected and the received sequence number.
 func (m *Market) refuseNumbers(why string, expected, received uint64) {
 	var buf [MaxText]byte
 	b := append(strconv.AppendUint(append(buf[:0], why...), expected, 10), " but received "...)
@@ -339,7 +344,8 @@ func (m *Market) disconnect() {
 }
 
 // cancelSession applies a cancel on disconnect: it starts a sweep (order_sweep.go) that cancels the
-// session's orders. A new leader may propose the same command again, and that changes nothing.
+// session's orders. It does nothing if the session has logged on again. A new leader may propose
+// the same command again, and that changes nothing.
 func (m *Market) cancelSession() {
 	s := m.sessionOf()
 	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || !m.hasOrdersOrRequests(m.cmd.Session) {
@@ -364,8 +370,8 @@ func (m *Market) hasOrdersOrRequests(session uint16) bool {
 }
 
 // closeSession ends a session's connection from the exchange's side, if the session is connected. A
-// FIX client gets a Logout with the text why. If reset is true, both sequence numbers restart at 1
-// after that Logout.
+// FIX client gets a Logout with the given text. If reset is true, both sequence numbers then
+// restart at 1, even if the session was not connected.
 func (m *Market) closeSession(number uint16, why string, reset bool) {
 	s := &m.sessions.All[number]
 	if s.Connected && s.IsFIX() {
@@ -384,7 +390,7 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 	}
 }
 
-// logOut sends a session a Logout with the text why, and returns the event.
+// logOut sends a session a Logout with the given text, and returns the event.
 func (m *Market) logOut(session uint16, why []byte) *Event {
 	e := m.event(SessionMessageSent)
 	e.Code = MsgLogout

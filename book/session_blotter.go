@@ -66,7 +66,7 @@ func (f *WebFill) key() uint64 { return 2*f.Match + state.Flag(!f.Resting) }
 
 type blotter struct {
 	open, ended sorted.List[WebOrder] // sorted by order id
-	endings     []uint64              // the order ids in ended, in the order in which the orders ended
+	endings     []uint64              // the order ids of the ended orders, in the sequence in which they ended
 	fills       sorted.List[WebFill]
 	named       map[ClientID]uint64 // maps client order ids to order ids; not stored in snapshots
 	horizon     WebHorizon
@@ -309,8 +309,8 @@ func (all *blotters) code(c *state.Codec, sessions, instruments int) {
 	}
 }
 
-// codeFees writes or reads the Fee of each order and fill, which the method code leaves out. It
-// must run after code.
+// codeFees writes or reads the Fee of each order and fill, which blotters.code leaves out. It must
+// run after blotters.code.
 func (all *blotters) codeFees(c *state.Codec) {
 	for _, b := range all.of {
 		if b != nil {

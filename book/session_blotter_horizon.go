@@ -37,7 +37,7 @@ func (h *WebHorizon) dropFill(f *WebFill) { h.Fill, h.FillTime = f.key(), f.Time
 // logHorizon records which times the day's trade log does not cover. Its fields are in ns since the
 // Unix epoch.
 type logHorizon struct {
-	// earlier is the time of the last trade or trade cancel before this day, or 0 if there was
+	// earlier is the time of the last trade or trade cancel of the earlier days, or 0 if they had
 	// none.
 	earlier int64
 	// cancel is the time of the latest trade cancel.

@@ -46,8 +46,9 @@ func (m *Market) hasValidKey(participant uint16) bool {
 	return !c.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
 }
 
-// refusesKey reports whether the API key of a web session's command is not a current key of the
-// participant. If so, it answers with CommandDropped.
+// refusesKey reports whether a web session's command must be dropped, because the API key that
+// signed it has since been changed or removed. If so, it answers with CommandDropped. It returns
+// false before IsolationBehaviour, and for a command without Credentials.
 func (m *Market) refusesKey(participant uint16) bool {
 	c := m.cmd
 	if m.hasValidKey(participant) {

@@ -12,9 +12,10 @@ import (
 // market keeps each report that the client may not have received, and sends it again after the
 // reset. A sequence period is the time from one reset to the next.
 //
-//  1. keep stores a copy of each fill, cancel, expiry and drop copy.
-//  2. The gateway sends receipts for the messages that its client has received, and confirm drops
-//     those reports.
+//  1. delivery.keep stores a copy of each fill, cancel, expiry and drop copy, and of the other
+//     reports that outlivesReset selects.
+//  2. The gateway sends receipts for the messages that its client has received, and
+//     delivery.confirm drops those reports.
 //  3. At the first Logon of a new period, takeMissed yields the remaining reports. The market sends
 //     them as CarriedOver events, and keeps those too until they are confirmed.
 
@@ -39,14 +40,15 @@ func newDelivery(sessions int) delivery { return delivery{periods: make([]period
 
 // undelivered holds the reports that a session's client may not have received.
 type undelivered struct {
-	// pending has the reports that wait for a receipt. missed has older reports that no receipt
-	// will confirm, so they stay until the next sequence period repeats them.
+	// The queue pending has the reports that wait for a receipt. The queue missed has older reports
+	// that no receipt will confirm, so they stay until the next sequence period repeats them.
 	missed, pending reportQueue
 	// offered is the Index of the session's last accepted Logon, or of the start of a new history.
 	// The client may have received any report up to that Index through a resend.
 	offered uint64
 	// lost counts the reports that were dropped at a limit. If a receipt reaches the sequence
-	// number lostUpTo, the client has received them all, and lost returns to 0.
+	// number lostUpTo, the client has received all those reports after all, and the count returns
+	// to 0.
 	lost, lostUpTo uint64
 }
 
@@ -146,9 +148,9 @@ func (d *delivery) loseOldest(p *period) {
 	}
 }
 
-// confirm drops the pending reports that a receipt confirms. A report from a time when the session
-// was disconnected may lie before receipt.From, which means that the client never asked for it.
-// Such a report moves to the queue missed instead.
+// confirm drops the pending reports that a receipt confirms. There is one exception: a report that
+// was created while the session was disconnected, and whose sequence number is below receipt.From.
+// The client has never asked for such a report, so it moves to the queue of missed reports instead.
 func (d *delivery) confirm(session uint16, receipt Receipt) {
 	p := &d.periods[session]
 	for p.pending.len > 0 {
@@ -175,12 +177,13 @@ func (d *delivery) drop(session uint16) {
 	}
 }
 
-// markMissed moves the pending reports to the queue missed when a new sequence period begins.
+// markMissed moves the pending reports to the queue of missed reports, when a new sequence period
+// begins.
 //
-// If the reset happens within a connection, follows is the lowest sequence number that was sent on
-// that connection. Otherwise it is 0. Reports from follows on reach the client before the new
-// period's first message. So they stay pending under the sequence number 1, and a receipt for that
-// message confirms them.
+// If the reset happens within a connection, the parameter follows is the lowest sequence number
+// that was sent on that connection. Otherwise it is 0. Reports with that sequence number or a
+// higher one reach the client before the new period's first message. So they stay pending under the
+// sequence number 1, and a receipt for that message confirms them.
 func (d *delivery) markMissed(p *period, follows uint64) {
 	for range p.pending.len {
 		if r := *p.pending.first(); follows != 0 && r.number >= follows {

@@ -18,10 +18,11 @@ import (
 //  2. A Logon that continues the old sequence numbers is refused, and the period keeps waiting.
 //  3. Any other Logon begins the period, and its answer has sequence number 1. The undelivered
 //     reports follow (session_delivery.go).
-//  4. An accepted Logon with a gap may still come from a client with old sequence numbers, and is
-//     then called doubted. Such a client logs out because the exchange's sequence number is too
-//     low, and the period waits again. If that Logout does not arrive and reports are undelivered,
-//     the next Logon with a gap begins the period again.
+//  4. A Logon with a gap may be accepted although it comes from a client with old sequence numbers.
+//     The market records such a Logon as doubted. A client with old sequence numbers logs out,
+//     because the exchange's sequence number is too low, and the period waits again. If that Logout
+//     does not arrive and reports are undelivered, the next Logon with a gap begins the period
+//     again.
 //  5. The answer to each Logon tells the gateway when the period began, by the client's clock. The
 //     gateway refuses requests that were first sent before that time.
 
@@ -56,16 +57,16 @@ type period struct {
 	// doubted is the MsgSeqNum of the last Logon that was accepted although it may have had old
 	// sequence numbers. It is 0 if there was none.
 	doubted uint64
-	// began is the time at which the period began by the client's clock, in ns since the Unix
-	// epoch. It is 0 if that time is not known.
+	// began is the time at which the period began, measured by the client's clock, in ns since the
+	// Unix epoch. It is 0 if that time is not known.
 	began int64
 	// refusal is the outbound sequence number of the last Logout that refused a Logon.
 	refusal uint64
 	// oldestDetails is the lowest number in the DetailsTable that the period's reports may refer
 	// to.
 	oldestDetails uint32
-	// name and dayStart are used only for OUCH. name is the name of the SoupBinTCP session, and if
-	// it is empty, Market.Streams gives that name. dayStart is the sequence number at which the
+	// name and dayStart are used only for OUCH. The field name identifies the SoupBinTCP session.
+	// If it is empty, Market.Streams gives the name. dayStart is the sequence number at which the
 	// current day began.
 	name     ClientID
 	dayStart uint64
@@ -107,8 +108,8 @@ func (d *delivery) noteEarlierResets(sessions []session.State, dayBegan, now int
 	}
 }
 
-// expectOld extends the range of old sequence numbers up to 1.5 times number. The margin allows for
-// a client that uses more sequence numbers while it retries.
+// expectOld extends the range of old sequence numbers up to 1.5 times the given sequence number.
+// The margin allows for a client that uses more sequence numbers while it retries.
 func (p *period) expectOld(number uint64) { p.oldLast = max(p.oldLast, number+number/2) }
 
 // continuesOldNumbers reports whether a Logon must be refused because its client has missed the
@@ -156,8 +157,8 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	}
 }
 
-// noteDoubt records an accepted Logon as doubted, if its MsgSeqNum may continue the old sequence
-// numbers.
+// noteDoubt records the MsgSeqNum of an accepted Logon in p.doubted, if the client may still be
+// using its old sequence numbers.
 func (p *period) noteDoubt(c *Command, s *session.State) {
 	if s.NextIn == 1 && p.mayBeOld(c.InSeq) {
 		p.doubted = c.InSeq
@@ -168,16 +169,16 @@ func (p *period) noteDoubt(c *Command, s *session.State) {
 func (p *period) mayBeOld(number uint64) bool { return p.oldFirst > 0 && number >= p.oldFirst }
 
 // maySkipReports reports whether the period must begin again to protect undelivered reports. That
-// is the case if this Logon follows a doubted Logon, and it is still unclear whether the client has
-// reset. A client with old sequence numbers would skip all reports below the sequence number that
-// it expects.
+// is the case if an earlier Logon was accepted although it may have had old sequence numbers
+// (p.doubted), and this Logon leaves it unclear too. A client with old sequence numbers would skip
+// all reports below the sequence number that it expects.
 func (p *period) maySkipReports(c *Command, s *session.State) bool {
 	return p.doubted != 0 && s.NextIn == 1 && c.InSeq > p.doubted && c.LogonTerms().NextExpected == 0 && p.len() > 0 &&
 		!planted.Bug("a lost Logout lets old numbers in")
 }
 
-// provesOldNumbers reports whether the command shows that the client of the doubted Logon has
-// missed the reset.
+// provesOldNumbers reports whether the command shows that a client has missed the reset, although
+// its Logon was accepted (p.doubted). Such a client logs out with NumberTooLow.
 func (p *period) provesOldNumbers(c *Command, s *session.State) bool {
 	return c.Code == MsgLogout && c.Reason == NumberTooLow && p.doubted != 0 && s.NextIn == 1
 }

@@ -12,8 +12,8 @@ const (
 	maxSpareChunks = 1024
 )
 
-// keptReport is an undelivered report. A receipt confirms it if the receipt reaches the sequence
-// number in number.
+// keptReport is an undelivered report. The field number is the outbound sequence number that a
+// receipt must reach to confirm the report.
 type keptReport struct {
 	Event
 	number uint64
@@ -95,12 +95,12 @@ func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 	}
 }
 
-// storedReportBytes is the maximum size of a report in a snapshot, not counting the event's added
-// fields.
+// storedReportBytes is the maximum size of a report in a snapshot. It does not count the fields
+// that were added to Event later (command_added_fields.go).
 const storedReportBytes = MaxEventLen + 8 + 1
 
-// code writes or reads a queue in a snapshot: its length, and then each report's Event, number and
-// made.
+// code writes or reads a queue in a snapshot: its length, and then the three fields of each
+// keptReport.
 func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 	if c.Reading {
 		for range state.Each[uint32](c, 0, maxUndelivered, "undelivered reports") {

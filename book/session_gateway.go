@@ -119,7 +119,8 @@ func (m *Market) gateway() {
 	}
 }
 
-// moveSessions detaches all sessions from a gateway. If adopts is true, it also assigns to that
+// moveSessions detaches all sessions from a gateway. It closes a detached session that has not
+// answered its TestRequest. If the parameter adopts is true, moveSessions also assigns to that
 // gateway the other connected sessions that have no gateway.
 func (m *Market) moveSessions(gateway uint16, adopts bool) {
 	for number := 1; number < len(m.sessions.All); number++ {
@@ -173,8 +174,8 @@ func (m *Market) logon() {
 // false, the caller must process the Logon as usual.
 func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	c, code := m.cmd, byte(SessionInUse)
-	// A gateway under load is sometimes silent. So silence lets the new connection in at once only
-	// if its Logon continues the session's sequence numbers.
+	// A gateway under load may be reported as silent although it still runs. So that report lets
+	// the new connection in at once only if its Logon continues the session's sequence numbers.
 	silent := c.findsSilent(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
 	switch {
 	case c.Epoch != 0: // the Logon is a reset within a connection that has since been replaced

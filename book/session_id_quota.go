@@ -2,10 +2,10 @@ package book
 
 import "exchange/book/internal/session"
 
-// All sessions share the table of the day's client order ids. A session may use another id only as
-// long as it has not used more ids than are still free. So one session alone can get half of the
-// table, a second session a quarter, and later sessions still find room. A session that has used
-// its share cannot enter or replace orders, but can still cancel them.
+// All sessions share the table of the day's client order ids. A session may use a new id only while
+// the count of ids that it has used is at most the count of ids that are still free. So one session
+// alone can get half of the table, a second session a quarter, and later sessions still find room.
+// A session that has used its share cannot enter or replace orders, but can still cancel them.
 //
 // The market counts a session's requests instead of its ids. Each FIX request consumes one sequence
 // number and adds at most one id, so the fast path of an order needs no extra counter.
@@ -36,8 +36,8 @@ func (m *Market) idQuotaReason() Reason {
 }
 
 // keepsUserRefNum reports whether the market should remember the old UserRefNum of an OUCH order
-// that the session replaces. If so, it counts the UserRefNum against the participant's share of the
-// room for them.
+// that the session replaces. The room for such UserRefNums is limited. From TurnsBehaviour on, each
+// participant has only a share of it, and a result of true counts against that share.
 func (m *Market) keepsUserRefNum(session uint16) bool {
 	if !m.rules.sharesOUCHNumbers() {
 		return true

@@ -15,14 +15,17 @@ import (
 //  3. For each id that is found, the leader proposes a Recall command just before the request.
 //  4. The market keeps the recalled ids for that one request, and then drops them (endRecall).
 
-// IDRecord is the data that is stored on disk for a client order id. It is one of these: all zero
-// if the id was used but leads to no order, the outcome of an ended order, or the id under which an
-// open order moved to a later table.
+// IDRecord is the data that is stored on disk for a client order id. It has one of these contents:
+//
+//   - All zero, if the id was used but leads to no order.
+//   - The outcome of an ended order, or the answer to a mass cancel.
+//   - The key of the order's id in the next table, if the order was still open when this table was
+//     sealed.
 type IDRecord [8]uint64
 
-// FindID searches the stored tables for a client order id, and returns the record to recall. found
-// is false if no table has the id. tables is the count of tables, and find searches one of them.
-// Table 0 is the oldest.
+// FindID searches the stored tables for a client order id, and returns the record to recall. It
+// returns false if no table has the id. The parameter tables is the count of tables, and the
+// function find searches one table. Table 0 is the oldest.
 func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bool)) (r IDRecord, found bool) {
 	for i, oldest := tables-1, 0; i >= oldest; i-- { // newest first, because a newer table has newer data
 		record, has := find(i, key)
@@ -34,8 +37,9 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 		if !forwarded {
 			break
 		}
-		// The order was still open, and moved on under the id next. Search the later tables for
-		// that id. If none has it, the order is still in memory.
+		// The order was still open when this table was sealed, and the record gives the key of its
+		// id in a later table. Search the later tables for that key. If none has it, the order's id
+		// is still in memory.
 		key = publicKey(next)
 		oldest, i = i+1, tables
 	}
@@ -103,6 +107,7 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	return ids
 }
 
-// MaxRecalledLen is the maximum encoded size of a command together with its Recall commands, not
-// counting added fields. A Recall has no OrigID.
+// MaxRecalledLen is the maximum encoded size of a command together with its Recall commands. It
+// does not count the fields that were added to Command later (command_added_fields.go). A Recall is
+// shorter than MaxCommandLen, because it has no OrigID.
 const MaxRecalledLen = MaxCommandLen + clientid.RecallsAtOnce*(MaxCommandLen-ClientIDLen)

@@ -58,7 +58,7 @@ func (m *Market) ForgottenInPast() []uint64 {
 func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPast(), m.Forgotten()) }
 
 // NewDayNeedsSpare reports whether a NewDay may soon have to allocate an id table. The caller can
-// avoid that delay with Spare.
+// avoid that delay by calling Market.Spare.
 func (m *Market) NewDayNeedsSpare() bool {
 	return m.rules.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
 }
@@ -84,9 +84,9 @@ func (m *Market) sealIDs() {
 	m.continueCarrying()
 }
 
-// continueCarrying carries over the next batch of open orders (step 2). It walks through all books.
-// An order may move to a place that the walk has already passed, so the walk restarts until no
-// order is left.
+// continueCarrying copies the ids of the next batch of open orders from the sealed table to the new
+// table (step 2 above). It walks through all books. An order may move to a place that the walk has
+// already passed, so the walk restarts until no order is left.
 func (m *Market) continueCarrying() {
 	p, t := &m.carrying, &m.sweeps
 	for steps := t.piece; m.ids.Uncarried() > 0 && steps > 0; steps -= t.look {

@@ -10,9 +10,9 @@ import (
 	"exchange/book/internal/state"
 )
 
-// forgetful tests a market that repeatedly seals and forgets its client order ids, and also plays
-// the leader, which recalls them. A twin market keeps all its ids in memory. Both markets must
-// produce the same events.
+// forgetful tests a market that repeatedly moves its client order ids to a simulated disk (SealIDs
+// and ForgetIDs). It also plays the leader, which brings ids back with Recall. A twin market keeps
+// all its ids in memory. Both markets must produce the same events.
 type forgetful struct {
 	t            *testing.T
 	r            *rand.Rand

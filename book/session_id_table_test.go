@@ -47,7 +47,7 @@ func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 			orders += 3
 		}
 	}
-	const repeated = 2 // the ids that end in 00 and 60 are entered twice
+	const repeated = 2 // "00" and "60" each repeat an id that was just entered
 	b.rest(orders - repeated)
 }
 

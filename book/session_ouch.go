@@ -93,7 +93,8 @@ func (id *ClientID) Number() uint32 {
 }
 
 // dispatchOUCH applies the rules at the top of this file to an OUCH command. It returns the kind of
-// command that the caller must still execute, or Tick if the command needs nothing more.
+// command that the caller must still execute. The result Tick means that the command needs nothing
+// more.
 func (m *Market) dispatchOUCH() CommandKind {
 	c, s := m.cmd, m.connection()
 	if s == nil && m.comesAfterClose() {
@@ -199,10 +200,10 @@ func (m *Market) answerAccountQuery() {
 // orderToReduce returns the slot of the open order that an OUCH Cancel or Modify names, or 0 if
 // there is none. The request may use a UserRefNum that the order had before a Replace.
 //
-// There is one exception, which makes resending safe. Once such a request has named the order by
-// its current UserRefNum, a request with a former UserRefNum is ignored, unless its Qty is 0. It
-// may be a resend from before the Replace, and would reduce the replacement to the old order's
-// quantity.
+// There is one exception, which makes resending safe. Suppose that a partial Cancel or a Modify has
+// already named the order by its current UserRefNum. A later request with a former UserRefNum is
+// then ignored, unless its Qty is 0. That request may be a resend from before the Replace, and
+// would reduce the replacement to the old order's quantity.
 func (m *Market) orderToReduce() uint32 {
 	c := m.cmd
 	slot := m.open(&c.OrigID)
@@ -239,8 +240,9 @@ func (m *Market) convertOUCHCancel() CommandKind {
 }
 
 // modify applies an OUCH Modify, which changes an order's side letter and lowers its total
-// quantity. It ignores a request that is not allowed, without an answer. The new total may include
-// the quantity that self-trade prevention has taken off.
+// quantity. The new total may include the quantity that self-trade prevention has taken off. An
+// invalid request is ignored without an answer. If an auction is about to fill the order, the
+// request is rejected.
 func (m *Market) modify() {
 	c := m.cmd
 	letter := c.Code
@@ -277,9 +279,9 @@ func (m *Market) modify() {
 	}
 }
 
-// replaceOUCH applies an OUCH Replace. If the replacement fails for a reason that may pass,
-// such as a halt or a limit, the request is rejected and the order stays. For any other reason, the
-// order is cancelled.
+// replaceOUCH applies an OUCH Replace. It does nothing if the order is not open, or is in another
+// channel. If the replacement fails for a temporary reason, such as a halt or a limit, the request
+// is rejected and the order stays. For any other reason, the order is cancelled.
 func (m *Market) replaceOUCH(s *session.State) {
 	slot := m.open(&m.cmd.OrigID)
 	if slot == 0 || m.cmd.OrigID.Channel() != m.cmd.ClientID.Channel() {
@@ -389,7 +391,7 @@ func (o *order) endsWithDay() bool {
 }
 
 // sendSystemEvents sends all OUCH sessions a System Event for the start and for the end of system
-// hours, if the day has just passed that point. before and after are the old and the new result of
+// hours, if the day has just passed that point. The parameters are the old and the new result of
 // pointOfDay.
 func (m *Market) sendSystemEvents(before, after int) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {

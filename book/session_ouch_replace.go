@@ -94,8 +94,8 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		again.minimum = uint32(c.MinQty)
 	}
 	// The feed's Replace message cannot change how an order is displayed, and implies that the
-	// order rests. In the following cases, the order must therefore leave the feed and enter like a
-	// new order.
+	// order rests. So if the display changes, or if the order may not rest, the order must leave
+	// the feed and enter like a new order.
 	again.asNew = again.asNew || again.minimum != 0 || c.TIF == ImmediateOrCancel ||
 		(c.Conditions^o.conditions())&Hidden != 0 || c.ClientID[DisplayLetter] != o.Name[DisplayLetter]
 	before := m.rename(slot, m.ids.Look(c.Session, c.ClientID.raw()))

@@ -6,9 +6,9 @@ import "exchange/internal/planted"
 // SoupBinTCP calls such a period a session, and gives it a name. A period ends when a new day
 // resets the sequence numbers, and the next period is named after that day's feed session.
 
-// Stream returns the name of an OUCH account's current SoupBinTCP session. This is the id of the
-// feed session on the day of the account's last reset. It is empty if no NewDay has reset the
-// account's sequence numbers.
+// Stream returns the name of an OUCH account's current SoupBinTCP session. If a NewDay made the
+// account's last reset, this is the id of that day's feed session. If the account has got a new
+// session number since, the name is "N" followed by digits. It is empty if neither has happened.
 func (m *Market) Stream(session uint16) string {
 	if p := &m.delivery.periods[session]; p.name != (ClientID{}) {
 		return p.name.Text()

@@ -16,10 +16,10 @@ import (
 // Its commands have the Protocol Web. Their InSeq is a value that the gateway chooses to recognize
 // the answer. The market executes three kinds of commands, and ignores all others:
 //
-//   - Enter. The flag PossResend means that the client has chosen the ClientID itself. A repeated
-//     ClientID gets a Told with the status of the first order. SetFunds limits the value of a
-//     MarketOrder, whose Qty may then be 0. From IsolationBehaviour on, it can also limit a Stop,
-//     which keeps its Qty.
+//   - Enter. The flag PossResend means that the client has chosen the ClientID itself. If the
+//     ClientID was used before, the answer is a status report (the event Told) about the first
+//     order. SetFunds limits the value of a MarketOrder, whose Qty may then be 0. From
+//     IsolationBehaviour on, it can also limit a Stop, which keeps its Qty.
 //   - Cancel. OrigID or SetOrderID names the order.
 //   - MassCancel, as in a FIX session.
 //
@@ -138,8 +138,9 @@ func (m *Market) enterWeb() {
 	m.sizing = sizing{}
 }
 
-// fundsOf returns the amount that an incoming order with funds may trade for, in ticks times lots.
-// The result is at least 1. It returns 0 for an order without funds.
+// fundsOf returns the amount that an incoming order may trade for, if its client has limited that
+// amount (SetFunds). The result is in ticks times lots, and is at least 1. For an order without
+// such a limit, fundsOf returns 0.
 func (m *Market) fundsOf(o *order) int64 {
 	if t := o.typ(); t != MarketOrder && t != Stop || !m.has(o.Session, ordersByFunds) {
 		return 0
@@ -155,17 +156,19 @@ func (m *Market) fundsOf(o *order) int64 {
 	return max(m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound), 1)
 }
 
-// WebOrder looks up an order in a web session's blotter, by its order id. If id is 0, it uses the
-// client order id name instead. It returns nil if the blotter does not have the order. The result
-// is valid until the next command, and the caller must not change it.
+// WebOrder looks up an order in a web session's blotter, by its order id. If that id is 0, it looks
+// the order up by its client order id instead, which is the parameter name. It returns nil if the
+// blotter does not have the order. The result is valid until the next command, and the caller must
+// not change it.
 func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
 	return m.blotters.order(session, id, name)
 }
 
-// WebOrders yields the open orders of a web session, or its ended orders if ended is true, each
-// with its order id. If above is true, it yields the orders above id in ascending order. Otherwise
-// it yields the orders below id in descending order. The orders are valid until the next command,
-// and the caller must not change them.
+// WebOrders yields the open orders of a web session, each with its order id. If the parameter ended
+// is true, it yields the ended orders instead. If the parameter above is true, it yields the orders
+// with an order id greater than id, in ascending order. Otherwise it yields those with a lower
+// order id, in descending order. The orders are valid until the next command, and the caller must
+// not change them.
 func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
 	return m.blotters.ordersFrom(session, ended, above, id)
 }

@@ -205,7 +205,7 @@ func TestABusyParticipantPushesOutOnlyItsOwnOldestOrders(t *testing.T) {
 		s.m.WebOrder(webSession, 3, nil) != nil || s.m.WebOrder(webSession+1, 1, nil) == nil || s.order("old").ID != 2 {
 		t.Errorf("%d orders and %d fills are kept", all.ended, all.fills)
 	}
-	s.expect(webLimit("o0", Buy, 1, 1000), "told 3") // the blotter has dropped the order, but yesterday's ids have it
+	s.expect(webLimit("o0", Buy, 1, 1000), "told 3") // the blotter has dropped o0, but its id is still known
 }
 
 // After any sequence of commands, the blotter must have exactly the session's open orders in the

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// playedCommand is a command that the oracle has played. numbered and present say whether it had
-// the expected sequence number and epoch. A replay that leaves out earlier commands uses them to
-// keep those values valid.
+// playedCommand is a command that the oracle test has applied. The field numbered is true if it had
+// the expected sequence number, and the field present is true if it had the session's current
+// epoch. A replay that leaves out earlier commands uses the two fields to keep those values valid.
 type playedCommand struct {
 	Command
 	numbered, present bool

@@ -21,7 +21,8 @@ import (
 //  3. A checksum of all the bytes before it.
 //
 // The market writes the oldest format that can hold the state of the cluster version in effect, so
-// that older programs can read the snapshot. Formats 1 to 3 are only read, and lack some data:
+// that older programs can read the snapshot. It can read formats 1 to 3, but never writes them.
+// Those formats lack some data:
 //
 //   - Format 3 has no order details. For a client order id, it says only whether the id belonged to
 //     an order.

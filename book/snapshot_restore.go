@@ -126,8 +126,8 @@ func (m *Market) relink(c *state.Codec) {
 	}
 }
 
-// snapshotError wraps the error why in ErrSnapshot. If higher limits would let the snapshot fit,
-// the result also wraps ErrTables.
+// snapshotError returns an error that wraps both the given error and ErrSnapshot. If higher limits
+// would let the snapshot fit, the result also wraps ErrTables.
 func snapshotError(why error) error {
 	if errors.As(why, new(state.NoRoom)) {
 		return fmt.Errorf("%w: %w (%w)", ErrSnapshot, why, ErrTables)

@@ -12,12 +12,13 @@ import (
 // each command:
 //
 //  1. Four independent 16-byte states, called lanes, start with constant values.
-//  2. The fixed words (command_added_fields.go) of the command and of each event are split into
-//     16-byte blocks. The blocks go to the lanes in rotation, each as the key of one AES round. The
-//     command's last word has no partner, and goes to the fourth lane.
+//  2. The command and each event are split into 16-byte blocks, without the fields that were added
+//     to their format later (command_added_fields.go). The blocks go to the lanes in rotation, each
+//     as the key of one AES round. The command's last 8 bytes fill only half a block, which goes to
+//     the fourth lane.
 //  3. The lanes are merged into two words, low and high, which are mixed into the hash: h =
 //     fold(h^time^low, high^K3) + K1.
-//  4. Any added fields that are not 0 are hashed separately.
+//  4. The fields that step 2 has left out are hashed separately, unless they are 0.
 //
 // Steps 1 and 2 do not depend on earlier commands, so a processor can overlap the work for several
 // commands. rollSoft is the portable reference implementation of steps 1 to 3. The hash only
@@ -27,7 +28,7 @@ import (
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 	fees := int64(0)
 	for i := range events {
-		fees |= events[i].Fee | events[i].SellFee // these must be all the added fields of Event
+		fees |= events[i].Fee | events[i].SellFee // must list every field of Event after OrigID
 	}
 	switch {
 	case !hasAES:
@@ -57,8 +58,8 @@ var lanes = fourLanes{
 	{0x452821e638d01377, 0xbe5466cf34e90c6c}, {0xc0ac29b7c97c50dd, 0x3f84d5b5b5470917},
 }
 
-// rollSoft adds the fixed words of a command and its events to the hash h. It uses a lookup table
-// instead of the processor's AES instructions.
+// rollSoft adds a command and its events to the hash h, without their fields after OrigID (steps 1
+// to 3 above). It uses a lookup table instead of the processor's AES instructions.
 func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	l := lanes
 	l.take(c.words()[:fixedCommandWords])

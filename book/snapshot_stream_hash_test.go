@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// rolled returns the rolling hash after a command and its events. by is the implementation to use:
-// roll or rollSoft.
+// rolled returns the rolling hash after a command and its events. The first parameter is the
+// implementation to use: roll or rollSoft.
 func rolled(by func(uint64, int64, *Command, []Event) uint64, h uint64, c *Command, events []Event, time int64) uint64 {
 	return by(h, time, c, events)
 }

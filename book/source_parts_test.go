@@ -30,8 +30,8 @@ var matchingFiles = []string{
 	"old_rules_matching.go",
 }
 
-// refuseNames fails the test for each use of one of the identifiers in names within the given
-// files. It also fails if one of the files does not exist.
+// refuseNames fails the test wherever one of the given files uses one of the given identifiers. It
+// also fails if one of the files does not exist.
 func refuseNames(p *project, files, names []string, advice string) {
 	seen := map[string]bool{}
 	p.inspect("book", func(n ast.Node) {

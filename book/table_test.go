@@ -38,8 +38,8 @@ var tableOrders = map[string]tableOrder{
 	"on-close":            {"P on-close", "continuous"},
 }
 
-// playTable finds the table whose first column has the heading first. It calls play for each cell,
-// and compares the result with the cell's text.
+// playTable finds the table in docs/book.md whose first column has the given heading. It calls the
+// function play for each cell, and compares the result with the cell's text.
 func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder, column string) string) {
 	page, err := os.ReadFile("../docs/book.md")
 	if err != nil {

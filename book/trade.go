@@ -28,8 +28,9 @@ func exportedTrade(t *trades.Trade) Trade {
 		exportedFees(&t.Fees)}
 }
 
-// TradesFrom appends up to n trades with a match number of at least from to dst, oldest first.
-// whole is false if some of the day's trades in that range are too old to be in memory.
+// TradesFrom appends up to n trades to dst, oldest first. The parameter from is the lowest match
+// number to include. The result whole is false if some of the day's trades in that range are too
+// old to be in memory.
 func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole bool) {
 	s := &m.venue.trades
 	for i := s.From(from); i < s.Len() && n > 0; i, n = i+1, n-1 {
@@ -45,9 +46,11 @@ func (m *Market) LastMatch() uint64 { return m.counters.match }
 var noFees trades.Fees
 
 // countTrade assigns the next match number to a trade, stores the trade, updates positions and
-// balances, and returns the trade's fees. For a correction, corrected holds the fees of the
-// cancelled trade. The caller must then update the orders and the instrument's statistics. It must
-// send the two fills before any other report, because the stored trade has their sequence numbers.
+// balances, and returns the trade's fees. Before cluster version 13, it only updates the counters.
+// For a correction, the parameter corrected has the fees of the cancelled trade.
+//
+// The caller must then update the orders and the instrument's statistics. It must send the two
+// fills before any other report, because the stored trade has their sequence numbers.
 func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte,
 	corrected *trades.Fees) *trades.Fees {
 	m.counters.match++

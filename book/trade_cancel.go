@@ -37,8 +37,8 @@ type TradeCancel struct {
 	// Qty cannot be higher than the trade's quantity.
 	Price int64 `record:"price"`
 	Qty   int64 `record:"qty"`
-	// StoredTrade is needed only if the market has refused the record without it, with
-	// TradeNotKept.
+	// StoredTrade can be left empty at first. If the market then refuses the record with
+	// TradeNotKept, send the record again with StoredTrade filled in.
 	StoredTrade
 }
 
@@ -197,7 +197,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 		m.retrail(current)
 	}
 	if v := m.venue.of[t.Instrument]; v.phase.IsCall() {
-		v.changed = 1 // the reference price may be another one
+		v.changed = 1 // the auction's reference price may have changed
 	}
 	return NoReason
 }
@@ -229,9 +229,9 @@ func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 }
 
 // staticPrice returns the centre of the static price band after a trade cancel, in the instrument's
-// units. That is the price of the newest auction that still has a trade in memory. If there is no
-// such auction, it is the last price before the trades in memory, usually the previous close. It is
-// 0 if an operator has set the reference price since then.
+// units. That is the price of the newest auction that still has a trade in memory that was not
+// cancelled. If there is no such auction, it is the last price before the trades in memory, usually
+// the previous close. It is 0 if an operator has set the reference price since then.
 func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 	s, set := &ve.trades, ref.Entries[ref.Current(number)].Set
 	for i := s.Len() - 1; i >= 0 && s.At(i).Match > set.Match; i-- {

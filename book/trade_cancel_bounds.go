@@ -10,14 +10,15 @@ import (
 // A trade cancel or a correction must not move money in a way that no order could. These rules
 // apply:
 //
-//  1. A correction must not lower a trade's value below the instrument's MinValue.
+//  1. A correction must not lower a trade's value below the instrument's MinValue, unless the value
+//     was already below it.
 //  2. A correction must not make a buyer pay more than its limit price, its budget or its funds.
 //  3. A correction may lower the price by at most slackPercent from that of the original trade,
 //     unless the seller's limit price allows more. The same bound applies to raising the price for
 //     a buyer without a limit price.
-//  4. If buying power is required, a currency's Unfunded total must not grow on behalf of a
-//     participant that needs buying power. That would happen if the participant's funds had been
-//     ended since the trade.
+//  4. If buying power is required, the change must not move money for a participant whose balances
+//     it would bypass, for example because that participant is no longer pre-funded.
+//     ledger.coverReason lists the exceptions.
 //  5. No balance may change for a removed participant whose name now belongs to another person,
 //     because nobody could access that balance.
 

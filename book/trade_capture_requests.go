@@ -93,9 +93,9 @@ type capture struct {
 
 func newCapture() capture { return capture{requests: map[uint16][]TradeRequest{}} }
 
-// logExtent identifies a day's trade log and gives its length. day is the count of all trades
-// before that day, and last is the OutSeq of the log's last TradeLogged event. A day without trades
-// has no log, and has the same value of day as the next day.
+// logExtent identifies a day's trade log and gives its length. The field day is the count of all
+// trades before that day, and the field last is the OutSeq of the log's last TradeLogged event. A
+// day without trades has no log, so it has the same identifying count as the next day.
 type logExtent struct{ day, last uint64 }
 
 // end returns the position after the log's last report.

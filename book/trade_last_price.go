@@ -33,7 +33,8 @@ func (ref *catalog) lastInTicks(number uint16) int64 {
 	return ref.Instruments[number].Day.Last
 }
 
-// hasPast reports whether an instrument has a last price or statistics.
+// hasPast reports whether an instrument has a last price or statistics, or whether an operator has
+// changed its reference price (refdata.SetPrice).
 func (ref *catalog) hasPast(number uint16) bool {
 	return ref.InUnits(number) != refdata.Statistics{} || ref.Entries[number].Set.Given
 }
@@ -66,8 +67,9 @@ func (ve *venue) recountPrices(ref *catalog, instrument uint16) {
 }
 
 // anchor is the starting point of a trailing stop, from which its stop price is computed again
-// after a trade cancel. The stop has followed the trades with match numbers above since. A trade
-// cancel never moves the stop price back beyond floor.
+// after a trade cancel. The field since is a match number, and the stop has followed all later
+// trades. The field floor is a stop price, and a trade cancel never moves the stop back beyond that
+// price.
 type anchor struct {
 	since uint64
 	floor int64
@@ -114,15 +116,16 @@ func (m *Market) anchorWaiting() {
 // oldest first.
 type priceHistory struct {
 	points []pricePoint
-	// older sums up the trades before points. Its Last is 0 only if the instrument had no price
-	// before them.
+	// older sums up the trades that came before the first element of points. Its Last is 0 only if
+	// the instrument had no last price at that time.
 	older     trades.Prices
 	set       refdata.SetPrice
 	reference int64
 }
 
-// pricePoint is one trade in a priceHistory. furthest covers this trade and all later trades. It
-// has their lowest price for buy stops and their highest price for sell stops, indexed by Side.
+// pricePoint is one trade in a priceHistory. The field furthest is indexed by Side. It has the
+// lowest price (for buy stops) and the highest price (for sell stops) among this trade and all
+// later trades.
 type pricePoint struct {
 	match    uint64
 	price    int64
@@ -178,8 +181,9 @@ func (h *priceHistory) stopOf(side Side, t *levels.Terms, a anchor) int64 {
 	return stop
 }
 
-// lastAt returns the last price as it was just after the given match number, or else the reference
-// price. points is the number of entries in h.points up to and including that match number.
+// lastAt returns the last price as it was just after the given match number. If there was no last
+// price, it returns the reference price. The parameter points is the count of entries in h.points
+// up to and including that match number.
 func (h *priceHistory) lastAt(points int, match uint64) int64 {
 	last, at := h.older.Last, h.older.Through
 	if points > 0 {

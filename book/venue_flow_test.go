@@ -28,8 +28,8 @@ func randomPhase(r *rand.Rand) string {
 	return "phase ABC " + oneOf(r, "continuous", "continuous", "continuous", "continuous", "closed", "opening", "opening", "closing", "intraday")
 }
 
-// venueFlow applies random commands, also between the batches of an auction. The market twin gets
-// the same commands, and is restored from a snapshot now and then.
+// venueFlow applies random commands, also between the batches of an auction. A second market, in
+// the field twin, gets the same commands, and is restored from a snapshot now and then.
 type venueFlow struct {
 	*story
 	twin             *Market
@@ -124,7 +124,8 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds boo
 	})
 }
 
-// playVenueFlowWith plays the random venueFlow of a seed, and calls before ahead of each step.
+// playVenueFlowWith plays the random venueFlow of a seed. It calls the function in its last
+// parameter before each step.
 func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces bool,
 	before func(f *venueFlow, step int)) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))

@@ -141,8 +141,8 @@ func usesChannels(t *testing.T, m *Market) {
 }
 
 // readVersion decodes the stored files of a version, and returns the market from its snapshot. The
-// stored orders must use at least most of the order features in traits. readVersion also checks
-// with goesOn that a restored market still works.
+// last parameter is how many different order features (see traits) the stored orders must at least
+// use. readVersion also calls goesOn, to check that a restored market still works.
 func readVersion(t *testing.T, version string, l Limits, most int) *Market {
 	t.Helper()
 	seen := map[int]bool{}

@@ -70,14 +70,14 @@ func (c *Command) recordPart() (h recordHead, offset int64) {
 // the phase.
 type phasePoint struct {
 	to TradingPhase
-	// at is the time of the calendar's point, in ns since the Unix epoch. It is 0 if an operator
-	// asks for the change.
+	// The field at is the time of the calendar's change of phase, in ns since the Unix epoch. It is
+	// 0 if an operator asks for the change.
 	at int64
 	// missed is true for a close that comes after the next trading day has begun. The day orders
 	// still end, but there is no closing auction.
 	missed bool
-	// due is used in an operator's command. It is the time of the calendar's latest point when the
-	// command was proposed, or 0 if that is not known.
+	// due is used only in an operator's command. It is the time of the calendar's latest change of
+	// phase when the command was proposed, or 0 if that is not known.
 	due int64
 }
 
@@ -109,9 +109,9 @@ func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 // CallTimer that FinishClose returns.
 const holdsCalls, finishesClose = 'R', 'F'
 
-// HoldCalls returns a command that keeps all call phases from ending automatically before until,
-// which is in ns since the Unix epoch. From IsolationBehaviour on, the leader proposes it after an
-// outage, so that clients have time to reconnect.
+// HoldCalls returns a command that keeps all call phases from ending automatically before the given
+// time, which is in ns since the Unix epoch. From IsolationBehaviour on, the leader proposes it
+// after an outage, so that clients have time to reconnect.
 func HoldCalls(until int64) Command { return Command{Kind: Tick, Code: holdsCalls, Expire: until} }
 
 // FinishClose returns a command that ends an instrument's closing call phase without another

@@ -27,8 +27,8 @@ func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, ar
 func (c *Command) SentAndArrived() (sent, arrived int64) { return c.Expire, c.Trail }
 
 // LogonAt stores in a Logon command the gateway at which it arrived. If the session is already
-// connected at a gateway that does not respond, silent is the Epoch of that connection. Otherwise
-// silent is 0.
+// connected at a gateway that does not respond, the parameter silent is the Epoch of that
+// connection. Otherwise it is 0.
 func (c *Command) LogonAt(gateway int, silent uint32) {
 	c.SetGateway(gateway)
 	c.MinQty = int64(silent)
@@ -45,8 +45,8 @@ func (c *Command) SetGateway(gateway int) { c.RefTag = uint16(gateway) }
 // Gateway returns the gateway id that SetGateway has stored, or 0 if there is none.
 func (c *Command) Gateway() int { return int(c.RefTag) }
 
-// GatewayCommand returns a Gateway command with the given Code. after is the position of the
-// gateway's command stream after this command.
+// GatewayCommand returns a Gateway command with the given Code. The last parameter is the position
+// that the gateway's command stream has after this command.
 func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
 	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
 }

@@ -8,8 +8,8 @@ import (
 // Some fields of Event have a different meaning in each kind of event, and a view is a method that
 // gives such a field its proper name. This file has the views for reports about orders.
 
-// Ended returns the reason why the order in a Told or CancelRejected event was cancelled or
-// rejected. It returns NoReason if the order is open or filled.
+// Ended returns the reason why an order was cancelled or rejected, from a status report (the event
+// Told) or a CancelRejected. It returns NoReason if the order is open or filled.
 func (e *Event) Ended() Reason { return Reason(e.Seconds) }
 
 func (e *Event) setEnded(why Reason) { e.Seconds = uint16(why) }

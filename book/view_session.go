@@ -12,8 +12,9 @@ func (e *Event) NextInbound() uint64 { return e.NextIn }
 
 func (e *Event) setNextInbound(number uint64) { e.NextIn = number }
 
-// SkipTo turns a SessionMessage into a gap fill or a sequence reset. number becomes the session's
-// next expected inbound sequence number, if it is higher than the current one.
+// SkipTo turns a SessionMessage into a gap fill or a sequence reset. The given sequence number
+// becomes the session's next expected inbound sequence number, if it is higher than the current
+// one.
 func (c *Command) SkipTo(number uint64) { c.NextIn = number }
 
 func (c *Command) skipsTo() uint64 { return c.NextIn }

@@ -13,7 +13,7 @@ import (
 // and for FIX trade capture.
 
 // TradeEvents holds the two reports of a trade or of a trade cancel, one for each order. First is
-// the event that has Resting, and At is its index in the command's events.
+// the report whose field Resting is true, and At is the index of First in the command's events.
 type TradeEvents struct {
 	First, Second *Event
 	At            int
@@ -138,13 +138,14 @@ func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeRep
 // reportPosition returns the position in the trade log that SetTradeReport has stored.
 func (c *Command) reportPosition() uint64 { return c.NextIn }
 
-// setSnapshotPlace stores the values total and last that TradeReport returns.
+// setSnapshotPlace stores the second and third result of TradeReport: the count of reports in the
+// answer's snapshot of trades, and whether this report is the last of them.
 func (e *Event) setSnapshotPlace(total int64, last bool) { e.LastQty, e.Resting = total, last }
 
 // TradeReport returns the report from an event with the Code CaptureReports. The event's ClientID
 // is the id of the request. The answer to a request begins with a snapshot of the day's trades so
-// far. total is the count of reports in that snapshot, and last is true for its last report. total
-// is 0 for a report that comes after the snapshot.
+// far. The result total is the count of reports in that snapshot, or 0 for a report that comes
+// after the snapshot. The result last is true for the snapshot's last report.
 func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
 	return TradeReport{ClientID: e.OrigID, Price: e.Price >> 32, Qty: int64(uint32(e.Price)), OutSeq: uint64(e.Qty),
 			Match: uint64(e.StopPrice), Corrects: uint64(e.Cum), OrderID: uint64(e.Leaves), Index: uint64(e.Shown),

@@ -67,7 +67,8 @@ type attack struct {
 	now              int64
 	recent           []cost     // the costs of the last 64 requests
 	ids              []ClientID // the client order ids that worstFIX has used
-	// worst is the highest fraction of a bound that any command has used. what describes that case.
+	// worst is the highest fraction of a bound that any command has used. The field what describes
+	// that case.
 	worst float64
 	what  string
 	most  map[string]cost
@@ -123,8 +124,8 @@ func (a *attack) play(plan []byte) {
 	}
 }
 
-// send sends request number i of a burst. It returns false if repeating the request would have no
-// use.
+// send sends request number i of a burst. It returns false if further requests of that burst would
+// be useless.
 func (a *attack) send(burst []byte, i int) bool {
 	who, conditions := burst[1], burst[5]
 	c := Command{Kind: Enter, Session: [...]uint16{worstFIX, worstFIX, worstOUCH, fundedFIX, otherFIX, worstWeb, fundedWeb}[who%7],
@@ -253,8 +254,8 @@ func (a *attack) judge(kind string, used cost) {
 }
 
 // searchWorstCase mutates the most costly plans, until goesOn returns false or a plan exceeds a
-// bound. It starts with the plans in first. For each measured cost it keeps the worst plan so far,
-// and prefers the plan with fewer commands in a tie.
+// bound. The parameter first has the plans to start with. For each measured cost it keeps the worst
+// plan so far, and prefers the plan with fewer commands in a tie.
 func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (most map[string]cost, err error) {
 	type champion struct {
 		plan           []byte

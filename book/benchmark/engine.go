@@ -31,8 +31,8 @@ type engine struct {
 	out    outbox
 	names  names
 	inSeq  uint64
-	// commands has the messages that have already been translated into commands. next is the index
-	// of the first command that has not been executed.
+	// commands has the messages that have already been translated into commands. The field next is
+	// the index of the first command that has not been executed.
 	commands []book.Command
 	next     int
 }

@@ -16,12 +16,12 @@ type entered struct {
 
 // names maps between the benchmark's order numbers and client order ids. The benchmark reuses an
 // order number after its order has ended, but the book accepts a client order id only once a day.
-// So each new order is appended to entered, and its index there, as eight digits, is its client
-// order id.
+// So each new order is appended to the slice names.entered. Its index in that slice, written as
+// eight digits, is its client order id.
 type names struct {
 	entered []entered
-	last    []uint32          // for each order number, the index in entered of its newest order
-	high    map[uint64]uint32 // like last, for order numbers from tableLen up
+	last    []uint32          // maps an order number to the index of its newest order in names.entered
+	high    map[uint64]uint32 // like names.last, for order numbers of at least tableLen
 }
 
 const (

@@ -58,7 +58,8 @@ func (o *outbox) put(kind C.uint8_t, r *C.request, side uint8, price, qty int64)
 	to.maker, to.taker = 0, 0
 }
 
-// putTrade writes the report of a trade between the request's order and the resting order maker.
+// putTrade writes the report of a trade between the request's order and a resting order. The
+// parameter maker is the resting order's number in the benchmark.
 func (o *outbox) putTrade(r *C.request, maker uint64, price, qty int64) {
 	to := o.next()
 	to.kind, to.side = C.traded, 0

@@ -17,8 +17,8 @@ type Side struct {
 	Limits []Level
 }
 
-// AtLimit returns the side with its market orders turned into limit orders at price. buys is true
-// for the buy side. AtLimit may overwrite the elements of s.Limits.
+// AtLimit returns the side with its market orders turned into limit orders at the given price. The
+// parameter buys is true for the buy side. AtLimit may overwrite the elements of s.Limits.
 func (s Side) AtLimit(price int64, buys bool) Side {
 	at := 0
 	for at < len(s.Limits) && s.Limits[at].Price != price && s.Limits[at].Price > price == buys {
@@ -84,9 +84,9 @@ func Price(buys, sells Side, reference int64) (best Result) {
 	}
 }
 
-// beats reports whether r is a better auction result than lower, which is the best result at any
-// lower price. It relies on the fact that Surplus never rises with the price, so all prices with a
-// buy imbalance are below all prices with a sell imbalance.
+// beats reports whether r is a better auction result than the parameter lower, which is the best
+// result at any lower price. It relies on the fact that Surplus never rises with the price, so all
+// prices with a buy imbalance are below all prices with a sell imbalance.
 func (r Result) beats(lower Result, reference int64) bool {
 	switch {
 	case r.Volume != lower.Volume:

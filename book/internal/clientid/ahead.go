@@ -21,8 +21,8 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	return a
 }
 
-// ahead appends to a the memory of t that will be written next, assuming that t is as full as the
-// table counts.
+// ahead appends to the list a the memory of t that will be written next. It takes the current fill
+// levels from the second parameter, which is either t itself or an empty table.
 func (t *Table) ahead(a table.Ahead, counts *Table) table.Ahead {
 	asked := &t.asked
 	a = table.Next(a, t.blocks, counts.used, &asked.blocks)

@@ -124,7 +124,7 @@ func (s *Store) foreignCopy(r *Outcome) *Outcome {
 }
 
 // SearchesAll reports whether OfOrder can still search all of today's outcomes. It returns false
-// once a table has been forgotten, or has more than searchedOutcomes outcomes.
+// once Forget has dropped a table from memory, or a table has more than searchedOutcomes outcomes.
 func (s *Store) SearchesAll() bool {
 	return len(s.forgotten) == 0 && len(s.present.outcomes) <= searchedOutcomes &&
 		(s.sealed == nil || len(s.sealed.outcomes) <= searchedOutcomes)

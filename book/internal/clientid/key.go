@@ -19,9 +19,9 @@ type Key struct {
 
 const lastBits = 9
 
-// These marker bytes replace the member in the text from which a family's hash is computed. The
-// marker says how the id was split, so two different ids never have the same family text and
-// member.
+// These marker bytes replace the end of an id (its member) in the text from which the family's hash
+// is computed. The marker says how the id was split, so two different ids never have the same
+// family text and member.
 const (
 	familyTens  = 0xe0 // replaces the last two digits
 	familyDigit = 0xe8 // replaces a last digit that does not follow another digit
@@ -57,11 +57,12 @@ func MakeKey(session uint16, id *ID) Key {
 	return Key{lo, uint32(hi)<<lastBits | uint32(upper), uint8(member)}
 }
 
-// splitWord splits the last word of an id into three parts:
-//   - member comes from the last two digits, or else from the last byte. Two digits have 100
-//     values, so they need two families: one for 00 to 59, and one for 60 to 99.
-//   - upper is twice the byte before the member, plus 1 in the family for 60 to 99.
-//   - left has the remaining bytes, and a marker such as familyTens in place of the member.
+// splitWord splits the last word of an id into three results:
+//   - The result member comes from the last two digits, or else from the last byte. Two digits have
+//     100 values, so they need two families: one for 00 to 59, and one for 60 to 99.
+//   - The result upper is twice the byte before the member, plus 1 in the family for 60 to 99.
+//   - The result left has the remaining bytes, and a marker such as familyTens in place of the
+//     member.
 //
 // The results for an empty id have no meaning.
 func splitWord(w uint64) (left, upper, member uint64) {

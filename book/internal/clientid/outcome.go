@@ -4,7 +4,8 @@ package clientid
 // requests about it. Each of these ids must lead to the order, and later to its outcome, which
 // records how the order ended. A table does this as follows:
 //
-//  1. Each new id gets the next table number, from 1, and a lead at that index in Table.leads.
+//  1. Each new id gets the next table number, from 1. The element of Table.leads with that index is
+//     the id's lead, which is its link to the order.
 //  2. An order keeps the table number of its first id, in Entry.Number.
 //  3. The lead of each later id has the order's table number.
 //  4. When the order ends, its outcome is appended to Table.outcomes, and the lead of its first id
@@ -19,8 +20,8 @@ type lead struct {
 	// number of the family's previous id, or 0 if there is none.
 	member uint32
 	// order is the table number of the order that the id refers to, or 0 if there is no such order.
-	// In the lead of an order's first id, it can instead be the flag located plus the order's slot,
-	// or the flag ended plus the position of the order's outcome.
+	// In the lead of an order's first id, it can have two other forms: the order's slot with the
+	// flag "located", or the position of the order's outcome with the flag "ended".
 	order uint32
 }
 
@@ -40,8 +41,8 @@ const (
 	// elsewhere is a flag in the Number of an Outcome that comes from another table than the
 	// present one.
 	elsewhere = 1 << 29
-	// numberMask is the mask that extracts a table number, a slot or an outcome's position from a
-	// value with the flags ended, located or Amended.
+	// numberMask removes the flags "ended", "located" and Amended from a value. The result is a
+	// table number, a slot or an outcome's position.
 	numberMask = 1<<30 - 1
 )
 
@@ -61,7 +62,7 @@ type Outcome struct {
 	Kind uint64 // the session, instrument, side and so on, packed by levels.Kind.Word
 }
 
-// addOutcome appends an outcome, and makes the id with a table number lead to it. It returns the
+// addOutcome appends an outcome, and links the id with the given table number to it. It returns the
 // outcome, and the caller must set all its fields.
 func (t *Table) addOutcome(number uint32) *Outcome {
 	n := len(t.outcomes)
@@ -69,8 +70,9 @@ func (t *Table) addOutcome(number uint32) *Outcome {
 	return &t.outcomes[n]
 }
 
-// follow returns what the id with a table number leads to: the slot of an open order for which
-// Locate was called, or an outcome. It returns 0 and nil if the id leads to neither.
+// follow looks up the id with the given table number. It returns the outcome of the id's order, or
+// the order's slot if the order is open and Locate was called for it. Otherwise it returns 0 and
+// nil.
 func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 	to := t.leads[number].order
 	if to != 0 && to&(ended|located) == 0 {
@@ -84,7 +86,8 @@ func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 	return 0, nil
 }
 
-// forwardTo returns a special Outcome, which says that an order was carried over under the key k.
+// forwardTo returns a special Outcome, which says that an order is still open and has moved to the
+// next table. k is the key of the order's id in that table.
 func forwardTo(k Key) Outcome {
 	return Outcome{Number: forwarded, ID: k.Lo, Qty: k.Hi, Open: uint32(k.Member)}
 }
@@ -96,7 +99,7 @@ func (r *Outcome) Next() (k Key, ok bool) {
 }
 
 // foreign returns a copy of the outcome for use outside its own table. The table number has no
-// meaning there, so the flag elsewhere replaces it.
+// meaning there, so the flag "elsewhere" replaces it.
 func (r Outcome) foreign() Outcome {
 	r.Why &= 0xff
 	if r.Number != 0 && r.Number != forwarded {

@@ -7,16 +7,18 @@ import (
 )
 
 // Past keeps the ids of the last few days, so that a client can ask how an order ended. It always
-// keeps yesterday. It keeps an earlier day only if all later days together have at most smallDays
-// ids, as over a weekend. So only the oldest day can be large or have forgotten tables.
+// keeps yesterday, and at most maxPastDays days. It keeps a day before yesterday only if all later
+// days together have at most smallDays ids, as over a weekend. So only the oldest day can be large
+// or have tables on disk.
 type Past struct {
 	days []pastDay // newest first
-	// details is the lowest details number that today's orders can have. Package book stores the
-	// optional fields of orders under such numbers.
+	// details is the lowest number under which package book stores the optional fields (details) of
+	// today's orders.
 	details uint32
 }
 
-// pastDay has the ids of a day that has ended, and the lowest details number of that day's orders.
+// pastDay has the ids of a day that has ended. Its field details is the value that Past.details had
+// on that day.
 type pastDay struct {
 	Store
 	details uint32
@@ -33,8 +35,8 @@ const (
 	pastFormat = 9
 )
 
-// EndDay adds today's ids to p, and drops the days that p no longer needs to keep. details is the
-// lowest details number that the next day's orders will have. The caller must call NewDay next.
+// EndDay adds today's ids to p, and drops the days that p no longer needs to keep. The parameter
+// details is the new value of Past.details, for the next day. The caller must then call NewDay.
 func (s *Store) EndDay(p *Past, details uint32) {
 	day := pastDay{Store{present: s.present, sealing: sealing{sealed: s.sealed, forgotten: s.forgotten}}, p.details}
 	p.days, p.details = slices.Insert(p.days, 0, day), details
@@ -108,8 +110,8 @@ func (p *Past) Outcome(session uint16, id *ID) *Outcome {
 	return nil
 }
 
-// Oldest returns the oldest day, which is the only one that can have forgotten tables. It returns
-// nil if no day is kept.
+// Oldest returns the oldest day, which is the only one that can have tables on disk. It returns nil
+// if p has no days.
 func (p *Past) Oldest() *Store {
 	if len(p.days) == 0 {
 		return nil

@@ -18,15 +18,15 @@ import "cmp"
 type sealing struct {
 	sealed *Table // nil if no table is sealed
 	spare  *Table // a table for the next Seal, or nil; not part of the replicated state
-	// last is the highest order id at the time of the Seal. left counts the open orders that have
-	// not been carried over yet.
+	// The field last is the highest order id at the time of the Seal. The field left counts the
+	// open orders that have not been carried over yet.
 	last uint64
 	left int
 	// carried counts the ids that were copied from the sealed table to the present table.
 	carried     int
 	forgotten   []uint64 // the marks of the forgotten tables, oldest first; only ever appended to
 	recalled    []recalled
-	outcomeCopy Outcome // holds the copy that was last returned for an outcome of an older table
+	outcomeCopy Outcome // the copy that was last returned for an outcome of an older table
 }
 
 // recalled is an id of a forgotten table that has been brought back for the next command.
@@ -71,8 +71,9 @@ func (s *Store) MaySeal() bool {
 	return s.sealed == nil && len(s.forgotten) < MaxForgotten && len(s.present.older) == 0
 }
 
-// Seal makes the present table the sealed table, and starts an empty present table. mark identifies
-// the sealed table, last is the highest order id so far, and open is the number of open orders.
+// Seal makes the present table the sealed table, and starts an empty present table. Its parameters
+// are the mark that identifies the sealed table, the highest order id so far, and the count of open
+// orders.
 func (s *Store) Seal(mark, last uint64, open int) {
 	s.present.mark = mark
 	s.sealed, s.present = s.present, s.takeSpare()
@@ -154,8 +155,10 @@ func (s *Store) Forget(mark uint64) {
 	}
 }
 
-// Recall makes an id from a forgotten table known again, with the outcome r, until EndRecall is
-// called. It does nothing if the id is still in memory, because the data in memory is newer.
+// Recall makes an id from a table on disk known again, with the outcome r, until EndRecall is
+// called. It does nothing if the id is still in memory, because the data in memory is newer. It
+// also does nothing if the id is empty, if no table is on disk, or if RecallsAtOnce ids are already
+// recalled.
 func (s *Store) Recall(session uint16, id *ID, r Outcome) {
 	k := MakeKey(session, id)
 	if len(s.forgotten) > 0 && len(s.recalled) < RecallsAtOnce && id[0] != 0 && s.present.number(k) == 0 && !s.knows(k) {

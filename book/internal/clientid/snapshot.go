@@ -115,8 +115,8 @@ func (l *lead) setWord(w uint64, number uint32) bool {
 // has these parts:
 //  1. the marks of the forgotten tables;
 //  2. the mark of the sealed table, or 0 if there is none;
-//  3. the progress in carrying open orders over, including the caller's part, which pass writes or
-//     reads;
+//  3. the progress in carrying open orders over, including the caller's own data, which the
+//     function in the parameter pass writes or reads;
 //  4. the recalled ids;
 //  5. the sealed table.
 func (s *Store) CodeOlder(c *state.Codec, pass func(*state.Codec)) {
@@ -224,9 +224,10 @@ func (s *Store) SnapshotBytes() (n int) {
 
 // Hash adds the store to the rolling hash h. It gives up and returns false if stop returns true.
 //
-// The sequence of the hashed data is fixed: the present table, then what between writes, and then
-// the older ids. between writes a part of the state that belongs to the caller, and pass is as for
-// CodeOlder. Each of them is nil under cluster versions that do not have its part.
+// The data is hashed in a fixed sequence: the present table, a part of the caller's state, and the
+// older ids. The function in the parameter between writes the caller's part. The parameter pass is
+// the same as in CodeOlder. Each of the two functions is nil under cluster versions that do not
+// have its data.
 func (s *Store) Hash(h uint64, between, pass func(*state.Codec), stop func() bool) (_ uint64, ok bool) {
 	h, families, ok := s.present.hash(h, stop)
 	if between != nil {

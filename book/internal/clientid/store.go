@@ -105,18 +105,19 @@ func (s *Store) Foresee(session uint16, id *ID) {
 	table.PrefetchOne(s.present.chainHead(MakeKey(session, id)))
 }
 
-// AddOrder adds the id of a new order, and returns the order's table number. p must come from Look.
+// AddOrder adds the id of a new order, and returns the order's table number (see Entry.Number). p
+// must come from Look.
 func (s *Store) AddOrder(p Place) uint32 { return s.present.add(p.block, p.key, WasOrder, newOrder) }
 
-// AddName adds a new id for an existing order, such as the id of a replacement. order is the
-// order's table number.
+// AddName adds a new id for an existing order, such as the id of a replacement. The second
+// parameter is that order's table number.
 func (s *Store) AddName(p Place, order uint32) { s.present.add(p.block, p.key, WasOrder, order) }
 
-// AddRequest adds the id of a request. order is the table number of the order that the request is
-// about, or 0 if there is no such order.
+// AddRequest adds the id of a request. The second parameter is the table number of the order that
+// the request is about, or 0 if there is no such order.
 func (s *Store) AddRequest(p Place, order uint32) { s.present.add(p.block, p.key, NotOrder, order) }
 
-// AddOver adds an id that leads to the outcome over. This is the id of a rejected order, or of a
+// AddOver adds an id that leads to the given outcome. This is the id of a rejected order, or of a
 // request about an order that has ended. If the outcome is not in the present table yet, AddOver
 // copies it there. That happens for a rejected order, and for an outcome from an older table.
 func (s *Store) AddOver(p Place, over *Outcome) {
@@ -132,8 +133,9 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 }
 
 // AddNumber adds the current id of an OUCH order that is about to be replaced. A request that was
-// already in flight with that id can then still find the order. The table keeps up to most such
-// ids. If there is no room, AddNumber does nothing, and the old id leads to no order.
+// already in flight with that id can then still find the order. The parameter most limits how many
+// such ids the table keeps. If there is no room, AddNumber does nothing, and the old id leads to no
+// order.
 func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	var id ID
 	copy(id[:8], e.Name[:])

@@ -48,15 +48,15 @@ type Table struct {
 // Mark returns the value that identifies a sealed table. It is the same on all replicas.
 func (t *Table) Mark() uint64 { return t.mark }
 
-// Hold adds more, which may be negative, to the count of goroutines that read a sealed table. The
-// store does not reuse the table for a Seal or a new day while that count is above 0.
+// Hold changes the count of goroutines that read a sealed table by the given amount, which may be
+// negative. The store does not reuse the table for a Seal or a new day while that count is above 0.
 func (t *Table) Hold(more int32) { t.holders.Add(more) }
 
 // block stores one family. seen and orders have one bit for each member. Snapshots store a block's
 // bytes unchanged, so its layout is fixed.
 //
-// Invariants: every bit in orders is also set in seen. Among the blocks in use, seen is never 0.
-// Block 0 stands for no family, and is all zero.
+// Invariants: every bit in block.orders is also set in block.seen, and a block in use has at least
+// one bit in block.seen. Block 0 stands for no family, and is all zero.
 type block struct {
 	lo     uint64
 	hi     uint32
@@ -136,8 +136,8 @@ func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	return at, known
 }
 
-// state returns the State of one member of the family. The sum of the two bits is the State,
-// because a bit is set in orders only if it is also set in seen.
+// state returns the State of one member of the family. The State is the sum of the member's bits in
+// b.seen and b.orders, because the second bit is set only if the first is.
 func (b *block) state(member uint8) State {
 	return State(b.seen>>(member&63)&1 + b.orders>>(member&63)&1)
 }
@@ -170,8 +170,8 @@ func (t *Table) block(k Key) (at uint32) {
 	return t.searchChain(*t.chainHead(k), k)
 }
 
-// searchChain searches a hash chain for a key's family, starting at the block at. It returns the
-// index of the family's block, or 0 if the chain does not have the family.
+// searchChain searches a hash chain for a key's family, starting at the block with the given index.
+// It returns the index of the family's block, or 0 if the chain does not have the family.
 func (t *Table) searchChain(at uint32, k Key) uint32 {
 	for ; at != 0; at = t.nextBlock[at] {
 		if b := &t.blocks[at]; b.lo == k.Lo && b.hi == k.Hi {
@@ -203,10 +203,10 @@ func (t *Table) prefetchBlock(at uint32) {
 	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
 }
 
-// add adds a new id with the state known, and returns the id's table number. at is the block that
-// find returned for the id. order is the table number of the order that the id refers to, or 0 if
-// there is none. For the first id of a new order, order is the special constant that follows this
-// function.
+// add adds a new id with the given State, and returns the id's table number. The parameter at is
+// the block index that find returned for the id. The parameter order is the table number of the
+// order that the id refers to, or 0 if there is none. For the first id of a new order, it is
+// newOrder.
 func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32) {
 	if t.count == t.size() {
 		panic(table.Outgrown("limits.client_ids"))

@@ -89,8 +89,8 @@ func (s *Store) indexAllIfLarge() {
 	}
 }
 
-// index marks the given sessions as indexed. It then adds to the chains every slot of an indexed
-// session that is not yet in a chain.
+// index marks the given sessions as indexed. It then adds to the chains every slot that belongs to
+// an indexed session and is not yet in a chain.
 func (s *Store) index(sessions ...uint16) {
 	x := &s.byID
 	if x.indexed == nil {

@@ -15,8 +15,8 @@ func (s *Store) NextDue() (slot uint32, at int64) {
 	return s.due[0], s.terms[s.due[0]].Expire
 }
 
-// SetExpire sets an order's expiry time, and updates the heap. If at is 0, the order never expires.
-// The order must have HasTerms.
+// SetExpire sets an order's expiry time, and updates the heap. With the time 0, the order never
+// expires. The order must have the flag HasTerms.
 func (s *Store) SetExpire(slot uint32, at int64) {
 	t := &s.terms[slot]
 	if i, last := int(t.due), len(s.due)-1; t.Expire != 0 {

@@ -18,8 +18,8 @@ import (
 // The tree's shape depends only on the current prices: no node is empty, and the root is a leaf or
 // has at least two children. So a restored market has as many free nodes as the original market.
 type Ladder struct {
-	// base is one of the keys that the root covers. outside is the mask of the key bits above the
-	// root's digit. The root covers a key if that key equals base in those bits.
+	// base is one of the keys that the root covers. The field outside is the mask of the key bits
+	// above the root's digit. The root covers a key if that key equals base in those bits.
 	base, outside uint64
 	// reach is the bitwise complement of the best level's key, or 0 if the tree is empty.
 	reach  uint64
@@ -27,8 +27,8 @@ type Ladder struct {
 	height uint32
 	shift  uint32 // the bit position of the root's digit in a key
 	Best   uint32
-	// Levels counts the levels in the tree. hidden counts the levels that have only hidden orders
-	// (shown.go).
+	// Levels counts the levels in the tree. The field hidden counts the levels that have only
+	// hidden orders (shown.go).
 	Levels, hidden uint32
 }
 
@@ -44,9 +44,10 @@ const (
 // faults in the table of nodes.
 const touchedNodes = 1 << 10
 
-// node is a node of a ladder's tree. present has one bit for each child that exists. hidden has one
-// bit for each child that leads only to levels without visible orders. The children of a leaf are
-// indexes of levels, and the children of any other node are indexes of nodes.
+// node is a node of a ladder's tree. The field present has one bit for each child that exists. The
+// field hidden has one bit for each child that leads only to levels without visible orders. The
+// children of a leaf are indexes of levels, and the children of any other node are indexes of
+// nodes.
 type node struct {
 	present, hidden uint64
 	child           [ladderWays]uint32
@@ -75,7 +76,8 @@ func newNodePool(n int, old nodePool) nodePool {
 func (p *nodePool) hasRoom() bool { return len(p.free)-p.kept >= 4*LadderHeight }
 
 // hasRoomWithReserve reports whether there are enough nodes for a new level at any price, if the
-// reserve may be used too. kept is how many of the free nodes must not be used.
+// reserve (see newNodePool) may be used too. The parameter is how many of the free nodes must not
+// be used.
 func (p *nodePool) hasRoomWithReserve(kept int) bool { return len(p.free)-kept >= 2*LadderHeight }
 
 func (p *nodePool) take() uint32 {

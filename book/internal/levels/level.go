@@ -152,9 +152,10 @@ func (s *Store) Dequeue(slot uint32, stamp uint64) {
 	}
 }
 
-// Lower reduces an order's open quantity by off, and the order keeps its place in the queue. For an
-// iceberg, a fill reduces the displayed part, and any other reduction takes the hidden part first.
-// Lower returns how much the level's Shown fell. If it fell, stamp becomes the level's Stamp.
+// Lower reduces an order's open quantity by the given number of lots, and the order keeps its place
+// in the queue. For an iceberg, a fill reduces the displayed part, and any other reduction takes
+// the hidden part first. Lower returns how much the level's Shown fell. If it fell, stamp becomes
+// the level's Stamp.
 func (s *Store) Lower(slot, off uint32, fill bool, stamp uint64) (seen uint32) {
 	o := &s.orders[slot]
 	lv := &s.levels[o.Level]

@@ -78,8 +78,10 @@ type Terms struct {
 	// Prevented is how many lots self-trade prevention has taken off the order. It is counted only
 	// for OUCH orders.
 	Prevented uint32
-	// Valued is the lowest price at which the order counts towards its participant's open value. It
-	// is in units of price, not in ticks. Snapshots and hashes include it only if it is not 0.
+	// Valued is the price at which the entry check valued an order that waits for a trigger or an
+	// auction, if that price was above the order's own price. Otherwise it is 0. The order counts
+	// towards its participant's open value at no less than this price. It is in units of price, not
+	// in ticks. Snapshots and hashes include it only if it is not 0.
 	Valued uint32
 }
 

@@ -22,8 +22,8 @@ func (s *Store) noteHidden(l *Ladder, lv *Level) {
 	}
 }
 
-// mark updates the hidden marks on the path from node n down to a key. hidden is the state of the
-// key's level. mark reports whether all levels below n are hidden.
+// mark updates node.hidden on the path from node n down to a key. The last parameter is true if the
+// key's level has only hidden orders. The result is true if that holds for all levels below n.
 func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	nd, digit := &p.nodes[n], key>>shift&digitMask
 	if nd.child[digit] == 0 {
@@ -38,8 +38,8 @@ func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	return nd.allHidden()
 }
 
-// ShownFrom returns index if that level has a visible order, and otherwise the next worse level
-// that has one. It returns 0 if there is no such level.
+// ShownFrom returns the index of the first level with a visible order, starting at the level with
+// the given index and going towards worse prices. It returns 0 if there is no such level.
 func (s *Store) ShownFrom(l *Ladder, index uint32) uint32 {
 	if lv := &s.levels[index]; lv.hidden {
 		return s.nodes.shownFrom(l.root, l.shift, KeyOf(lv.Ladder, lv.Price))

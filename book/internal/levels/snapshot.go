@@ -25,9 +25,10 @@ const namedAtOnce = 64
 // Code writes or reads the snapshot section of the open orders. The section lists the orders ladder
 // by ladder, in order of priority.
 //
-// When Code reads, open is the expected number of orders, and sizes the index of client order ids.
-// Format 1 has no Level.Stamp, so its levels get stamp. Afterwards the caller must check each
-// order's Session, Type and TIF, and pass the order to the function from ids.Relinker.
+// When Code reads, the parameter open is the expected number of orders, and sizes the index of
+// client order ids. Format 1 does not store Level.Stamp, so its levels get the value of the
+// parameter stamp. Afterwards the caller must check each order's Session, Type and TIF, and pass
+// the order to the function from ids.Relinker.
 func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64) {
 	orders := state.Each[uint64](c, s.used, len(s.orders)-2, "open orders: raise limits.orders")
 	if c.Reading {
@@ -47,8 +48,8 @@ func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64
 	}
 }
 
-// CodeFeeBounds writes or reads each order's FeeBound, which must be between 0 and most. It must be
-// called after Code.
+// CodeFeeBounds writes or reads each order's FeeBound. It fails if a FeeBound is negative or above
+// the given maximum. It must be called after Code.
 func (s *Store) CodeFeeBounds(c *state.Codec, most int32) {
 	for slot := range s.All {
 		o := &s.orders[slot]

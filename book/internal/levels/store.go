@@ -19,11 +19,11 @@ import (
 type Store struct {
 	orders []Order
 	terms  []Terms
-	levels []Level // has as many elements as orders, so a resting order never lacks a level
+	levels []Level // one element for each slot, so a resting order never lacks a level
 	// free and freeLevel are the heads of the lists of free slots and free levels.
 	free, freeLevel uint32
-	// used counts the slots that are taken. Slots and levels above the index linked have never been
-	// used, and are not yet in the free lists.
+	// The field used counts the slots that are taken. The field linked is the highest index that
+	// has been added to the free lists. Slots and levels above that index have never been used.
 	used, linked int
 	nodes        nodePool
 	ladders      [][Ladders]Ladder // indexed by instrument number, from 1

@@ -112,9 +112,9 @@ func (d *Data) Current(number uint16) uint16 {
 	return number
 }
 
-// Succeeds reports whether number refers to the same instrument as old. This is true if both are
-// revisions of one instrument. It is also true if old was removed, and number is listed under the
-// same name.
+// Succeeds reports whether two instrument numbers refer to the same instrument. This is true if
+// both are revisions of one instrument. It is also true if the second number's instrument was
+// removed, and the first number has the same name.
 func (d *Data) Succeeds(number, old uint16) bool {
 	number, old = d.Current(number), d.Current(old)
 	return number == old || int(max(number, old)) < len(d.Entries) && d.Instruments[old].Retired &&
@@ -144,8 +144,8 @@ func (d *Data) Relist(number uint16) {
 	d.listed++
 }
 
-// Revise retires the instrument number old, and lists the same instrument under a new number with
-// the given tick and lot size. It returns the new number.
+// Revise retires an instrument number, and lists the same instrument under a new number with the
+// given tick and lot size. It returns the new number.
 func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	in, e := d.Instruments[old].Instrument, d.Entries[old]
 	in.Tick, in.Lot = tick, lot
@@ -157,9 +157,9 @@ func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	return number
 }
 
-// Inherit copies the day's statistics from the revision old to the next revision, number. It
-// returns the last price of old in the ticks of the new revision. It returns 0 if there is no last
-// price, or if that price is not a multiple of the new tick size.
+// Inherit copies the day's statistics from an old revision of an instrument to the next revision.
+// It returns the old revision's last price in the ticks of the new revision. It returns 0 if there
+// is no last price, or if that price is not a multiple of the new tick size.
 func (d *Data) Inherit(old, number uint16) (last int64) {
 	l, before := &d.Instruments[number], d.InUnits(old)
 	d.Entries[number].Before = before

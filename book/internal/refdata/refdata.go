@@ -104,9 +104,9 @@ func (d *Data) setOrderBounds(l *Listed) {
 	l.MaxPrice, l.MaxQty = MaxFeedPrice/l.Tick, min(d.maxQty, MaxShares/l.Lot)
 }
 
-// AddParticipant adds a participant to the self-trade prevention group of the participant member.
-// If member is 0, the new participant gets a group of its own. AddParticipant returns false if
-// there is no room.
+// AddParticipant adds a participant. The parameter member is the number of an existing participant,
+// whose self-trade prevention group the new participant joins. If it is 0, the new participant gets
+// a group of its own. AddParticipant returns false if there is no room.
 func (d *Data) AddParticipant(name *clientid.ID, member uint16) bool {
 	n := len(d.Participants)
 	if n < cap(d.Participants) {

@@ -47,8 +47,8 @@ func (t *Texts) Set(name, text string) (changed bool) {
 	return changed || !found && text != ""
 }
 
-// Code writes or reads the texts. When it reads, it fails if there are more than most texts. what
-// names the texts in error messages.
+// Code writes or reads the texts. When it reads, it fails if their count exceeds the parameter
+// most. The parameter what is the name of the texts in error messages.
 func (t *Texts) Code(c *state.Codec, most int, what string) {
 	for i := range state.Each[uint32](c, len(t.All), most, what) {
 		e := state.Element(c, &t.All, i-1)

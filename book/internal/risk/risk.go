@@ -16,9 +16,9 @@ var Any = Band{0, math.MaxInt64}
 // Whole is 100 % in basis points.
 const Whole = 10_000
 
-// Around returns a band that is centred on a reference price. Its width on each side is basisPoints
-// of that price, or ticks if that is wider. Around returns Any if reference is 0, or if both widths
-// are 0.
+// Around returns a band that is centred on a reference price. The width on each side is given both
+// in basis points of that price and in ticks, and the greater width applies. Around returns Any if
+// the reference price is 0, or if both widths are given as 0.
 func Around(reference, basisPoints, ticks int64) Band {
 	if reference == 0 || basisPoints|ticks == 0 {
 		return Any

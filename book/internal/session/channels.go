@@ -8,7 +8,7 @@ import "exchange/book/internal/state"
 const maxChannels = 256
 
 // Channel is the state of one OUCH channel. Next is the lowest UserRefNum that the client may still
-// use. If Disabled is true, new orders in the channel are rejected.
+// use. If Disabled is true, new orders and replacements in the channel are rejected.
 type Channel struct {
 	Next     uint64
 	Disabled bool

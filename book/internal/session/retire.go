@@ -2,9 +2,9 @@ package session
 
 import "slices"
 
-// Copy starts or stops the copies for the drop-copy session with a session number. If gets is true,
-// the session receives copies of its participant's reports. Copy has no effect on other kinds of
-// session.
+// Copy starts or stops the copies for the drop-copy session with a session number. If the second
+// parameter is true, the session receives copies of its participant's reports. Copy has no effect
+// on other kinds of session.
 func (t *Table) Copy(number uint16, gets bool) {
 	f := &t.firms[t.All[number].Participant]
 	f.drops = slices.DeleteFunc(f.drops, func(n uint16) bool { return n == number })

@@ -26,8 +26,8 @@ type State struct {
 	NextIn, NextOut        uint64
 	OpenOrders             int
 	// Details is the number under which package book stores the optional fields that the session
-	// last sent for an order. Said counts the entries that the session has added to that table of
-	// details today.
+	// last sent for an order. Said counts how many new sets of such fields the session has caused
+	// package book to store today.
 	Details, Said uint32
 	// Numbers counts the UserRefNums of replaced OUCH orders that the market was asked to remember
 	// for this session since the last RenewShares.
@@ -74,7 +74,8 @@ type Table struct {
 	channels [][maxChannels]Channel
 }
 
-// firm lists a participant's session numbers. drops has only the sessions that get drop copies.
+// firm lists a participant's session numbers. The field sessions has all of them, and the field
+// drops has only those that get drop copies.
 type firm struct{ sessions, drops []uint16 }
 
 // NewTable returns an empty table with room for the given numbers of sessions and participants.

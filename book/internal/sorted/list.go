@@ -141,9 +141,9 @@ func (l *List[T]) CodeLastWords(c *state.Codec) {
 	}
 }
 
-// Code writes or reads the values, without their last 8 bytes. The keys are not stored: when Code
-// reads, it calls key to compute each value's key. key must return 0 for an invalid value. what
-// names the values in error messages.
+// Code writes or reads the values, without their last 8 bytes. The keys are not stored. When Code
+// reads, it computes each value's key with the given function, which must return 0 for an invalid
+// value. The parameter what is the name of the values in error messages.
 func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	var value T
 	chunk, at, last := 0, 0, uint64(0)

@@ -117,15 +117,16 @@ func Count[T unsigned](c *Codec, n int) int {
 // reads such a length and its bytes. It returns the bytes that it wrote or read.
 func Sized[T unsigned](c *Codec, b []byte) []byte {
 	if n := Count[T](c, len(b)); c.Reading {
-		b = make([]byte, min(n, len(c.Bytes)+1)) // limits the allocation; one excess byte still makes Raw fail
+		b = make([]byte, min(n, len(c.Bytes)+1)) // limits the allocation; Raw still fails if n is too large
 	}
 	c.Raw(b)
 	return b
 }
 
 // Each writes or reads the length n of a list, as Count does. It returns an iterator over the
-// numbers from 1 to that length, which ends at the first error. If a length that is read is greater
-// than most, the Codec fails with NoRoom. what names the items in that error.
+// numbers from 1 to that length, which ends at the first error. If a length that is read exceeds
+// the parameter most, the Codec fails with NoRoom. The parameter what is the name of the items in
+// that error.
 func Each[T unsigned](c *Codec, n, most int, what string) iter.Seq[int] {
 	n = Count[T](c, n)
 	if c.Reading && n > most {

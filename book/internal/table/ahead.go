@@ -17,19 +17,21 @@ type Span struct {
 // page is added twice. The caller must reset it to 0 whenever Make returns the table.
 type Asked uintptr
 
-// Next appends to a the part of table t that ends at least one large page after the element with
-// index front, or at the end of t. It leaves out the bytes that asked already covers.
+// Next appends to the list a the part of table t that will be written soon. The parameter front is
+// the index up to which t is filled. The part ends at least one large page after that index, or at
+// the end of t. Next leaves out the bytes that *asked already covers.
 func Next[T any](a Ahead, t []T, front int, asked *Asked) Ahead {
 	return upTo(a, t, uintptr(front)*unsafe.Sizeof(*new(T))+largePage, asked)
 }
 
-// Whole appends to a all of table t that asked does not cover yet.
+// Whole appends to the list a all of table t, except the bytes that *asked already covers.
 func Whole[T any](a Ahead, t []T, asked *Asked) Ahead {
 	return upTo(a, t, uintptr(cap(t))*unsafe.Sizeof(*new(T)), asked)
 }
 
-// upTo appends to a the part of table t from the offset *asked to the offset bytes, and updates
-// asked. It rounds the end up to the boundary of a large page, but not beyond the end of t.
+// upTo appends to the list a the part of table t that begins at the offset *asked, and updates
+// *asked. The parameter bytes is the offset at which the part ends. upTo rounds that end up to the
+// boundary of a large page, but not beyond the end of t.
 func upTo[T any](a Ahead, t []T, bytes uintptr, asked *Asked) Ahead {
 	start, from := unsafe.Pointer(unsafe.SliceData(t)), uintptr(*asked)
 	toPageEnd := -(uintptr(start) + bytes) & (largePage - 1)

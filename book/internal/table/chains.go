@@ -39,7 +39,8 @@ func (c *Chains) Head(hash uint32) *uint32 {
 	return &c.Heads[i&(c.mask|-split)]
 }
 
-// Short reports whether fewer than wanted chains are in use, and there is room for another chain.
+// Short reports whether the count of chains in use is below the wanted count, and there is room for
+// another chain.
 func (c *Chains) Short(wanted int) bool { return wanted > int(c.Count) && int(c.Count) < len(c.Heads) }
 
 // A Link returns an entry's hash, and a pointer to the field that holds the next entry of its

@@ -29,7 +29,8 @@ func (s *Store) AddChange(c Change) {
 
 // Origin returns the match number and the time of the original trade that a trade corrects,
 // directly or through other corrections. For an original trade that was changed, it returns that
-// trade's own values. If no change was recorded for the trade, it returns match and 0.
+// trade's own values. If no change was recorded for the trade, it returns the given match number
+// and the time 0.
 func (s *Store) Origin(match uint64) (original uint64, time int64) {
 	if i, changed := s.changeOf[match]; changed {
 		return s.changes[i].Original, s.changes[i].Time

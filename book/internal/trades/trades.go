@@ -59,7 +59,8 @@ func (t *Trade) stored() *[StoredBytes / 8]uint64 {
 }
 
 // Prices summarizes an instrument's trades up to the match number Through, without the cancelled
-// trades. If there are no such trades, Open is 0, and Last and LastQty come from an earlier day.
+// trades. If there are no such trades, Open is 0, and Last and LastQty may come from an earlier
+// day.
 type Prices struct {
 	Through                        uint64
 	Open, High, Low, Last, LastQty int64
