@@ -183,7 +183,8 @@ func NewAcceptor(cfg AcceptorConfig, dir Directory) *Acceptor {
 		cfg.MaxLogonFrame = min(MaxLogonFrame, cfg.MaxFrame)
 	}
 	listings, _ := dir.(Listings)
-	return &Acceptor{cfg: cfg, dir: dir, listings: listings, framer: newFramer(cfg.MaxLogonFrame, logonBuffer)}
+	buffer := max(logonBuffer, 2*cfg.MaxLogonFrame)
+	return &Acceptor{cfg: cfg, dir: dir, listings: listings, framer: newFramer(cfg.MaxLogonFrame, buffer)}
 }
 
 // Room returns how many bytes Receive can take now. While it returns 0, the caller should not read

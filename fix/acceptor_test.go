@@ -373,3 +373,20 @@ func TestResendIsNotMixed(t *testing.T) {
 		}
 	}
 }
+
+func TestALogonMayBeAsLongAsMaxLogonFrame(t *testing.T) {
+	const length = MaxFrame - 200
+	a := NewAcceptor(AcceptorConfig{MaxLogonFrame: MaxFrame}, newFloor())
+	body := fmt.Sprintf("35=A|34=1|49=TW|52=20240229-23:59:58|56=ISLD|95=%d|96=%s|98=0|108=30|",
+		length, strings.Repeat("x", length))
+	logon := fmt.Appendf(nil, "8=FIX.4.4\x019=%d\x01%s", len(body), strings.ReplaceAll(body, "|", "\x01"))
+	var sum byte
+	for _, b := range logon {
+		sum += b
+	}
+	logon = fmt.Appendf(logon, "10=%03d\x01", sum)
+	taken := a.Receive(storyStart, logon)
+	if commands := a.Commands(); len(commands) != 1 || commands[0].Kind != book.Logon {
+		t.Errorf("%d of %d bytes are taken, and give %d commands: %s", taken, len(logon), len(commands), a.reason)
+	}
+}

@@ -9,8 +9,8 @@ const (
 	// MaxFrame is the length limit for a message of a logged-on session.
 	MaxFrame = 16 << 10
 	// framerBuffer is the size of a session's input buffer. Before the Logon, the buffer has only
-	// logonBuffer bytes, so that connections which never log on cost little memory. Each buffer
-	// must hold the longest frame that is allowed while it is in use.
+	// logonBuffer bytes by default, so that connections which never log on cost little memory. Each
+	// buffer must hold the longest frame that is allowed while it is in use.
 	framerBuffer = 64 << 10
 	logonBuffer  = 2 * MaxLogonFrame
 )
