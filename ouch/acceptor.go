@@ -307,9 +307,7 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 			a.message = a.report.AppendTo(a.message[:0])
 			a.out = a.soup.AppendSequenced(a.out, a.message, now)
 			a.repeats.note(next, &a.report)
-			if a.receipts.written(next, &a.report) {
-				a.confirm(now)
-			}
+			a.receipts.written(now, next, &a.report)
 			a.endIfAllSent(now)
 		}
 		return

@@ -2,6 +2,7 @@ package ouch
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"exchange/book"
@@ -94,6 +95,54 @@ func TestHeartbeatsConfirmReports(t *testing.T) {
 		a.connect()
 		a.talk()
 		expect(t, a.heard(), want)
+	}
+}
+
+// The sockets' buffers take far more than receiptMessages reports from a client that hangs. It gets
+// them all after a reset. Only a client that still sends packets confirms reports by their count.
+func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
+	const batch, fills = 64, 2*receiptMessages + 64
+	for _, hangs := range []bool{true, false} {
+		v := newVenue(t, "alice", "bob")
+		a, b := newClient(v, "alice", 1), newClient(v, "bob", 1)
+		a.connect()
+		a.send(order('B', fills, 100))
+		a.talk()
+		b.connect()
+		for range fills / batch {
+			for range batch {
+				b.send(order('S', 1, 100))
+			}
+			b.talk()
+			a.l.turn()
+			if !hangs {
+				a.l.a.Receive(v.now, soupbin.AppendPacket(nil, soupbin.ClientHeartbeat, nil))
+			}
+		}
+		a.l.a.Hangup("the link is down")
+		a.talk()
+		v.reset("DAY2")
+		a = newClient(v, "alice", 1)
+		a.connect()
+		a.talk()
+		if again := strings.Count(a.heard(), " E 1 "); again == 0 || (again == fills) != hangs {
+			t.Errorf("hangs: %v; %d of %d fills come in the next session", hangs, again, fills)
+		}
+	}
+}
+
+// A Broken Trade needs a receipt like an execution, or it comes again in the next session.
+func TestABrokenTradeIsConfirmed(t *testing.T) {
+	v := newVenue(t, "alice")
+	a := newClient(v, "alice", 1)
+	a.connect()
+	a.talk()
+	a.l.a.Deliver(v.now, &book.Event{Kind: book.TradeCancelled, OutSeq: 1, Instrument: 1, ClientID: book.NumberID(1)})
+	a.l.a.HangupInOrder("logged out by the client")
+	want := book.Command{Kind: book.Disconnect, Protocol: book.OUCH, Session: 1, Epoch: 1}
+	want.Confirm(book.Receipt{From: 1, To: 1})
+	if got := a.l.a.Commands(); len(got) != 1 || got[0] != want {
+		t.Errorf("the logout gives %+v, not %+v", got, want)
 	}
 }
 

@@ -2,18 +2,17 @@ package ouch
 
 import "exchange/book"
 
-// The state machine keeps reports of executions and cancels until a receipt confirms that the
-// client has received them. After a reset of sequence numbers, it sends the unconfirmed reports
-// again. SoupBinTCP has no acknowledgements, so the acceptor infers receipts as follows:
+// The state machine keeps reports of executions, broken trades and cancels until a receipt confirms
+// that the client has received them. After a reset of sequence numbers, it sends the unconfirmed
+// reports again. SoupBinTCP has no acknowledgements, so the acceptor infers receipts as follows:
 //
 //   - A login with a sequence number confirms all messages before that sequence number.
 //   - A packet from the client confirms the messages that were written at least receiptAfter
-//     earlier.
-//   - A message is confirmed after at least receiptMessages later messages have been written,
-//     because the buffers on the way to the client are limited.
+//     earlier, or before at least receiptMessages later messages.
 //   - A logout or an orderly close by the client confirms all written messages.
 //
-// A close by the exchange confirms nothing, because the client may be stuck or unreachable.
+// Writing confirms nothing, because the sockets' buffers can hold megabytes for a client that is
+// stuck or unreachable. A close by the exchange confirms nothing either.
 
 const (
 	receiptAfter    = second
@@ -40,13 +39,18 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 	return p
 }
 
-// written records that a report was written with the given sequence number. It reports whether so
-// many messages have been written since the mark that the caller should call confirm.
-func (p *receipts) written(number uint64, r *Report) bool {
-	if r.Type == Executed || r.Type == Canceled || r.Type == AIQCanceled || r.Type == Replaced && r.State == StateDead {
+// needsReceipt marks the types of reports that the state machine always keeps until a receipt.
+var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true}
+
+// written records that a report was written with the given sequence number. If many messages have
+// been written since the mark, the client's next packet confirms the mark without further delay.
+func (p *receipts) written(now int64, number uint64, r *Report) {
+	if needsReceipt[r.Type] || r.Type == Replaced && r.State == StateDead {
 		p.due = number
 	}
-	return number-p.mark >= receiptMessages
+	if number-p.mark >= receiptMessages {
+		p.markedAt = now - receiptAfter
+	}
 }
 
 // confirm submits a receipt for the messages up to the mark, if a report still needs a receipt. It
