@@ -204,7 +204,7 @@ func (a *Acceptor) readRequest(now int64, message []byte) {
 			a.Say(fmt.Sprintf("UserRefNum %d is ignored: it repeats a request of an earlier day", a.request.UserRefNum))
 		}
 	} else if c := a.commandOf(now, &a.request); c.Expire != 0 {
-		c.Expire += max(a.account.Earliest-now, 0)
+		c.Expire += max(a.earliest()-now, 0)
 	}
 }
 

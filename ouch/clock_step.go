@@ -11,3 +11,13 @@ func (a *Acceptor) ClockStepped(by int64) {
 	a.repeats.loginAt += by
 	a.account.Earliest += min(by, 0) // or a step back would lengthen the lifetime of orders
 }
+
+// earliest returns the lower bound for the timestamps of new commands. The market's time can be set
+// back during a connection, and so can the clock. So the directory's current value is preferred to
+// the value from the login.
+func (a *Acceptor) earliest() int64 {
+	if market, follows := a.dir.(interface{ Earliest() int64 }); follows {
+		return market.Earliest()
+	}
+	return a.account.Earliest
+}

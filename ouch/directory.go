@@ -58,7 +58,8 @@ type Account struct {
 	SelfTrade book.SelfTrade
 	// Earliest is a lower bound for the timestamps of new commands, in nanoseconds since the Unix
 	// epoch, or 0 for no bound. It can be in the future if an earlier leader's clock was ahead of
-	// this replica's clock. An order's lifetime (ExpireTime) then counts from Earliest.
+	// this replica's clock. An order's lifetime (ExpireTime) then counts from Earliest. If the
+	// Directory has a method Earliest() int64, the acceptor asks it for each such order instead.
 	Earliest int64
 	// Gateway is the id of this acceptor's replica in the book. See book.Command.LogonAt.
 	Gateway int

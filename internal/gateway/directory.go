@@ -25,10 +25,10 @@ type Directory struct {
 	details atomic.Pointer[book.DetailsTable] // what owners said of their orders
 	// tradeLogAfter is that of the market; nil: its rules have no log of trades.
 	tradeLogAfter atomic.Pointer[uint64]
-	// earliest is the state machine's time when this replica began to take orders, ns since the
-	// Unix epoch: it never falls, though our clock may be behind it.
+	// earliest is a recent time of the state machine, in ns since the Unix epoch. This replica's
+	// clock may be behind it. It falls only when an operator sets the market's time back.
 	earliest atomic.Int64
-	// proofs are those of the sessions' last logons before that moment, by session.
+	// proofs are those of the sessions' last logons before Entry.Refresh, by session.
 	proofs atomic.Pointer[[]book.ClientID]
 	// histories are those that ExecIDs name, the oldest first; nil: there are none.
 	histories   atomic.Pointer[[]History]

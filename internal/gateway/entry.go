@@ -201,12 +201,16 @@ func (e *Entry) Open(earliest int64) error {
 // Refresh takes over what other gateways have changed: the time, as in Open, and the proofs of
 // passwords, so that their clients need no new hash when they come here.
 func (e *Entry) Refresh(earliest int64) {
-	e.directory.earliest.Store(earliest)
+	e.FollowTime(earliest)
 	if e.proven {
 		e.proven = false
 		e.directory.takeProofs(e.on.Market())
 	}
 }
+
+// FollowTime takes the market's time, from which the lifetimes of OUCH orders count while this
+// replica's clock is behind it.
+func (e *Entry) FollowTime(earliest int64) { e.directory.earliest.Store(earliest) }
 
 // Applied takes each Logon and Gateway command after the market has applied it.
 func (e *Entry) Applied(c *book.Command, events []book.Event) {

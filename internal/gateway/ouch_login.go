@@ -88,7 +88,7 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 		return account, false
 	}
 	account = a.account
-	account.Stream, account.Earliest = c.StreamName(account.Session), c.d.earliest.Load()
+	account.Stream, account.Earliest = c.StreamName(account.Session), c.Earliest()
 	account.Gateway = c.g.e.cfg.ID
 	return account, true
 }
@@ -99,6 +99,9 @@ func (c *ouchClient) awaitOpening() bool {
 	on := &c.g.e.on
 	return !on.Opening.Holds(c.username) || on.Opening.Await(func() bool { return c.HungUp() || on.Stopping() })
 }
+
+// Earliest returns the current value of ouch.Account.Earliest.
+func (c *ouchClient) Earliest() int64 { return c.d.earliest.Load() }
 
 // StreamName is that of ouch.StreamNames.
 func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }

@@ -120,6 +120,16 @@ func TestOUCHOrdersLiveAsLongAsTheyAreTo(t *testing.T) {
 	if c := a.Commands()[0]; c.Expire != ahead+int64(2*time.Second) {
 		t.Errorf("the order ends %v after the state machine's time, not 2s: reason %d", time.Duration(c.Expire-ahead), c.Reason)
 	}
+
+	// An operator sets the market's time back, and later the clock falls behind the market's time.
+	for _, market := range []int64{now, now + int64(2*time.Minute)} {
+		v.e.FollowTime(market)
+		q.UserRefNum++
+		a.Receive(now, client.AppendUnsequenced(nil, q.AppendTo(nil), now))
+		if c := a.Commands()[0]; c.Expire != market+int64(2*time.Second) {
+			t.Errorf("the order ends %v after the market's new time, not 2s", time.Duration(c.Expire-market))
+		}
+	}
 }
 
 // noClaims claims nothing: there is no connection.

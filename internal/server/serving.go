@@ -158,7 +158,8 @@ func (r *Replica) followReleases() {
 
 // tendGateway does the periodic work of a gateway that has a stream: it queues the commands for
 // disconnected sessions. For a leader without a stream, Leader.Tend does that. Every gateway
-// measures the sessions' grace periods itself, so a change of leader does not restart them.
+// measures the sessions' grace periods itself, so a change of leader does not restart them. Every
+// gateway also follows the market's time, with or without a stream.
 func (r *Replica) tendGateway(now int64) {
 	if s := &r.serving; s.streamed && r.entry.Serving() {
 		r.leader.FollowSchedule()
@@ -166,6 +167,8 @@ func (r *Replica) tendGateway(now int64) {
 		if len(s.queue) == 0 {
 			s.queue = r.entry.Absences(now, s.queue)
 		}
+	} else if r.entry.Serving() {
+		r.entry.FollowTime(r.timeOfLog())
 	}
 }
 
