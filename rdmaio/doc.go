@@ -24,9 +24,9 @@
 //
 //  1. The WRITEs of one queue pair take effect in the order in which they were posted. A reader
 //     that sees a byte of a later WRITE also sees every byte of an earlier WRITE. RDMA cards behave
-//     like this, but libibverbs only guarantees the order of WRITEs to the same bytes. So if a
-//     later WRITE announces some data, that data must still show by itself that it is complete and
-//     current.
+//     like this, but libibverbs only guarantees the order of WRITEs to the same bytes. So a reader
+//     must not rely on this rule alone. Even if a later WRITE announces some data, the reader must
+//     check in the data itself that it is complete and current, for example by a checksum.
 //  2. The bytes of one WRITE become visible in any order, so a reader may see only a part of the
 //     WRITE. Such a WRITE is torn. An aligned 8-byte word is never torn. Longer data needs a
 //     checksum.
@@ -53,7 +53,7 @@
 //  1. Two clusters never access each other's memory, even on one host and with equal names.
 //  2. A restarted process has a new incarnation and new zeroed regions, and has granted nothing. It
 //     inherits no permission, no request, and nothing that its peers knew about the earlier
-//     incarnation. Its death is reported in the same way as the first death.
+//     incarnation. The death of every incarnation is reported in the same way.
 //  3. A WRITE belongs to the grant under which it was posted, and a request belongs to its
 //     connection. The rest of an unfinished request never takes effect under the next grant or on
 //     the next connection.
@@ -62,9 +62,9 @@
 //
 //  1. A peer is silent if it gave no sign of life for the transport's configured timeout. Progress
 //     is a sign of life, so a request may take any time while more of it arrives.
-//  2. Poll and PollAsync both check the timeouts. A caller that uses only one of them does not wait
-//     longer.
-//  3. A request may be as long as the peer's region. Success covers all of its bytes.
+//  2. Poll and PollAsync both check the timeouts. So a timeout is not delayed if the owner loop
+//     calls only one of the two.
+//  3. A request may be as long as the peer's region. Success means that all its bytes were copied.
 //  4. If the system is short of descriptors or memory, only the request that needs them is delayed.
 //     That request uses no processor time while it waits, and nothing is lost.
 package rdmaio

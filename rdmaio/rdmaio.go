@@ -114,12 +114,13 @@ const (
 type EventKind uint8
 
 const (
-	// PeerUp means that a new incarnation of the peer can be reached. Pairs to the peer that are in
+	// PeerUp means that a new incarnation of the peer can be reached. The tcp transport also
+	// reports it when an incarnation answers again after a PeerDown. Pairs to the peer that are in
 	// StateInit become ready by themselves. Pairs in StateError need a Reset first.
 	PeerUp EventKind = 1 + iota
-	// PeerDown means that the peer's process is known to be dead, for example from the operating
-	// system, so it will never write again. The pairs that were connected to it are in StateError.
-	// A peer that only stops answering causes no event.
+	// PeerDown means that the transport has evidence of the peer's death, for example from the
+	// operating system. The peer has lost its permissions, and the pairs that were connected to it
+	// are in StateError. A peer that only stops answering causes no event.
 	PeerDown
 )
 
@@ -172,8 +173,8 @@ type Provider interface {
 	Connect(peer NodeID, pd PD, cq CompletionQueue) (QueuePair, error)
 	// PollAsync moves waiting events into dst, oldest first, and returns their count.
 	PollAsync(dst []AsyncEvent) int
-	// Close stops the Provider and releases all its system resources. Any goroutine may call it
-	// after the owner loop has stopped.
+	// Close stops the Provider and releases its system resources, except that the tcp transport
+	// leaves its memory mapped. Any goroutine may call Close after the owner loop has stopped.
 	Close() error
 }
 

@@ -150,10 +150,10 @@ func revokeFromNobody(t *testing.T, f *Fabric) {
 	expectError(t, "revoking from the dead", h.pairs[2][0].ModifyAccess(0), nil)
 }
 
-// postBurst posts count WRITEs to consecutive ranges in the region of process 2. Each WRITE has
-// length bytes with the value round+1. postBurst then advances the fabric by a number of steps that
-// depends on round, so that the WRITEs get further in some rounds than in others. It returns the
-// number of WRITEs posted.
+// postBurst posts several WRITEs to consecutive ranges in the region of process 2. count is their
+// number, length is the size of each, and every byte has the value round+1. postBurst then advances
+// the fabric by a number of steps that depends on the round, so that more of the WRITEs have
+// arrived in some rounds than in others. It returns the number of WRITEs posted.
 func (h *host) postBurst(round, count, length int) (posted int) {
 	for i := range count {
 		src := h.local[i*length:][:length]
@@ -213,7 +213,7 @@ func revocation(t *testing.T, f *Fabric) {
 // permission. No word may change after a revocation has returned.
 func racingWriter(t *testing.T, f *Fabric) {
 	if !f.Concurrent {
-		return // one goroutine cannot race; the test revocation covers this transport
+		return // a race needs two goroutines; the function revocation tests this transport instead
 	}
 	rounds := f.rounds(1000)
 	hosts := startHosts(t, f, 2)

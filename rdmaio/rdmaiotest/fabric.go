@@ -35,7 +35,7 @@ type Fabric struct {
 	// Addresses has the address of each process, if the transport's SetPeer needs one.
 	Addresses map[rdmaio.NodeID]string
 
-	watch func() // if not nil, it is called after every Advance; alongside sets it
+	watch func() // if not nil, it is called after every Advance; Fabric.alongside sets it
 }
 
 // rounds returns n divided by Slowness, as the number of rounds for a long test.

@@ -417,8 +417,8 @@ func (h *host) drain() {
 	}
 }
 
-// alongside calls watch repeatedly while act runs. If the fabric is concurrent, watch runs in its
-// own goroutine. Otherwise it runs after every Advance.
+// alongside calls the first function repeatedly while the second function runs. If the fabric is
+// concurrent, the first function runs in its own goroutine. Otherwise it runs after every Advance.
 func (f *Fabric) alongside(watch, act func()) {
 	if !f.Concurrent {
 		f.watch = watch
@@ -438,15 +438,15 @@ func (f *Fabric) alongside(watch, act func()) {
 	watching.Wait()
 }
 
-// words checks that aligned 8-byte words are never torn. It fills areas of several sizes with one
-// byte value for each WRITE, using all alignments of source and destination. A concurrent reader
-// must never see different bytes within one word of an area.
+// words checks that aligned 8-byte words are never torn. Each WRITE fills an area of the region
+// with copies of one byte. The areas have several sizes, and source and destination have all
+// alignments. A concurrent reader must never see different bytes within one word of an area.
 func words(t *testing.T, f *Fabric) {
 	hosts := startHosts(t, f, 2)
 	w, o := hosts[1], hosts[2]
 	o.grant(1, 0, rdmaio.RemoteWrite)
 	areas := []struct{ first, last int }{{64, 72}, {128, 152}, {256, 320}, {512, 768}, {1024, 3072}}
-	const slack = 16 // a WRITE may extend fewer than this many bytes beyond each end of its area
+	const slack = 16 // a WRITE extends 0 to slack-1 bytes beyond each end of its area
 	rounds := 10_000
 	if f.Concurrent {
 		rounds = f.rounds(200_000)

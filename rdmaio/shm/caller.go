@@ -60,9 +60,11 @@ type link struct {
 	asked       [rdmaio.MaxPDs]bool
 	// acked is the peer's count of revocations that this process last acknowledged. Only the owner
 	// loop uses it.
-	acked    uint64
-	more     [rdmaio.MaxPDs]atomic.Bool // a WRITE is waiting, so msgMore must be sent
-	full     bool                       // the socket had no room for the last msgMore
+	acked uint64
+	// more is true for a domain in which a WRITE is waiting for the peer to unprotect memory. The
+	// caller goroutine must then send msgMore.
+	more     [rdmaio.MaxPDs]atomic.Bool
+	full     bool // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]
 	dead     atomic.Bool // the pidfd has reported that the peer has exited
 	broken   atomic.Bool // the socket has failed, or a message could not be handled
@@ -295,10 +297,11 @@ func (c *caller) attachWanted(l *link) bool {
 	return true
 }
 
-// askForMore sends msgMore for each domain in which a WRITE is waiting. The message has the window
-// request and the acknowledged count of revocations. It matters only if the peer's owner loop is
-// not polling, because that loop reads both values from the life page. askForMore returns false if
-// the connection has failed.
+// askForMore sends msgMore for each domain in which a WRITE is waiting for the peer to unprotect
+// its memory. The message says which part of the region is needed, and how many revocations this
+// process has acknowledged. The peer's owner loop also reads both values from the life page, so the
+// message matters only while that loop is not polling. askForMore returns false if the connection
+// has failed.
 func (c *caller) askForMore(l *link) bool {
 	l.full = false
 	for pd := range rdmaio.PD(rdmaio.MaxPDs) {

@@ -181,7 +181,7 @@ func (e *end) serve() error {
 	}
 }
 
-// child is a process that runs this test binary in one of the roles that play knows.
+// child is a process that runs this test binary in one of the roles of the function play.
 type child struct {
 	t     testing.TB
 	cmd   *exec.Cmd
@@ -239,7 +239,7 @@ func (c *child) kill() {
 	_ = c.cmd.Wait()
 }
 
-// says reads the child's output until the child prints the line want.
+// says reads the child's output until the child prints the given line.
 func (c *child) says(want string) {
 	c.t.Helper()
 	hang := time.After(time.Minute)
@@ -321,7 +321,8 @@ func (e *end) setAccess(t testing.TB, a rdmaio.Access) {
 	}
 }
 
-// untilWritten waits until the writer has changed the word with the index step.
+// untilWritten waits until the writer has changed one word of the region. step is that word's
+// index.
 func (e *end) untilWritten(writer *child, step int) {
 	t := writer.t
 	t.Helper()

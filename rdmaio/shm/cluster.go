@@ -52,8 +52,9 @@ func (h clusterHash) name(id rdmaio.NodeID) *unix.SockaddrUnix {
 	return &unix.SockaddrUnix{Name: fmt.Sprintf("@exchange-shm-%s-%d", hex.EncodeToString(h[:]), id)}
 }
 
-// enter takes the lock for the id, and fails if another process holds it too. That process must be
-// in another network namespace, because otherwise listen would already have failed.
+// enter takes a shared lock for the id, and fails if another process holds that lock too. Such a
+// process must be in another network namespace, because otherwise the function listen would already
+// have failed. If the lock cannot be taken at all, enter skips the check and returns nil.
 func (c *cluster) enter(id rdmaio.NodeID) error {
 	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: int64(id), Len: 1}
 	if unix.FcntlFlock(uintptr(c.dir), unix.F_OFD_SETLK, &lock) != nil {

@@ -17,8 +17,9 @@ type Config struct {
 	// Incarnation must be higher than that of every earlier process with this id.
 	Incarnation uint64
 	// Window is the number of bytes of a region that are writable for a peer at one time: see the
-	// package comment. It applies to regions that are longer than Window and have no huge pages. 0
-	// means DefaultWindow, and only for regions longer than WholeRegion.
+	// package comment. It applies to regions that are longer than Window and have no huge pages. If
+	// Window is 0, regions longer than WholeRegion get a window of DefaultWindow bytes, and shorter
+	// regions get none.
 	Window int
 	// Watch, if not nil, is notified as soon as a peer dies, without waiting for the owner loop to
 	// poll.

@@ -18,9 +18,9 @@
 //
 // A writer that was stopped in the middle of a copy would finish the copy as soon as it may write
 // again. So a new grant takes effect only after the writer has acknowledged the last revocation in
-// its life page. The writer does that when it polls or when a write is denied, and at those times
-// it is not in the middle of a copy. WRITEs that it posts earlier wait until the owner has seen the
-// acknowledgement. A writer that has polled since the revocation does not wait.
+// its life page. The writer acknowledges in each PollAsync and after a denied store, and at those
+// times it is not in the middle of a copy. WRITEs that it posts earlier wait until the owner has
+// seen the acknowledgement. A writer that has called PollAsync since the revocation does not wait.
 //
 // The kernel applies the ioctl to whatever memory is at the address, even if the descriptor was
 // created for an earlier mapping. So the writer does not reuse the addresses of a mapped region
@@ -47,13 +47,14 @@
 //
 // # The window
 //
-// To keep failover fast, the owner unprotects only a window of a region that is longer than
-// WholeRegion and has no huge pages. The window has DefaultWindow bytes in eight parts, three of
-// which are ahead of the part that is being written. It moves when the owner loop polls, and when
-// the writer asks the owner's listener. The permission for 16 MiB then moves from one process to
-// another in 50 µs, however much was written. A WRITE outside the window waits, and so do the
-// requests posted after it. PostSend does not block, and the completion comes when the window has
-// moved. To the user this looks like a slow network: order, bounds and permissions are the same.
+// To keep failover fast, the owner does not unprotect a large region as a whole, but only a moving
+// window of it. This applies to a region that is longer than WholeRegion and has no huge pages. The
+// window has DefaultWindow bytes in eight parts, three of which are ahead of the part that is being
+// written. It moves when the owner loop calls PollAsync, and when the writer asks the owner's
+// listener. The permission for 16 MiB then moves from one process to another in 50 µs, however much
+// was written. A WRITE outside the window waits, and so do the requests posted after it. PostSend
+// does not block, and the completion comes when the window has moved. To the user this looks like a
+// slow network: order, bounds and permissions are the same.
 //
 // The window has two costs. Each page faults again every time the log wraps around, and a stopped
 // owner accepts writes only within the window. A writer of 64 bytes at a time sees no difference at

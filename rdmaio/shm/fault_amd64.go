@@ -14,7 +14,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// On amd64, a denied store is caught in the same way as the kernel catches its own faults:
+// On amd64, a signal handler catches a store that the write protection denies:
 //
 //  1. A store in storeFenced hits a write-protected page, and the kernel raises SIGBUS.
 //  2. busHandler, which is installed in front of Go's handler, sees that the fault is in

@@ -17,8 +17,9 @@ import (
 // which permissions it has granted, and which revocations it has acknowledged. Only that process
 // writes the page, and its peers map it read-only.
 type lifePage struct {
-	// word is a robust futex. While the process lives, it has the holder's thread id and
-	// futexWaiters. The kernel sets ownerDied when that thread dies, and so does Close.
+	// word is a robust futex. While the process lives, it holds the id of the holder thread and the
+	// bit futexWaiters. The kernel sets the bit ownerDied when that thread dies. Close also sets
+	// it.
 	word uint32
 	_    [60]byte
 	// mayRead is 1 if the peer may READ this process's region. It is indexed by peer and domain.
@@ -36,8 +37,8 @@ type lifePage struct {
 	// ackedIncarnation has, for each peer, the incarnation whose revocations this process is
 	// acknowledging.
 	ackedIncarnation [rdmaio.MaxNodes + 1]uint64
-	// served has the peer's last window request that this process has served. It is indexed by peer
-	// and domain.
+	// served has each peer's last window request that this process has served. A window request
+	// asks for a part of the region to be unprotected. The array is indexed by peer and domain.
 	served [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
 	// wants has this process's newest window request for a peer's region. The low 32 bits are the
 	// part that it needs, and the high 32 bits count the requests. It is indexed by peer and

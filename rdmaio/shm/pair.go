@@ -51,7 +51,8 @@ func (q *queuePair) Peer() rdmaio.NodeID { return q.peer }
 // PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State processes any news about peers, and returns the pair's state.
+// State returns the pair's state. It first processes the new connections and the deaths that
+// background goroutines have reported.
 func (q *queuePair) State() rdmaio.QPState {
 	if q.owner.news.Load() != 0 && !q.owner.closing.Load() {
 		q.owner.takeNews()
@@ -118,8 +119,8 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 }
 
 // granted is called after a denied store. It acknowledges the peer's revocations, and reports
-// whether the WRITE's grant is still valid. If so, the peer has not yet unprotected the page, and
-// the WRITE must wait.
+// whether the write permission under which the WRITE was posted is still valid. If so, the peer has
+// not yet unprotected the page, and the WRITE must wait.
 func (q *queuePair) granted() bool {
 	q.owner.acknowledge(q.link)
 	return q.grant != 0 && atomic.LoadUint64(q.mayWrite) == q.grant
@@ -191,8 +192,8 @@ func (p *Provider) flushWrites() {
 	}
 }
 
-// fail puts a ready pair into StateError. It completes the oldest queued request with the status
-// first, and the others as Flushed.
+// fail puts a ready pair into StateError. The oldest queued request completes with the given
+// status, and all later requests complete as Flushed.
 func (q *queuePair) fail(first rdmaio.Status) {
 	if q.state == rdmaio.StateReady {
 		q.state = rdmaio.StateError

@@ -20,8 +20,8 @@ import (
 //  2. advance makes a pair ready when both processes have mapped each other's region.
 //  3. reportDeath revokes a dead peer's permissions, fails its pairs, and reports PeerDown.
 
-// offerLink leaves a link for the owner loop. If the loop has not yet taken the previous link to
-// that peer, offerLink replaces that link and returns it.
+// offerLink leaves a new connection for the owner loop. If the loop has not yet taken the previous
+// connection to that peer, offerLink replaces it, and returns the replaced connection.
 func (p *Provider) offerLink(l *link) (untaken *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,9 +75,10 @@ func (p *Provider) takeNews() {
 	}
 }
 
-// takeLink accepts the new link that the caller goroutine has offered for the peer, if any. An old
-// link is released first. That requires that the old link is broken, or that its incarnation can be
-// reported dead.
+// takeLink accepts the new connection that the caller goroutine has offered for the peer, if any.
+// An old connection to the peer must end first: either it has broken, or its incarnation is
+// reported dead here. Until then, the new connection waits. takeLink discards a connection to an
+// incarnation that is already known to be dead.
 func (p *Provider) takeLink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	p.mu.Lock()
@@ -133,7 +134,8 @@ func (p *Provider) unlink(id rdmaio.NodeID) {
 }
 
 // reportDeath revokes a dead peer's write permissions, fails its pairs, and queues PeerDown. If a
-// revocation fails, it returns false, and the next poll tries again.
+// revocation fails, it returns false, and the next poll tries again. It does nothing and returns
+// true if there is no connection to the peer.
 //
 // The revocation is needed because a marked life page proves only that one thread has died. The
 // peer's other threads may still write for a moment.
@@ -207,7 +209,8 @@ func (p *Provider) advance(q *queuePair) {
 }
 
 // adopt replaces the pair's fence with f, which controls the peer's newest mapping of the region.
-// The same incarnation keeps its permissions, and a new incarnation starts without any.
+// The same incarnation keeps its permissions, and a new incarnation starts without any. If the old
+// or the new mapping cannot be write-protected, adopt discards f instead.
 func (q *queuePair) adopt(f *fence) {
 	p := q.owner
 	if f.revoke(0) != nil || !q.fenceOldMapping(false) {

@@ -8,9 +8,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// This file has the writer's side of a permission that is granted, while the memory is still
-// write-protected. That happens outside the owner's window, and until the owner has seen that the
-// writer acknowledged the last revocation.
+// This file handles WRITEs that have the permission, but whose pages are still write-protected.
+// That happens in two cases: the pages are outside the owner's window, or the owner has not yet
+// seen that the writer acknowledged the last revocation.
 //
 //  1. A WRITE whose store is denied although it has the permission enters the pair's wait queue.
 //     All later requests of the pair enter the queue too, so that they stay in order.
@@ -39,7 +39,7 @@ type waitQueue struct {
 	queued  int
 	grant   uint64 // the grant under which the requests were posted
 	want    uint64 // the last window request: a counter in the high 32 bits, the part in the low 32
-	stalled bool   // a store to that part was denied, so the writer waits for the owner
+	stalled bool   // a store to the requested part was denied, so the writer waits for the owner
 }
 
 // wholePart is the part size for a region without a window. It is so large that the whole region

@@ -87,29 +87,32 @@ type fence struct {
 	address, length uint64 // the mapping's range in the peer's address space
 	incarnation     uint64 // the peer's incarnation
 	inbound         *inbound
-	part            uint64         // the size of one part in bytes, or 0 if there is no window
-	written         *atomic.Uint32 // the part that any peer requested last; a new grant starts there
-	served          *uint64        // the word in the life page that shows the last request served
+	part            uint64 // the size of one part in bytes, or 0 if there is no window
+	// written is the part, other than part 0, that any peer requested last. A new grant opens the
+	// window there.
+	written *atomic.Uint32
+	served  *uint64 // the word in the life page that shows the last request served
 
 	mu       sync.Mutex
 	closed   bool
-	revoked  uint64 // the count of revocations just after this permission was last revoked
+	revoked  uint64 // the count of revocations that the peer must acknowledge before a grant takes effect
 	acked    uint64 // the count of revocations that the peer has acknowledged
 	granted  bool
-	writable bool // the grant is in effect, because the peer has acknowledged that revocation
+	writable bool // the grant is in effect: the peer has acknowledged, and its mapping has been unprotected
 	// open lists the parts that may be unprotected, with the least recently requested part first.
 	// All other parts are protected.
 	open []uint32
 	done uint64 // the last window request that was served
 }
 
-// revoke revokes the write permission. revocation is the count that the peer must acknowledge
-// before a new grant takes effect. The errors are those of protect. After an error, f.open still
-// lists every part that may be unprotected.
+// revoke revokes the write permission. Its argument is the count of revocations that the peer must
+// acknowledge before a new grant takes effect. revoke returns the errors of the function protect.
+// After an error, f.open still lists every part that may be unprotected.
 //
-// With a window, only the parts in f.open are protected, because the kernel needs about 60 ns for
-// each page that was ever written, even if the page is already protected. That is enough: arm
-// protected the whole mapping, and a part leaves f.open only after it is protected again.
+// With a window, revoke protects only the parts in f.open. Protecting the whole mapping would take
+// about 60 ns for each page that was ever written, even if the page is already protected. All other
+// parts are protected already: arm protected the whole mapping, and a part leaves f.open only after
+// it is protected again.
 func (f *fence) revoke(revocation uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -170,8 +173,9 @@ func (f *fence) recordAck(acked uint64) (open bool) {
 	return f.writable
 }
 
-// openUp puts the grant into effect by unprotecting the whole mapping, or the first window. After
-// an error, it protects the mapping again.
+// openUp puts the grant into effect. Without a window, it unprotects the whole mapping. With a
+// window, it unprotects part 0 and the parts where the last writer stopped. After an error, it
+// protects the mapping again.
 func (f *fence) openUp() error {
 	var err error
 	if f.part == 0 {
@@ -196,8 +200,8 @@ func (f *fence) openUp() error {
 }
 
 // slide first puts a deferred grant into effect, if the peer has acknowledged the last revocation.
-// It then moves the window to the part that the peer has requested in want. It reports whether the
-// grant is in effect and the request has been served.
+// It then serves the peer's window request, by moving the window to the requested part. It reports
+// whether the grant is in effect and the request has been served.
 func (f *fence) slide(want, acked uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -222,9 +226,9 @@ func (f *fence) slide(want, acked uint64) bool {
 	return true
 }
 
-// isNewer reports whether the window request want is newer than done. 0 means no request. The owner
-// loop and the listener may see requests in any order. If an older request were served last, the
-// peer would wait for ever to see its newest request served.
+// isNewer reports whether the first window request is newer than the second. 0 means no request.
+// The owner loop and the listener may see requests in any order. If an older request were served
+// last, the peer would wait for ever to see its newest request served.
 func isNewer(want, done uint64) bool {
 	return done == 0 && want != 0 || int32(want>>32-done>>32) > 0
 }

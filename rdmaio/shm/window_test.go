@@ -186,7 +186,7 @@ func (e *end) hold(on bool) {
 	f.mu.Unlock()
 }
 
-const farPart = 12 // a part outside the window that a grant opens
+const farPart = 12 // this part is outside the window directly after a grant
 
 func (e *end) post(t *testing.T, id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, offset int, local []byte) {
 	t.Helper()

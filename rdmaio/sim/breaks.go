@@ -19,8 +19,8 @@ func (n *Network) Break(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool {
 }
 
 // LoseCompletions lets the owner's requests reach the peer, but drops their answers. The pair then
-// fails after Config.RetryTime. LoseCompletions does nothing and returns false if no request is in
-// flight, or if the peer has already refused one.
+// fails after Config.RetryTime. LoseCompletions does nothing and returns false if the pair is not
+// ready, if no request is in flight, or if the peer has already refused a request.
 func (n *Network) LoseCompletions(owner, peer rdmaio.NodeID, pd rdmaio.PD) bool {
 	q := n.ready(owner, peer, pd)
 	if q == nil || q.answered == q.tail || q.refused {

@@ -34,5 +34,4 @@
 // earlier incarnation of the peer needs a Reset before it connects to the next incarnation. The two
 // directions fail independently: an end in StateError cannot post, but the permissions that it
 // granted stay in effect.
-// remains.
 package sim

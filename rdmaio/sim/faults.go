@@ -34,13 +34,13 @@ func (n *Network) Partition(a, b rdmaio.NodeID) {
 	n.cut[a][b], n.cut[b][a] = true, true
 }
 
-// PartitionOneWay cuts one direction of a link. Process from can then send neither requests nor
-// answers to process to.
+// PartitionOneWay cuts one direction of a link. The first process can then send neither requests
+// nor answers to the second process.
 func (n *Network) PartitionOneWay(from, to rdmaio.NodeID) { n.cut[from][to] = true }
 
-// BlockRequests blocks the requests that process from sends to process to, and their answers.
-// Requests in the other direction still work. It simulates a firewall that drops the connections
-// which one process opens.
+// BlockRequests blocks the requests that the first process sends to the second process, and their
+// answers. Requests in the other direction still work. It simulates a firewall that drops the
+// connections which one process opens.
 func (n *Network) BlockRequests(from, to rdmaio.NodeID) { n.blocked[from][to] = true }
 
 // Heal repairs the link between two processes in both directions.
@@ -62,11 +62,13 @@ func (n *Network) HealAll() {
 	}
 }
 
-// SetDelay sets an extra delay for everything that process from sends to process to from now on.
+// SetDelay sets an extra delay, in nanoseconds, for everything that the first process sends to the
+// second process from now on.
 func (n *Network) SetDelay(from, to rdmaio.NodeID, delay int64) { n.delay[from][to] = delay }
 
-// Unfence makes owner's revocations of peer's RemoteWrite fail with rdmaio.ErrNotFenced, so that
-// peer keeps the permission. A call with unfenced set to false ends the fault.
+// Unfence makes ModifyAccess fail with rdmaio.ErrNotFenced whenever the owner tries to revoke the
+// peer's RemoteWrite. The peer then keeps the permission. A call with the argument false ends the
+// fault.
 func (n *Network) Unfence(owner, peer rdmaio.NodeID, unfenced bool) {
 	n.unfenced[owner][peer] = unfenced
 }

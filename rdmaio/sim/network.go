@@ -29,9 +29,9 @@ type Config struct {
 	// written.
 	TornWrite float64
 	// Overtaking is the probability that a WRITE becomes visible before an earlier WRITE of the
-	// same pair. It is applied each time that the earlier WRITE is due, and must be below 1. With
-	// 0, all WRITEs stay in order, as package rdmaio promises. overtake.go lists the guarantees
-	// that hold even with overtaking.
+	// same pair. The random choice is made again each time that the earlier WRITE is about to take
+	// effect, so the value must be below 1. With 0, all WRITEs stay in order, as package rdmaio
+	// promises. overtake.go lists the guarantees that hold even with overtaking.
 	Overtaking float64
 	// LateWrites lets a WRITE that was posted before a revocation take effect after the permission
 	// is granted again. The contract forbids this. The option is for testing code that should not
@@ -108,7 +108,7 @@ func (n *Network) Provider(id rdmaio.NodeID, incarnation uint64) *Provider {
 // Now returns the virtual time in nanoseconds.
 func (n *Network) Now() int64 { return n.now }
 
-// Schedule arranges for f to run at the virtual time at, in order with all other events. If that
+// Schedule arranges for f to run at the given virtual time, in order with all other events. If that
 // time has passed, f is scheduled for the current time.
 func (n *Network) Schedule(at int64, f func()) {
 	n.push(event{at: at, call: f})

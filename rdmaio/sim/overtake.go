@@ -11,9 +11,9 @@ import "exchange/rdmaio"
 //   - A READ sees the WRITEs that were posted before it.
 //   - A request completes only when all earlier requests have taken effect.
 
-// overtake picks a WRITE that was posted after the oldest unplaced request, and makes it visible
-// first. If the WRITE is torn, only a part becomes visible. overtake reports whether it found a
-// suitable WRITE.
+// overtake picks a WRITE that was posted after the request which is due next, and makes that WRITE
+// visible first. If the WRITE is torn, only a part becomes visible. overtake reports whether it
+// found a suitable WRITE.
 func (n *Network) overtake(q *QueuePair) bool {
 	var able [8]uint64
 	found := 0
@@ -41,8 +41,8 @@ func (n *Network) overtake(q *QueuePair) bool {
 	return true
 }
 
-// overlapsNoEarlier reports whether the request at position i overlaps none of the earlier requests
-// that are not yet placed.
+// overlapsNoEarlier reports whether the request at position i has no remote byte in common with any
+// earlier request that has not reached the peer yet.
 func (q *QueuePair) overlapsNoEarlier(i uint64) bool {
 	r := q.at(i)
 	for k := q.placed; k != i; k++ {

@@ -29,17 +29,20 @@ type QueuePair struct {
 	revoked uint64
 
 	gen       uint64 // the generation; incrementing it cancels the pair's scheduled steps
-	strayLost uint64 // the generation in which a cut link last dropped a stray WRITE
+	strayLost uint64 // the value of gen when a cut link last dropped a WRITE that outlived its pair: see stray
 	ring      []request
 	head      uint64
 	answered  uint64
 	placed    uint64
 	tail      uint64
 
-	lastDue, lastAnswer            int64 // latest arrival times, which keep each direction in order
-	lastAnswered                   int64 // when the last answer arrived
-	placing, answering, retryArmed bool  // true while that step is scheduled
-	refused                        bool  // the peer refused a request, so no later request is placed
+	// lastDue is when the newest request arrives, and lastAnswer is when the newest answer arrives.
+	// No later request or answer arrives sooner, so each direction stays in order.
+	lastDue, lastAnswer int64
+	lastAnswered        int64 // when the last answer arrived
+	// These flags are true while placeHead, answerHead or retryExpired, respectively, is scheduled.
+	placing, answering, retryArmed bool
+	refused                        bool // the peer refused a request, so no later request is executed
 	seeking                        bool
 }
 
@@ -50,8 +53,8 @@ type request struct {
 	flags    rdmaio.SendFlags
 	status   rdmaio.Status
 	grant    uint64 // the other end's count of revocations when the request was posted
-	half     bool   // the WRITE is torn, and its first step is done
-	early    bool   // the whole WRITE was placed before an earlier WRITE
+	half     bool   // the WRITE is torn in two steps, and the first step has been copied
+	early    bool   // the whole WRITE has overtaken an earlier WRITE: see overtake
 	inline   bool
 	remote   uint64
 	local    []byte
@@ -192,8 +195,8 @@ func (q *QueuePair) grow() {
 	q.ring = ring
 }
 
-// fail puts the pair into StateError. It completes the oldest unanswered request with the status
-// first, and all later requests as Flushed.
+// fail puts the pair into StateError. The oldest unanswered request completes with the given
+// status, and all later requests complete as Flushed.
 func (q *QueuePair) fail(first rdmaio.Status) {
 	if !q.refused {
 		q.owner.net.makeStrays(q)
@@ -210,7 +213,8 @@ func (q *QueuePair) fail(first rdmaio.Status) {
 	q.state = rdmaio.StateError
 }
 
-// retire frees the slots of the unsignaled requests that precede the position before.
+// retire frees the slots from q.head up to, but not including, the given position. These slots must
+// hold successful unsignaled requests.
 func (q *QueuePair) retire(before uint64) {
 	q.cq.reserved -= int(before - q.head)
 	q.head = before

@@ -22,8 +22,9 @@ func (n *Network) introduce(id rdmaio.NodeID) {
 	}
 }
 
-// reunite repeats what a cut link has prevented. It notifies process to of the start or death of
-// process from, and lets to's pairs try to connect again.
+// reunite is called when a link is repaired. It notifies the second process that the first process
+// is running or has died, because the cut link may have dropped that notice. If the first process
+// is running, the second process's pairs to it also try to connect again.
 func (n *Network) reunite(from, to rdmaio.NodeID) {
 	p, other := n.procs[from], n.procs[to]
 	if p == nil || other == nil || other.dead {
@@ -43,7 +44,8 @@ func (n *Network) reunite(from, to rdmaio.NodeID) {
 	}
 }
 
-// noticeUp schedules the notice that tells process to that p has started.
+// noticeUp schedules a notice to a peer that process p has started. The notice is dropped if either
+// process is dead or the link is cut when it arrives.
 func (n *Network) noticeUp(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !p.dead && !to.dead && n.connected(p.id, to.id) {
@@ -52,7 +54,8 @@ func (n *Network) noticeUp(at int64, p, to *Provider) {
 	})
 }
 
-// noticeDown schedules the notice that tells process to that p has died.
+// noticeDown schedules a notice to a peer that process p has died. The notice is dropped if the
+// peer is dead or the link from p is cut when it arrives.
 func (n *Network) noticeDown(at int64, p, to *Provider) {
 	n.Schedule(at, func() {
 		if !to.dead && !n.cut[p.id][to.id] {
@@ -61,8 +64,9 @@ func (n *Network) noticeDown(at int64, p, to *Provider) {
 	})
 }
 
-// reportStart queues PeerUp for a new incarnation of a peer. If the death of the previous
-// incarnation has not been reported yet, it reports that death first.
+// reportStart queues PeerUp for a peer's incarnation, unless that incarnation or a newer one has
+// already been reported. If the death of the previous incarnation has not been reported yet, it
+// reports that death first.
 func (p *Provider) reportStart(of *Provider) {
 	known := &p.peers[of.id]
 	if known.incarnation >= of.incarnation {
@@ -75,8 +79,8 @@ func (p *Provider) reportStart(of *Provider) {
 	p.async.Add(rdmaio.PeerUp, of.id, of.incarnation)
 }
 
-// reportDeath queues PeerDown, once for each incarnation. It revokes the dead process's
-// permissions, and fails the pairs that are connected to it.
+// reportDeath revokes a dead process's permissions, fails the pairs that are connected to it, and
+// queues PeerDown. It does nothing unless the peer's last event was a PeerUp for this incarnation.
 func (p *Provider) reportDeath(id rdmaio.NodeID, incarnation uint64) {
 	known := &p.peers[id]
 	if known.incarnation != incarnation || known.down {
@@ -95,7 +99,8 @@ func (p *Provider) reportDeath(id rdmaio.NodeID, incarnation uint64) {
 	p.async.Add(rdmaio.PeerDown, id, incarnation)
 }
 
-// scheduleConnect schedules an attempt to connect q to the other end, one round trip from now.
+// scheduleConnect schedules an attempt to connect q to the other end, one round trip from now. It
+// does nothing if q is not in StateInit, or if an attempt is already scheduled.
 func (n *Network) scheduleConnect(q *QueuePair) {
 	if q.state == rdmaio.StateInit && !q.seeking {
 		q.seeking = true
@@ -103,8 +108,9 @@ func (n *Network) scheduleConnect(q *QueuePair) {
 	}
 }
 
-// tryConnect makes q ready if the other end exists and can be reached. A failed attempt needs no
-// timer: Connect, Reset and Heal each schedule a new attempt.
+// tryConnect makes q ready if the other end exists, can be reached, and does not need a Reset after
+// a connection to an earlier incarnation. A failed attempt needs no timer, because Connect, Reset
+// and Heal each schedule a new attempt.
 func (n *Network) tryConnect(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]

@@ -7,8 +7,9 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// Provider is one incarnation of one process on the Network. After a crash or Close, its calls
-// return rdmaio.ErrClosed, and Poll and PollAsync return nothing.
+// Provider is one incarnation of one process on the Network. After a crash or Close, the calls that
+// create or use regions, queues and pairs return rdmaio.ErrClosed, and Poll and PollAsync return
+// nothing.
 type Provider struct {
 	net         *Network
 	id          rdmaio.NodeID
@@ -21,7 +22,7 @@ type Provider struct {
 
 	dead      bool
 	unnoticed bool  // peers learn of the death only when a new incarnation appears
-	noticedAt int64 // when a peer is first notified of the death; no stray WRITE is placed from then on
+	noticedAt int64 // when a peer is first notified of the death; from then on, no WRITE of this process takes effect
 }
 
 // peerKnowledge is what a process knows about one peer.

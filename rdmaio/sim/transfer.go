@@ -14,7 +14,7 @@ import (
 //  3. When the answer arrives, answerHead completes the request.
 //  4. If no answer arrives in time, retryExpired fails the pair.
 //
-// WRITEs that are in flight when the pair fails may continue on their own, as strays.
+// A WRITE that is in flight when the pair fails may still take effect: see the type stray.
 
 func (n *Network) schedulePlacing(q *QueuePair, at int64) {
 	if !q.refused {
@@ -148,7 +148,7 @@ func (n *Network) retryExpired(q *QueuePair) {
 }
 
 // stray is a WRITE that is still in flight after its pair has failed. It takes effect when it
-// arrives, unless the contract forbids that by then.
+// arrives, unless the link is cut or the contract forbids the WRITE by then.
 type stray struct {
 	pair   *QueuePair
 	gen    uint64 // the failed pair's generation; the stray is dropped once the pair has reconnected
@@ -160,8 +160,9 @@ type stray struct {
 	words  wordSet
 }
 
-// makeStrays turns the unplaced WRITEs of a failing pair into strays, up to a random position. The
-// last stray may write only some of its words. The remaining requests are lost.
+// makeStrays decides which requests of a failing pair still reach the peer. It picks a random
+// number of the oldest requests in flight, and schedules the WRITEs among them as strays. The last
+// stray may write only some of its words. The remaining requests are lost.
 func (n *Network) makeStrays(q *QueuePair) {
 	waiting := q.tail - q.placed
 	if waiting == 0 || q.remote == nil || q.remote.dead {
@@ -248,8 +249,9 @@ func (t tear) early(word int) bool {
 	return (x^x>>29)*0xbf58476d1ce4e5b9>>63 == 0
 }
 
-// place copies those words of src that belong to the set. Words are aligned to the region, in which
-// dst begins at offset.
+// place copies 8-byte words from src to dst. set selects all words, or only those of the first or
+// second step of the torn WRITE. offset is the position of dst in the region, which determines the
+// word boundaries.
 func place(dst []byte, offset uint64, src []byte, t tear, set wordSet) {
 	for from, word := 0, 0; from < len(src); word++ {
 		to := min(len(src), from+8-int((offset+uint64(from))%8))

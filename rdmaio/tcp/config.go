@@ -73,7 +73,7 @@ const (
 	probeLast        = 128 * time.Millisecond // the longest pause between the dials of one probe
 	// An idle pair sends a ping after Config.Unreachable / pingAfter of silence.
 	pingAfter        = 3
-	checksPerTimeout = 6 // a gap between two checks counts for at most this fraction of the timeout
+	checksPerTimeout = 6 // a gap between two checks counts as at most timeout / checksPerTimeout of silence
 	checkEvery       = int64(time.Millisecond)
 	leastUnreachable = time.Millisecond
 )

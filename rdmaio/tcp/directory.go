@@ -28,7 +28,8 @@ func (p *Provider) RemovePeer(peer rdmaio.NodeID) {
 }
 
 // readdress sets a peer's address, where "" removes the peer. If the address has changed, the ready
-// pairs to the peer fail, and the pairs that are still connecting dial the new address.
+// pairs to the peer fail. The pairs that are still connecting dial the new address, if there is
+// one.
 func (p *Provider) readdress(peer id, address string) {
 	if p.configuredAddress(peer) == address || p.closing.Load() {
 		return

@@ -6,11 +6,12 @@
 //  1. Each end of a queue pair opens its own connection, on which it sends its requests. Two
 //     protection domains never share a connection, so small control writes do not wait for large
 //     writes.
-//  2. PostSend encodes the request into the pair's buffer. The owner loop's next Poll or PollAsync
-//     sends all posted requests in one system call, and reads the responses that have arrived. The
-//     loop does this itself, without blocking. Passing a request to another goroutine would cost 5
-//     to 20 µs on two busy cores, which is as much as the round trip. (With TLS, each connection
-//     does need two goroutines, which share bounded buffers with the loop.)
+//  2. PostSend encodes the request into the pair's buffer. The owner loop's next Poll sends all
+//     posted requests in one system call, and reads the responses that have arrived. PollAsync does
+//     the same, at most once per millisecond. The loop does this itself, without blocking. Passing
+//     a request to another goroutine would cost 5 to 20 µs on two busy cores, which is as much as
+//     the round trip. (With TLS, each connection does need two goroutines, which share bounded
+//     buffers with the loop.)
 //  3. At the other end, a background goroutine reads the requests, executes them on the region, and
 //     responds with the count of completed requests. So that process's owner loop may sleep or work
 //     meanwhile, as with a card. But the process must be running. If it is stopped, its peers get
@@ -42,9 +43,10 @@
 // acknowledgement by the peer's TCP stack is not a sign of life, because the kernel also sends
 // those for a stopped process.
 //
-// Poll and PollAsync both check the timeout. A long gap between two calls counts only in part, so a
-// loop that was itself paused does not blame its peer. If the round trip to a peer takes 5 ms or
-// more, the timeout grows by one second plus eight round trips, and by at most 5 s.
+// Poll and PollAsync both check the timeout. A gap between two checks counts for at most a sixth of
+// the timeout, so that a pause of this process's own loop is not mistaken for the peer's silence.
+// If the round trip to a peer takes 5 ms or more, the timeout grows by one second plus eight round
+// trips, and by at most 5 s.
 //
 // A pair's new connection replaces the old connection under the region's lock, before the pair
 // becomes ready. So a request that was posted before a Reset cannot take effect after the pair is

@@ -97,8 +97,8 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	return in, conn.SetDeadline(time.Time{})
 }
 
-// checkHello checks a hello and returns the answer. If it accepts the hello, it makes in the pair's
-// current connection, and closes the previous connection.
+// checkHello checks a hello and returns the answer. If it accepts the hello, the new connection
+// becomes the pair's current connection, and the previous connection is closed.
 func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	a := answer{verdict: refused, incarnation: p.cfg.Incarnation}
 	member := p.configuredAddress(h.from) != ""
@@ -217,7 +217,9 @@ func (in *inbound) do(q *request, data []byte, answered *uint64) error {
 		}
 		in.done++
 	case askPing:
-		*answered = ^uint64(0) // makes work respond even if no request has completed
+		// This value differs from every real count, so a response is sent even if no request has
+		// completed.
+		*answered = ^uint64(0)
 	case askBye:
 		in.owner.saidBye(in.from, in.incarnation)
 		return errBye

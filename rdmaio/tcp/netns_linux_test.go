@@ -10,9 +10,9 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestNetworkNamespaces puts two processes into separate network namespaces, which a veth pair
-// connects. It needs root and iproute2, so it runs only if netnsVariable is set. It starts this
-// binary again inside the first namespace.
+// These constants are for TestNetworkNamespaces, which puts two processes into separate network
+// namespaces that a veth pair connects. The test needs root and iproute2, so it runs only if
+// netnsVariable is set. It starts this binary again inside the first namespace.
 const (
 	netnsVariable  = "EXCHANGE_NETNS"
 	insideVariable = "EXCHANGE_NETNS_INSIDE"

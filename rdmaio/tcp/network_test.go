@@ -99,7 +99,8 @@ func (r *relay) drop() {
 }
 
 // relayed starts processes 1 and 2, where 1 reaches 2 through a relay. Their timeouts are long, so
-// that a busy host does not fail the test. A test that needs a timeout calls silence.
+// that a busy host does not fail the test. A test that needs a timeout simulates it with
+// side.silence.
 func relayed(t *testing.T) (w, o *side, net *relay) {
 	at := freeAddresses(t, 2)
 	net = newRelay(t, at[2])

@@ -58,7 +58,7 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 }
 
 // connect makes one attempt to dial the peer and complete the handshake. If the peer is running but
-// its end of the pair is not ready, connect returns no link and no error, and again is true.
+// its end of the pair is not ready, connect returns nil, true and no error.
 func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err error) {
 	address := p.configuredAddress(q.peer)
 	conn, err := p.reach(q.peer, address)

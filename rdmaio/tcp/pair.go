@@ -7,13 +7,13 @@ import (
 
 // This file has the writer's side of a pair. A request goes through these steps:
 //
-//  1. PostSend stores it in the pair's ring buffer, and encode copies it into the output buffer as
-//     far as there is room.
-//  2. When the owner loop polls, send writes the output buffer to the connection.
-//  3. receive reads the responses. fill copies the data of READs, and completed queues the
-//     completions.
-//  4. If the peer refuses a request, the connection breaks, or the peer times out, end fails the
-//     pair.
+//  1. PostSend stores it in the pair's ring buffer. queuePair.encode copies it into the output
+//     buffer, as far as there is room.
+//  2. When the owner loop polls, queuePair.send writes the output buffer to the connection.
+//  3. queuePair.receive reads the responses. It copies the data of READs to their destinations, and
+//     queues the completions.
+//  4. If the peer refuses a request, the connection breaks, or the peer times out, queuePair.end
+//     fails the pair.
 
 // queuePair is this process's end of a pair. Only the owner loop changes it. The state that
 // background goroutines need is in Provider.ends.
@@ -57,7 +57,8 @@ type queuePair struct {
 	allowance int64 // extra timeout for a distant peer, in nanoseconds
 }
 
-// pending is a posted request. For a short WRITE, local points to a copy of the data in inline.
+// pending is a posted request. The data of a WRITE of at most rdmaio.MaxInline bytes is copied to
+// the field inline, and the field local then points to that copy.
 type pending struct {
 	id         uint64
 	remote     uint64
@@ -79,7 +80,8 @@ func (q *queuePair) Peer() rdmaio.NodeID { return q.peer }
 // PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State processes any news about peers, and returns the pair's state.
+// State returns the pair's state. It first processes the new connections and the deaths that
+// background goroutines have reported.
 func (q *queuePair) State() rdmaio.QPState {
 	q.owner.takeNews()
 	return q.state
@@ -331,8 +333,8 @@ func (q *queuePair) broken(err error) {
 	}
 }
 
-// end puts a ready pair into StateError. It completes the oldest outstanding request with the
-// status first, and the others as Flushed.
+// end puts a ready pair into StateError. The oldest outstanding request completes with the given
+// status, and all later requests complete as Flushed.
 func (q *queuePair) end(first rdmaio.Status) {
 	if q.state != rdmaio.StateReady {
 		return
@@ -341,8 +343,8 @@ func (q *queuePair) end(first rdmaio.Status) {
 	q.abandon(first)
 }
 
-// abandon closes the connection. It completes the oldest outstanding request with the status first,
-// and the others as Flushed.
+// abandon closes the connection. The oldest outstanding request completes with the given status,
+// and all later requests complete as Flushed.
 func (q *queuePair) abandon(first rdmaio.Status) {
 	q.stream.close()
 	q.stream = nil
@@ -405,9 +407,9 @@ func (q *queuePair) checkConnection(now int64) {
 // resetSilence restarts the timeout for the peer's silence.
 func (q *queuePair) resetSilence() { q.silent, q.pinged, q.checkedAt = 0, false, q.owner.now() }
 
-// checkSilence fails the pair if the peer owes a response and has been silent for
-// Config.Unreachable. Call it after receive. A long gap between two calls counts only in part, so
-// that a pause of this process's own loop is not mistaken for the peer's silence.
+// checkSilence fails the pair if the peer owes a response and has been silent for longer than
+// Config.Unreachable plus q.allowance. Call it after q.receive. A long gap between two calls counts
+// only in part, so that a pause of this process's own loop is not mistaken for the peer's silence.
 func (q *queuePair) checkSilence(now int64) {
 	limit := int64(q.owner.cfg.Unreachable)
 	q.silent += min(now-q.checkedAt, limit/checksPerTimeout)

@@ -81,8 +81,8 @@ func (p *Provider) recordIncarnation(peer id, incarnation uint64) bool {
 	return true
 }
 
-// update calls change on the peer's record under the lock, but only if the given incarnation is
-// still the peer's newest.
+// update applies the given function to the peer's record, under the lock. It does nothing unless
+// the given incarnation is the peer's newest.
 func (p *Provider) update(who id, incarnation uint64, change func(*peer)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -190,7 +190,8 @@ func (p *Provider) up(peer id, incarnation uint64) {
 	p.events = append(p.events, rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: peer, Incarnation: incarnation})
 }
 
-// down revokes a dead incarnation's permissions, fails its pairs, and queues PeerDown.
+// down revokes a dead incarnation's permissions, fails its pairs, and queues PeerDown. It does
+// nothing unless the peer's last event was a PeerUp for this incarnation.
 func (p *Provider) down(peer id, incarnation uint64) {
 	if p.known[peer] != incarnation || !p.alive[peer] {
 		return

@@ -225,8 +225,9 @@ func (p *Provider) Close() error {
 	return err
 }
 
-// sayBye tells the peer that this process is closing, and closes the pair's connection. It does not
-// wait or retry. A peer that misses the message finds out when its next dial is refused.
+// sayBye notifies the peer that this process is closing, and closes the pair's connection. It does
+// not wait or retry, and sends nothing if the output buffer is only partly sent. A peer that misses
+// the message finds out when its next dial is refused.
 func (q *queuePair) sayBye() {
 	if q.stream != nil {
 		if q.sent == 0 {

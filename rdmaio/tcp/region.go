@@ -35,8 +35,8 @@ var (
 	errReplaced = errors.New("a newer connection replaced this one")
 )
 
-// allowed returns nil if the connection may access the range with the permission need. The caller
-// must hold r.mu.
+// allowed returns nil if the connection is the pair's current one, its peer has the needed
+// permission, and the range lies in the region. The caller must hold r.mu.
 func (r *region) allowed(in *inbound, need rdmaio.Access, offset, length uint64) error {
 	t := &r.permissions[in.from]
 	switch {
@@ -67,8 +67,9 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 // executed a batch of requests, and before it responds to them. READs also cause a call.
 func (p *Provider) NotifyWrites(pd rdmaio.PD, wake func()) { p.regions[pd].wake.Store(&wake) }
 
-// read copies one piece of a READ into dst. whole is the remaining length of the READ, including
-// this piece. All of that range is checked, so a READ that ends outside the region returns no data.
+// read copies one piece of a READ into dst. The parameter whole is the remaining length of the
+// READ, including this piece. All of that range is checked, so a READ that ends outside the region
+// returns no data.
 func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,8 +80,9 @@ func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 	return nil
 }
 
-// admit makes in the pair's current connection, so that requests on the previous connection have no
-// more effect. It returns the current write epoch and the previous connection, which may be nil.
+// admit makes the given connection the pair's current one, so that requests on the previous
+// connection have no more effect. It returns the current write epoch and the previous connection,
+// which may be nil.
 func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,8 +91,9 @@ func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	return t.epoch, before
 }
 
-// set changes a peer's permissions. If that revokes RemoteWrite, a new write epoch begins, and set
-// returns the connection on which the peer must be notified. Otherwise it returns nil.
+// set changes a peer's permissions. If that revokes RemoteWrite or gives it to another incarnation,
+// a new write epoch begins. set then returns the connection, if any, on which the peer must be
+// notified of that epoch. In all other cases the returned connection is nil.
 func (r *region) set(peer rdmaio.NodeID, incarnation uint64, a rdmaio.Access) (tell *inbound, epoch uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

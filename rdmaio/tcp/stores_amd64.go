@@ -2,6 +2,7 @@
 
 package tcp
 
-// storesInOrder is true because on amd64 other processors see plain stores of aligned words whole
-// and in order. So place need not use atomic stores, which take several times as long.
+// storesInOrder is true on amd64, where a plain store of an aligned word is never torn, and other
+// processors see such stores in order. So the function place need not use atomic stores, which take
+// several times as long.
 const storesInOrder = true

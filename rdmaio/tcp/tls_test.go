@@ -43,8 +43,8 @@ func newAuthority(t *testing.T) *authority {
 	return &authority{key, cert}
 }
 
-// config returns a TLS configuration with a certificate for name, signed by a. The configuration
-// accepts only certificates that the authority trusts has signed.
+// config returns a TLS configuration with a certificate for the given name, which this authority
+// signs. The last argument is the only authority whose certificates the configuration accepts.
 func (a *authority) config(t *testing.T, name string, trusts *authority) *tls.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

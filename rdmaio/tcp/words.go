@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// place copies src into mem at the offset at. It writes each whole aligned word with one store. For
-// a partial word it uses compare-and-swap, so that it does not undo a concurrent store to the
+// place copies src into mem at the given offset. It writes each whole aligned word with one store.
+// For a partial word it uses compare-and-swap, so that it does not undo a concurrent store to the
 // word's other bytes. mem must be 8-byte aligned, and its last word must be fully mapped.
 func place(mem []byte, at uint64, src []byte) {
 	for len(src) > 0 {
@@ -40,8 +40,8 @@ func place(mem []byte, at uint64, src []byte) {
 	}
 }
 
-// fetch fills dst from mem, starting at the offset at. It reads each aligned word with one atomic
-// load.
+// fetch fills dst from mem, starting at the given offset. It reads each aligned word with one
+// atomic load.
 func fetch(dst []byte, mem []byte, at uint64) {
 	for len(dst) > 0 {
 		inWord := at & 7

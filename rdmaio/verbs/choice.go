@@ -48,8 +48,8 @@ type choice struct {
 //  1. It takes an active port that has the address.
 //  2. It fails if only ports that are down have the address. Another card is probably on another
 //     network, where every request would time out.
-//  3. It takes the first active port if no port has the address. The address carries no data, so
-//     it may well belong to a management network.
+//  3. It takes the first active port if no port has the address. RDMA traffic does not use the
+//     address, so the address may well belong to a management network.
 //
 // If gidIndex is not 0, it overrides the automatic choice of the GID.
 func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {

@@ -31,16 +31,18 @@ type completionQueue struct {
 	owed     int // completions that Poll has yet to return, including those not yet produced
 	ring     contract.Completions
 
-	lanes *[maxPairs]*C.struct_x_lane // the lanes that have staged requests; count says how many
-	dirty [maxPairs]*queuePair        // the pairs that own those lanes
+	// lanes lists the pairs' buffers that hold requests which are not posted yet. The first c.count
+	// entries are in use.
+	lanes *[maxPairs]*C.struct_x_lane
+	dirty [maxPairs]*queuePair // the pairs that own those buffers, in the same order
 	count int
 	done  *[C.X_DONE]C.struct_x_done
 }
 
 const (
 	maxPairs = (rdmaio.MaxNodes + 1) * rdmaio.MaxPDs
-	// extraRoom is added to the depth of the card's queue. It is for drain markers, and for
-	// unsignaled requests, which produce a completion if they fail.
+	// extraRoom is added to the depth of the card's queue. It is for the markers that
+	// queuePair.abort posts, and for unsignaled requests, which produce a completion if they fail.
 	extraRoom = 4*slotRing + maxPairs
 )
 
@@ -103,8 +105,8 @@ func (c *completionQueue) round() {
 		q.staged, q.inDirty = 0, false
 	}
 	n := int(C.x_round(&c.lanes[0], C.int(count), c.c, &c.done[0], C.X_DONE))
-	// Handle refused posts before the completions. After an error completion, failed must know how
-	// many pieces the card really has.
+	// Handle refused posts before the completions. After an error completion, queuePair.failed must
+	// know how many pieces the card has really accepted.
 	for _, q := range c.dirty[:count] {
 		if q.lane.refused != 0 {
 			q.restageRefused()
@@ -135,8 +137,8 @@ func (c *completionQueue) settleAll(n int) {
 	}
 }
 
-// workID returns the id of a work request for the card. It encodes the pair's index, the pair's
-// epoch, and the position of the slot.
+// workID returns the id of a work request for the card. The id consists of the pair's index, the
+// value of queuePair.epoch, and the request's position in queuePair.slots.
 func workID(index int, epoch uint16, place uint32) uint64 {
 	return uint64(index)<<48 | uint64(epoch)<<32 | uint64(place)
 }

@@ -53,10 +53,10 @@ type Config struct {
 	// RetryExceeded. 0 means DefaultUnreachableAfter. The time is not exact: a card's timeout is
 	// 4.096 µs times a power of two, and a card may wait up to four times as long.
 	UnreachableAfter time.Duration
-	// Batch makes PostSend only stage a request. The next Poll of the completion queue then posts
-	// the requests of all pairs and polls the card, in one cgo call. A pair's requests are posted
-	// earlier if its buffer is full: see StagedRequests. Use Batch only if the owner loop polls
-	// after every round of posts.
+	// Batch makes PostSend only stage a request, which means to store it in the pair's buffer. The
+	// next Poll of the completion queue then posts the requests of all pairs and polls the card, in
+	// one cgo call. A pair's requests are posted earlier if its buffer is full: see StagedRequests.
+	// Use Batch only if the owner loop polls after every round of posts.
 	Batch bool
 	// AlwaysCycle makes every revocation use the slow path (see the package comment), even if the
 	// fast path would work.

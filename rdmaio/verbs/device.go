@@ -272,8 +272,8 @@ func newBlock(size int) (*block, error) {
 	return &block{mem: mem, size: size}, nil
 }
 
-// register registers the block with the card in a protection domain. reachable allows access by
-// peers, and must be true only for that domain's own region.
+// register registers the block with the card in a protection domain. If reachable is true, peers
+// may access the block. That is allowed only for the domain's own region.
 func (r *block) register(pd rdmaio.PD, domain *C.struct_ibv_pd, reachable bool) error {
 	access := C.int(C.IBV_ACCESS_LOCAL_WRITE)
 	if reachable {

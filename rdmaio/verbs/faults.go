@@ -84,8 +84,9 @@ func (r *peer) connectFailed(err error) {
 	r.setProblem(err)
 }
 
-// reportFailure logs the status and the vendor's code of a failed request. A pair logs the same
-// status again only after a success, because the owner loop may retry a silent peer for ever.
+// reportFailure records and logs the status and the vendor's code of a failed request, unless the
+// request was only refused or flushed. A pair does not log the same status twice in a row without a
+// success in between, because the owner loop may retry a silent peer for ever.
 func (q *queuePair) reportFailure(done *C.struct_x_done) {
 	switch done.status {
 	case C.IBV_WC_WR_FLUSH_ERR, C.IBV_WC_REM_ACCESS_ERR, C.IBV_WC_REM_INV_REQ_ERR:

@@ -25,8 +25,9 @@ type gate struct {
 	// Reset.
 	open     bool
 	access   rdmaio.Access // the permissions of the peer's current incarnation
-	orphaned bool          // access belongs to a dead incarnation, because closing the gate failed
-	// stale is true if RemoteWrite was revoked only by the flags, so older WRITEs may still arrive.
+	orphaned bool          // g.access still has a dead incarnation's permissions, because closing the gate failed
+	// stale is true if RemoteWrite was revoked by changing the flags, without closing the gate.
+	// WRITEs from before that revocation may then still arrive on the connection.
 	stale      bool
 	generation uint32 // rises at each close; connections with a lower generation have ended
 	attempt    uint32 // the newest connection attempt of the current incarnation that was admitted
@@ -87,8 +88,8 @@ func (g *gate) markClosed() {
 }
 
 // setAccess sets the peer's permissions. It changes the queue pair's flags if that is enough, and
-// otherwise closes the gate. It returns true if it closed the gate, in which case the peer must be
-// notified.
+// otherwise closes the gate. It returns true if it closed the peer's current connection, in which
+// case the peer must be notified.
 func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err error) {
 	if g.orphaned {
 		if err := g.close(); err != nil {

@@ -55,6 +55,7 @@ func (p *Provider) serveInbound(conn net.Conn) {
 }
 
 // greet reads the peer's hello. It answers with a welcome, or with a refusal that gives the reason.
+// A program that does not speak this protocol gets no answer.
 func (v *inbound) greet() error {
 	o := v.owner
 	if err := v.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {

@@ -13,10 +13,10 @@ import (
 
 // Processes exchange queue pair numbers and keys over TCP:
 //
-//  1. The caller sends hello, and the peer answers welcome or refusal.
-//  2. The caller sends connect for each outgoing queue pair, and the peer answers admitted or
-//     notYet.
-//  3. Whenever the peer has closed a gate, it sends gate with the gate's new generation.
+//  1. The process that dials sends kindHello, and the peer answers kindWelcome or kindRefusal.
+//  2. The same process sends kindConnect for each outgoing queue pair, and the peer answers
+//     kindAdmitted or kindNotYet.
+//  3. Whenever the peer has closed a gate, it sends kindGate with the gate's new generation.
 //
 // Every message is a little-endian frame of frameSize bytes:
 //
@@ -181,8 +181,8 @@ func readFrame(r io.Reader) (f frame, err error) {
 	return f, err
 }
 
-// piecesUpTo returns the number of pieces after the given lengths are split into pieces of at most
-// longest bytes.
+// piecesUpTo returns the total number of pieces that result if each of the lengths is split.
+// longest is the maximum length of a piece, in bytes.
 func piecesUpTo(lengths []int, longest int) (count int) {
 	for _, n := range lengths {
 		count += (n + longest - 1) / longest

@@ -22,11 +22,11 @@ import (
 //
 // A request goes through these steps:
 //
-//  1. PostSend splits it into pieces. Each piece takes the next position in slots, and is staged in
-//     the lane, which is a buffer in C memory.
+//  1. PostSend splits it into pieces. Each piece takes the next position in q.slots, and is staged:
+//     it is stored in the pair's lane, which is a buffer in C memory.
 //  2. The staged pieces are posted to the card: at once, or with Config.Batch by the next Poll.
-//  3. The card reports a completion. After a success, succeeded frees all slots up to that piece.
-//     After a failure, failed completes that request and flushes all later requests.
+//  3. The card reports a completion. After a success, q.succeeded frees all slots up to that piece.
+//     After a failure, q.failed completes that request and flushes all later requests.
 //
 // Only the owner loop uses these fields. The gate is shared with background goroutines, under the
 // peer's lock.
@@ -56,7 +56,7 @@ type queuePair struct {
 	waiting int           // the number of requests that still have slots
 	cause   rdmaio.Status // the status for the first request that the card flushes
 	epoch   uint16        // rises at each failure and reconnection, to identify old completions
-	late    int           // pieces of the previous epoch that the card has not flushed yet
+	late    int           // the number of pieces from before the last failure that the card has not flushed yet
 	drained bool
 
 	block *block // the block of local memory that a request used last; it saves a search
@@ -71,7 +71,7 @@ type slot struct {
 }
 
 const (
-	marker   = 1 << 15               // set in the pair index of a work request id, for the drain marker
+	marker   = 1 << 15               // set in the pair index of a work request id, for the marker that abort posts
 	drainFor = 50 * time.Millisecond // the timeout of drain; renew then replaces the card's queue pair
 )
 
@@ -101,7 +101,8 @@ func (q *queuePair) Peer() rdmaio.NodeID { return q.peer.id }
 // PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State processes any news about peers, and returns the pair's state.
+// State returns the pair's state. It first processes the new connections, closed gates and deaths
+// that background goroutines have reported.
 func (q *queuePair) State() rdmaio.QPState {
 	q.owner.takeNews()
 	return q.state
@@ -222,8 +223,8 @@ func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	q.flush()
 }
 
-// stage appends pieces of a request to the lane. whole is true if they include the request's last
-// piece.
+// stage appends pieces of a request to the lane, the buffer from which they are posted to the card.
+// The parameter whole is true if the pieces include the request's last piece.
 func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, whole bool) {
 	local, remote, left := wr.Local, q.remote.address+wr.RemoteOffset, len(lengths)
 	signaled := wr.Flags&rdmaio.Unsignaled == 0
@@ -237,8 +238,8 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 			post.opcode = C.IBV_WR_RDMA_READ
 			q.readEnd = q.next + 1
 		} else if int32(q.readEnd-q.first) > 0 {
-			// Without the fence, the card may execute this WRITE before an earlier READ has read
-			// its data.
+			// Without IBV_SEND_FENCE, the card may execute this WRITE before an earlier READ has
+			// read its data.
 			post.flags = C.IBV_SEND_FENCE
 		}
 		if inline {
@@ -339,7 +340,8 @@ func (q *queuePair) flushFrom(status rdmaio.Status) {
 }
 
 // abort puts a ready pair into StateError, and makes the card flush the requests in flight. The
-// first request that has not succeeded completes with the status cause.
+// first request that has not succeeded completes with the given status, unless the card reports
+// another error for it.
 func (q *queuePair) abort(cause rdmaio.Status) {
 	if q.state != rdmaio.StateReady {
 		return
@@ -368,8 +370,9 @@ func (q *queuePair) abort(cause rdmaio.Status) {
 	q.cause = rdmaio.RetryExceeded
 }
 
-// drain polls until the card has flushed the marker, or all requests if marked is false. It gives
-// up after drainFor.
+// drain polls the card until its requests are flushed, but for no longer than drainFor. If marked
+// is true, abort has posted a marker after the last request, and drain waits for that marker.
+// Otherwise it waits until every request has completed.
 func (q *queuePair) drain(marked bool) {
 	q.drained = false
 	for start, idle := time.Now(), 0; ; {

@@ -141,8 +141,9 @@ func (r *peer) closeGates() {
 	}
 }
 
-// admit handles the peer's request to connect to a gate, and returns the answer. ok is false if the
-// request is older than an attempt that was already admitted. Such a request gets no answer.
+// admit handles the peer's request to connect to a gate, and returns the answer. If the request is
+// older than an attempt that was already admitted, it gets no answer, and ok is false. admit
+// returns an error if the peer's incarnation is dead or is not the newest.
 func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, err error) {
 	var refused error
 	defer func() { // This runs after the unlock, because connectFailed takes the lock.

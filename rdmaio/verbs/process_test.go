@@ -103,8 +103,8 @@ func (p *play) untilWritten() {
 	p.until("the writer writes", func() bool { return atomic.LoadUint64(p.owner.word(1)) != last })
 }
 
-// rounds returns the number of rounds for a test. It reduces n between two virtual machines, whose
-// emulated processors share a few real processors.
+// rounds returns the number of rounds for a test, which is normally n. If the test runs on two
+// virtual machines, it returns n/5, because their emulated processors share a few real processors.
 func rounds(n int) int {
 	if os.Getenv(stageVariable) != "" {
 		return n / 5

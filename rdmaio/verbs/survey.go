@@ -15,8 +15,9 @@ import (
 )
 
 // surveyPorts lists the ports that the configuration allows, in the order of libibverbs. It skips a
-// device that cannot be read, because a container often may open only some devices. skipped is the
-// error of the first such device. It is never nil if the list is empty.
+// device that cannot be read, because a container often may open only some devices. Along with the
+// list, it returns the error of the first such device. If the list is empty, the error is never
+// nil.
 func surveyPorts(cfg *Config) (all []candidate, skipped error) {
 	var count C.int
 	list, err := C.ibv_get_device_list(&count)
@@ -41,7 +42,7 @@ func surveyPorts(cfg *Config) (all []candidate, skipped error) {
 	return all, skipped
 }
 
-// surveyDevice reads one port of the device, or all its ports if only is 0.
+// surveyDevice reads the device's port with the given number, or all its ports if that number is 0.
 func surveyDevice(device *C.struct_ibv_device, name string, only int) (ports []candidate, err error) {
 	context, err := C.ibv_open_device(device)
 	if context == nil {

@@ -10,9 +10,10 @@ import (
 )
 
 // Run calls serve for each connection in a new goroutine, and closes the connection when serve
-// returns. If limit connections are already being served, it closes a new connection at once. After
-// an error from Accept, it sleeps for pause. When the listener is closed, Run closes all
-// connections, and returns when all calls of serve have returned.
+// returns. limit is the maximum number of connections that are served at once: Run closes any
+// further connection immediately. pause is how long Run sleeps after an error from Accept. When the
+// listener is closed, Run closes all connections, and returns when all calls of serve have
+// returned.
 func Run(l net.Listener, limit int, pause time.Duration, serve func(net.Conn)) {
 	var serving sync.WaitGroup
 	defer serving.Wait()

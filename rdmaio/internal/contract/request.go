@@ -17,7 +17,7 @@ func Allowed(wr *rdmaio.WorkRequest, ours bool) bool {
 	return wr.Opcode == rdmaio.Write && (ours || len(wr.Local) <= rdmaio.MaxInline) || wr.Opcode == rdmaio.Read && ours
 }
 
-// Inside reports whether all of b lies within the memory of whole.
+// Inside reports whether the first slice lies entirely within the memory of the second slice.
 func Inside(b, whole []byte) bool {
 	first, start := uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(unsafe.Pointer(unsafe.SliceData(whole)))
 	return first >= start && first-start+uintptr(len(b)) <= uintptr(len(whole))
