@@ -15,11 +15,10 @@ type Config struct {
 	Local   rdmaio.NodeID
 	Members []rdmaio.NodeID
 	// NonVoters are the Members that get the log, but never lead and never count towards a
-	// majority. The other members are the voters. All nodes must have the same voters, and their
-	// number must be odd.
+	// majority. The other members are the voters. All nodes must have the same voters. The number
+	// of voters must be odd, unless Version is above 0.
 	NonVoters []rdmaio.NodeID
-	// Version is the Voters.Version that belongs to these members. If it is above 0, the number of
-	// voters may be even.
+	// Version counts the changes of members that led to these Members (see Voters.Version).
 	Version uint64
 	// Incarnation counts the starts of this member, from 1.
 	Incarnation uint64
@@ -49,15 +48,15 @@ type Config struct {
 	HeartbeatInterval int64
 	// SuspectAfter is the shortest time without progress after which a follower suspects the
 	// leader, in ns. A leader that a majority suspects is replaced. The time grows with the host's
-	// delays and with false alarms. Set it only if a change of leader costs clients little, and
-	// never sleep longer than LongestNap. If it is 0, a hanging leader is replaced only after 14
-	// heartbeats.
+	// delays and with false alarms. Set it only if a change of leader costs clients little. The
+	// caller must then not sleep longer than LongestNap between two Polls. If SuspectAfter is 0, a
+	// hanging leader is replaced only after the failure timeout of at least 14 heartbeats.
 	SuspectAfter int64
 	// CommitPush is how long the leader waits for another entry before it writes the commit offset
 	// alone to the followers, in ns.
 	CommitPush int64
-	// MaxLogPin is how long a slow follower may keep the log from being reused before the leader
-	// drops that follower, in ns.
+	// MaxLogPin is how long a slow voter may keep the log from being reused, in ns. After that, the
+	// leader drops the voter, unless it needs the voter for its majority.
 	MaxLogPin int64
 }
 
@@ -65,7 +64,7 @@ type Config struct {
 // by one for each heartbeat in which its counter has changed, and falls by one otherwise.
 const (
 	scoreMax   = 15
-	scoreDead  = 2 // a peer below this score has failed
+	scoreDead  = 2 // a peer below this score has failed, unless the timeout is extended (timeout.go)
 	scoreAlive = 6 // a failed peer above this score is alive again
 )
 

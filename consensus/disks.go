@@ -30,9 +30,9 @@ import (
 // SetStored notifies the node that this member's disk has everything up to the index, either as
 // entries or in a snapshot. The application must keep that data until a later snapshot replaces it.
 //
-// SetStored ignores a lower index than before. It also limits the index to the last entry that the
-// application has got from this node. After a restart the disk may have more than that, so call
-// SetStored again later.
+// SetStored does nothing if DiskCopies is 0, and ignores a lower index than before. It also limits
+// the index to the last entry that the application has got from this node. After a restart the disk
+// may have more than that, so call SetStored again later.
 func (n *Node) SetStored(index uint64) {
 	index = min(index, n.handed.Index)
 	if n.err != nil || n.cfg.DiskCopies == 0 || index <= n.stored {
@@ -43,9 +43,9 @@ func (n *Node) SetStored(index uint64) {
 	n.exchangeDiskIndexes()
 }
 
-// SetDiskCopies replaces Config.DiskCopies, for an application that sets the number through its
-// log. The number applies to the entries up to the index until. Later entries may need more copies,
-// so this node does not yet compute them as durable.
+// SetDiskCopies replaces Config.DiskCopies, for an application that sets this count through its
+// log. The parameter until is the last index to which the count is known to apply. Later entries
+// may need more copies, so this node's own computation of the durable index stops there.
 func (n *Node) SetDiskCopies(copies int, until uint64) {
 	n.cfg.DiskCopies, n.copiesUntil = copies, until
 }
@@ -94,7 +94,8 @@ func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 	return true
 }
 
-// storedBy returns the highest index that at least copies voters have on disk.
+// storedBy returns the highest index that is on the disks of at least the given number of voters.
+// If one copy is enough, the disk of a voter on probation does not count (see OnProbation).
 func (n *Node) storedBy(copies int) uint64 {
 	if planted.Bug("one disk too few") {
 		copies--

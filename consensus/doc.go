@@ -11,10 +11,10 @@
 //
 // Of 2f+1 replicas, f may crash, and messages may take any time. Each replica grants write
 // permission for its log to one replica at a time, and revokes it before it grants it again. So
-// when a leader's WRITE completes, no other replica has written to that log since the leader got
-// the permission, and no second phase is needed. The WRITEs of a deposed leader fail, even if it
-// does not know that it was deposed. Any two majorities have a replica in common, so a new leader
-// has permission for at least one log with everything that the old leader committed. The new leader
+// when a leader's WRITE succeeds, no other replica has written to that log since the leader got the
+// permission, and no second phase is needed. The WRITEs of a deposed leader fail, even if it does
+// not know that it was deposed. Any two majorities have a replica in common, so a new leader has
+// permission for at least one log with everything that the old leader committed. The new leader
 // proposes those entries again before its own.
 //
 // # Terms
@@ -148,15 +148,16 @@
 //
 // The reasons for some of them are:
 //
-//   - A proposal number that only the leader's own log has may be higher than the number of a later
-//     leader that other replicas elected. An entry under that number would win against an entry
-//     that those replicas have committed. So a leader that takes a new number, to confirm another
-//     follower, waits until a majority has the number. It waits even if that follower does not join
-//     in the end.
-//   - A follower whose log is full is left out of an attempt to lead. If it counted, two followers
-//     that are left out one after the other could hide a committed entry.
-//   - A completion may be lost although the WRITE arrived. So an owner that has meanwhile granted
-//     permission to another replica must not repeat its answer to the first requester. That
+//   - Suppose that a leader proposed an entry under a new proposal number that only its own log
+//     has. Other replicas could then elect a leader with a lower number, and commit another entry
+//     at that position. In the next election, the uncommitted entry would win because of its higher
+//     number. So a leader that takes a new number, to confirm another follower, waits until a
+//     majority has the number. It waits even if that follower does not join in the end.
+//   - A candidate does not read the tail of a follower whose log is full, so that follower must not
+//     count towards its majority. Otherwise the candidate could choose from the tails of a
+//     minority, and miss a committed entry.
+//   - A completion may be lost although the WRITE arrived. So a log's owner that has meanwhile
+//     granted permission to another replica must not repeat its grant to the first requester. That
 //     requester may still be running, and would continue to write. The owner answers that the
 //     request failed, and the requester asks again.
 //   - A network card may place separate WRITEs in any order. So a commit offset may arrive before

@@ -63,7 +63,7 @@ func (n *Node) handleRecord(p *peer) {
 		n.signOfLife(p, p.readAt)
 	}
 	if old == 0 {
-		p.still = 0 // the peer was starting, which is no scheduling delay
+		p.still = 0 // the peer was still starting, so this time is not a scheduling delay
 	}
 	if p.id == n.holder && p.readAt <= n.grantedAt {
 		p.published.flags |= flagLeading // the record predates the grant, which shows that the peer wants to lead
@@ -79,7 +79,7 @@ func (n *Node) handleRecord(p *peer) {
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.published.flags&flagEstablished == 0 {
-		n.verifyPeerCommit(p) // the holder is not the leader yet, so it may not have written its commit offset here
+		n.verifyPeerCommit(p) // the holder is still a candidate, and may not have sent its commit offset
 	}
 }
 
@@ -109,9 +109,12 @@ func (n *Node) score(p *peer) {
 // preferred returns the replica that should lead, as far as this node can see. It takes the first
 // of these that is alive and not stalled:
 //
-//  1. The replica with write permission for this log, if it is the leader or a candidate.
-//  2. Any replica that publishes that it is the leader.
+//  1. The peer with write permission for this log, if it is the leader or a candidate.
+//  2. Any peer that publishes that it is the leader.
 //  3. The voter with the lowest id that is admitted, has a state and can reach a majority.
+//
+// In 1 and 3, a peer whose record has not been read yet is assumed to qualify. This node always
+// qualifies in 3, because elect checks it separately.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
@@ -134,9 +137,9 @@ func (n *Node) preferred() rdmaio.NodeID {
 	return n.cfg.Local
 }
 
-// elect starts or ends this node's attempt to lead. It never deposes a leader: a leader stays until
-// it loses a write permission or its majority. A node that cannot reach a majority does not try to
-// lead, and leaves that to replicas that may reach more.
+// elect starts or ends this node's attempt to lead. It does nothing on a leader, or on a node that
+// may not vote or has no state. A node that cannot reach a majority does not try to lead, because
+// another replica may be able to reach one.
 func (n *Node) elect() {
 	n.countVoters()
 	if n.role == Leader || !n.votes() || n.empty {
@@ -168,9 +171,9 @@ func (n *Node) countVoters() {
 	}
 }
 
-// living counts the live voters, including this node. voters counts those that are admitted, and
-// learners those that are still catching up. sure is false while the record of a live voter has not
-// been read yet.
+// living counts the live voters, including this node. Its first result counts the voters that are
+// admitted, and its second result those that are still catching up. The third result is false while
+// the record of a live voter has not been read yet.
 func (n *Node) living() (voters, learners int, sure bool) {
 	if n.votes() {
 		voters++

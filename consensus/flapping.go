@@ -55,7 +55,8 @@ func (n *Node) watchLink() {
 	}
 }
 
-// isCutOff reports whether the READs of so many voters are overdue that no majority answers.
+// isCutOff reports whether this node's own link seems broken: the READs of at least two voters are
+// overdue, and no majority answers. The parameter late is the delay that counts as overdue, in ns.
 func (n *Node) isCutOff(late int64) bool {
 	answering, overdue := 1, 0
 	for _, p := range n.peers {

@@ -39,10 +39,10 @@ func (n *Node) follow() {
 
 // examine scans the complete entries, and raises the commit offset and the FUO.
 //
-// The scan stops at an uncommitted entry whose proposal number is below lowest. The current leader
-// has not adopted that entry and may overwrite it, which a scan that had passed it would miss. The
-// commit offset in an entry can be trusted at once, because the entry's chain proves that this log
-// has the same earlier entries as the writer's log.
+// The scan stops at an uncommitted entry whose proposal number is below the given one. The current
+// leader has not adopted that entry and may overwrite it. If the scan had already passed the entry,
+// it would miss that change. The commit offset in an entry can be trusted at once, because the
+// entry's chain proves that this log has the same earlier entries as the writer's log.
 func (n *Node) examine(lowest uint64) {
 	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
 		n.commit = max(n.commit, h.published.fuo)
@@ -98,7 +98,8 @@ func (n *Node) verifyCommit(offset uint64, chain uint32) {
 
 // walkToCommit walks through the entries from n.ahead towards the offset, and accepts the offset as
 // committed if it arrives there with the given chain. It returns false if an entry is missing or
-// the log does not match. It also returns true if it has to continue in a later call.
+// the log does not match. It returns true if it has accepted the offset, and also if it has stopped
+// after entriesPerPoll entries and must continue in a later call.
 func (n *Node) walkToCommit(offset uint64, chain uint32) bool {
 	for range entriesPerPoll {
 		if n.ahead.Offset >= offset {
@@ -127,9 +128,9 @@ func (n *Node) walkToCommit(offset uint64, chain uint32) bool {
 }
 
 // verifyPeerCommit checks this log against the FUO that a peer has published. This node may already
-// have the entries without knowing that they are committed. It then needs no other replica to write
-// them again. That matters because the others may not have them: a log begins at its owner's
-// snapshot.
+// have the entries without knowing that they are committed. No other replica then has to write them
+// again. That matters because a replica that has installed a snapshot does not have the entries
+// before that snapshot.
 func (n *Node) verifyPeerCommit(p *peer) {
 	if !n.empty && p.published.flags&flagEmpty == 0 {
 		n.verifyCommit(p.published.fuo, uint32(p.published.chain))
@@ -201,9 +202,9 @@ func (n *Node) commitTo(offset uint64) {
 	}
 }
 
-// seeAdmission checks whether the leader has admitted this node. The leader writes the admission
-// word after the committed entries. A learner then becomes a follower, and may vote unless it is a
-// non-voter.
+// seeAdmission checks whether the leader has admitted this node, by reading wordAdmitted. The
+// leader writes that word when the node has caught up. A learner then becomes a follower, and may
+// vote unless it is a non-voter.
 func (n *Node) seeAdmission() {
 	word := load(n.log.region, wordAdmitted)
 	if n.voter || word&^(admittedToFollow|admittedToVote) != n.cfg.Incarnation {

@@ -27,10 +27,10 @@ import (
 // member is not one. Nothing was done.
 var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed follower that votes")
 
-// HandOver begins to hand the leadership over to the member. If to is 0, it chooses the follower
-// that has the most of the log. The handover is complete when this node is no longer the leader.
-// The event HandOverGivenUp reports a failure. A repeated call for the same member does not extend
-// the timeout.
+// HandOver begins to hand the leadership over to the given member. If the id is 0, it chooses the
+// confirmed voter that has the most of the log. The handover is complete when this node is no
+// longer the leader. The event HandOverGivenUp reports a failure. A repeated call for the same
+// member does not extend the timeout.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader
@@ -127,7 +127,8 @@ type awaited struct {
 }
 
 // awaitsSuccessor reports whether this node must not become a candidate, because a handover is in
-// progress. If this node has a lower id, its attempt would end the successor's attempt.
+// progress. If this node has a lower id, its attempt would end the successor's attempt. The wait
+// ends after a timeout, or when a voter that may be the successor has failed.
 func (n *Node) awaitsSuccessor() bool {
 	a := &n.awaited
 	if n.holder != a.from || n.now >= a.until {

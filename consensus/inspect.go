@@ -19,16 +19,17 @@ func (n *Node) Decided() Position { return n.fuo }
 // Votes reports whether the node counts towards majorities.
 func (n *Node) Votes() bool { return n.votes() && n.err == nil }
 
-// Admitted reports whether the node has every entry that it may have acknowledged. An admitted node
-// votes, unless it is a non-voter.
+// Admitted reports whether the node is admitted to vote, which means that it has every entry that
+// it may have acknowledged. Unlike Votes, it does not check that the node is currently a voter.
 func (n *Node) Admitted() bool { return n.voter }
 
 // Epoch returns the proposal number in this node's log header, which the manual calls the term. On
 // a leader, it is the leader's own proposal number.
 func (n *Node) Epoch() uint64 { return load(n.log.region, wordMinProposal) }
 
-// CheckDecided reads the committed entries that Next has not yet returned from the log again. They
-// must never change, so it returns an error unless they are complete and end at the FUO.
+// CheckDecided verifies that committed entries have not changed in the log. It reads the committed
+// entries that Next has not returned yet. It returns an error unless they are complete and end at
+// the first undecided offset (FUO).
 func (n *Node) CheckDecided() error {
 	at := n.handed
 	for at.Offset < n.fuo.Offset {

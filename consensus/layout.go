@@ -45,9 +45,9 @@ const (
 	requestArray = 64
 	// ackArray has one word for each peer: its answer to this node's request, from ackOf or voidOf.
 	ackArray = 256
-	// wordNeedsState is set when the other logs no longer have the entries that this node lacks. It
-	// has the lowest offset that a snapshot must reach, plus 1. The leader writes it, or the node
-	// itself as a candidate.
+	// wordNeedsState is set when this node needs a snapshot, because the other logs no longer have
+	// the entries that it lacks. Its value is 1 more than the lowest offset that the snapshot must
+	// reach. The leader writes it, or the node itself as a candidate.
 	wordNeedsState = 448
 	// wordSummons is written by a leader that hands over to this node. It has that leader's
 	// proposal number.
@@ -63,7 +63,7 @@ const (
 )
 
 const (
-	flagVoter       = 1 << iota // the node is admitted: it counts towards majorities if it is a voter
+	flagVoter       = 1 << iota // the node is admitted: it counts towards majorities unless it is a non-voter
 	flagLeading                 // the node is the leader or a candidate
 	flagEmpty                   // the node has no usable state, and waits for a snapshot
 	flagEstablished             // the node is the leader, not just a candidate
@@ -91,8 +91,9 @@ const (
 	logStartBytes   = 4096
 )
 
-// The leader sets one of these bits in wordAdmitted if the member has flagChangeable. Such a member
-// may not know yet whether it is a voter, so the bit says so.
+// When the leader admits a member, it sets one of these bits in wordAdmitted. The bit says whether
+// the member may vote, because the member may not have seen the latest change of members yet. An
+// older program, which lacks flagChangeable, gets neither bit.
 const (
 	admittedToFollow = 1 << 62
 	admittedToVote   = 1 << 63
@@ -211,8 +212,9 @@ func (h *header) put(b []byte) {
 	binary.LittleEndian.PutUint64(b[40:], bind(h.offset-h.commit, value))
 }
 
-// bind packs v, which must be below 1<<40, into a word with a 24-bit checksum. The checksum covers
-// v and value, which is the valueCheck of the entry.
+// bind packs v, which must be below 1<<40, into a word with a 24-bit checksum. The checksum also
+// covers the parameter value, which is the entry's valueCheck. So the word is valid only in that
+// entry.
 func bind(v uint64, value uint32) uint64 {
 	if v >= 1<<40 {
 		panic(fmt.Sprintf("consensus: %d does not fit 40 bits", v))
@@ -227,7 +229,8 @@ func check(v uint64, value uint32) uint64 {
 	return x >> 40
 }
 
-// bound reports whether bind made the word for the entry whose valueCheck is value.
+// bound reports whether the word has the checksum that bind gives it, for an entry with the given
+// valueCheck.
 func bound(word uint64, value uint32) bool { return word&(1<<24-1) == check(word>>24, value) }
 
 // decode decodes the header in b without verifying it. b must have at least headerBytes.
@@ -252,7 +255,7 @@ func (h *header) follows(at Position) bool {
 	return h.index == at.Index+1 && h.offset == at.Offset && h.prevChain == at.Chain
 }
 
-// parse decodes the entry that follows the position at. b has the log's bytes from at.Offset on.
+// parse decodes the entry that follows the given position. b has the log's bytes from at.Offset on.
 // parse returns false unless the entry is complete, with every byte in place.
 func parse(b []byte, at Position) (h header, payload []byte, ok bool) {
 	if len(b) < headerBytes || binary.LittleEndian.Uint64(b[8:]) != at.Offset {

@@ -15,7 +15,8 @@ import (
 //  4. The next entry carries that offset to the followers. If none follows, pushCommit writes it.
 
 // Propose copies the payload to the end of the log, and returns the position after the new entry.
-// The entry is committed when Next returns it.
+// It does not wait for the commit: Next returns the entry once it is committed. The error is
+// ErrNotLeader, ErrBusy or ErrTooLarge, or that of Err if the node has stopped.
 func (n *Node) Propose(payload []byte) (Position, error) { return n.propose(payload, false) }
 
 func (n *Node) propose(payload []byte, change bool) (Position, error) {
@@ -128,8 +129,8 @@ func (n *Node) advanceCommit() {
 	}
 }
 
-// quorum reports whether the leader has a majority with the counted followers for which fits
-// returns true.
+// quorum reports whether the leader has a majority of voters that meet a condition. It counts
+// itself, and each confirmed and admitted voter for which the function fits returns true.
 func (n *Node) quorum(fits func(*peer) bool) bool {
 	k := 1
 	for _, p := range n.peers {

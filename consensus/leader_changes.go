@@ -4,7 +4,7 @@ import "fmt"
 
 // Changes counts the changes of leader that a node has seen, by the reason why the previous
 // leadership ended. If a leader loses its majority and then leads again, only that leader counts a
-// change, because the write permissions for the other logs stay the same.
+// change. Its followers do not, because the same replica keeps write permission for their logs.
 type Changes struct {
 	First      uint64 // this node knew of no earlier leader
 	Died       uint64 // the leader's process ended

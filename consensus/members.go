@@ -36,10 +36,10 @@ type Voters struct {
 	Promoted rdmaio.NodeID
 }
 
-// ProposeChange is like Propose, for an entry that makes the members in next the voters. The
-// payload must encode next, because DecidedChange returns only the entry. After ErrBusy, the leader
-// may have begun to prepare the change, so call Poll and try again. The other errors are those of
-// Propose and CheckChange.
+// ProposeChange is like Propose, for an entry that changes the members. The parameter next is the
+// new set of voters. The payload must encode that set, because DecidedChange returns only the
+// entry. After ErrBusy, the leader may have begun to prepare the change, so call Poll and try
+// again. The other errors are those of Propose and CheckChange.
 func (n *Node) ProposeChange(payload []byte, next Seats) (Position, error) {
 	if err := n.CheckChange(next); err != nil {
 		return Position{}, err
@@ -58,8 +58,8 @@ func (n *Node) ProposeChange(payload []byte, next Seats) (Position, error) {
 	return n.propose(payload, true)
 }
 
-// CheckChange returns the reason why the leader would refuse to make the members in next the
-// voters, or nil.
+// CheckChange returns the reason why the leader would refuse a change to the given set of voters,
+// or nil.
 func (n *Node) CheckChange(next Seats) error {
 	switch {
 	case n.role != Leader:
@@ -95,7 +95,7 @@ func (n *Node) CheckChange(next Seats) error {
 	return nil
 }
 
-// gains returns the peer that is a voter in next but not at present, or nil.
+// gains returns the peer that would become a voter with the given set of voters, or nil.
 func (n *Node) gains(next Seats) *peer {
 	if gained := next &^ n.seats; gained != 0 {
 		return n.byID[bits.TrailingZeros16(uint16(gained))+1]
@@ -127,14 +127,14 @@ func (n *Node) notReady(p *peer) string {
 // bytes left to apply.
 const readyPart = 4
 
-// hasDisk reports whether a member has the entry with the index on its disk, and at least entry 1.
-// It returns true if the cluster uses no disks.
+// hasDisk reports whether a member's disk has the log up to the index. The index 0 counts as 1, so
+// an empty disk never qualifies. hasDisk returns true if the cluster uses no disks.
 func (n *Node) hasDisk(id rdmaio.NodeID, index uint64) bool {
 	return n.cfg.DiskCopies == 0 || n.Stored(id) >= max(index, 1)
 }
 
-// nominate begins to admit a non-voter so that it can become a voter. It does nothing while another
-// member is being admitted.
+// nominate begins to admit a non-voter so that it can become a voter. It does nothing while this
+// member or another member is being admitted.
 func (n *Node) nominate(p *peer) {
 	if other := n.lead.nominee; other == nil || other != p && (other.counts || n.notReady(other) != "") {
 		n.lead.nominee = p
@@ -142,7 +142,8 @@ func (n *Node) nominate(p *peer) {
 	}
 }
 
-// rejoin makes a follower that was confirmed as a non-voter go through join, as every voter must.
+// rejoin moves a follower that was confirmed as a non-voter back to state granted. The leader then
+// confirms it again with a new proposal number (Node.join), which every voter needs.
 func (p *peer) rejoin() {
 	if p.state == confirmed && !p.counts {
 		p.state, p.admitting = granted, false
@@ -168,7 +169,7 @@ func (n *Node) Settled() bool {
 	return have >= n.majority
 }
 
-// pass moves the FUO past the next entry, which ends at after. If that entry is a change of
+// pass moves the FUO past the next entry, to the given position. If that entry is a change of
 // members, pass keeps a copy for DecidedChange.
 func (n *Node) pass(after Position) {
 	if n.log.changeAt(n.fuo.Offset) {
@@ -234,15 +235,17 @@ func (n *Node) setSeats(seats Seats) {
 }
 
 // OnProbation reports whether the member is the newest voter, and the change that promoted it is
-// not durable yet. A restart of the cluster would then use the previous voters, so this member's
-// disk or journal alone makes no entry safe. The member still gets Released, like a non-voter.
+// not durable yet. A restart of the cluster would then use the previous voters, so an entry is not
+// safe if only this member's disk has it. The member still gets Released, like a non-voter.
+// OnProbation returns false if the cluster uses no disks.
 func (n *Node) OnProbation(id rdmaio.NodeID) bool {
 	return id == n.voters.Promoted && n.durable < n.voters.Index && n.cfg.DiskCopies > 0 &&
 		!planted.Bug("the disk of a new voter counts at once")
 }
 
-// EndProbation ends the probation of the newest voter on this node. Call it on a node that uses a
-// disk while the cluster waits for no disks, because the change would never become durable.
+// EndProbation ends the probation of the newest voter on this node (see OnProbation). Call it if
+// the cluster's durability policy uses no disks. The change that promoted the voter would then
+// never become durable.
 func (n *Node) EndProbation() { n.voters.Promoted = 0 }
 
 // SetPeers connects this node to the members, and revokes all access of the other nodes. The

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The simulations of package replica and of the exchange change members under faults. These tests
-// cover the cases that the simulations cannot show.
+// The simulations of package replica and of the exchange test changes of members under faults. The
+// tests in this file cover the cases that those simulations cannot show.
 
 // followChanges advances the time, and puts committed changes of members into effect. The first
 // byte of a change's payload is the new set of voters.

@@ -30,7 +30,7 @@ type Node struct {
 	majority int    // number of voters that make a majority
 	voters   Voters // the last change of members that is in effect
 	change   Entry  // a committed change that is not yet in effect; its Payload is nil if there is none
-	changed  bool   // the node has seen a change of members, so it refuses programs that support none
+	changed  bool   // the node has seen a change of members, so it refuses older programs
 
 	background []byte
 	log        circle
@@ -42,7 +42,7 @@ type Node struct {
 
 	now      int64
 	role     Role
-	voter    bool // the node is admitted: it has all entries that it may have acknowledged
+	voter    bool // the node is admitted to vote: it has all entries that it may have acknowledged
 	empty    bool // the node has no usable state, and waits for InstallSnapshot
 	holder   rdmaio.NodeID
 	reason   string
@@ -56,7 +56,7 @@ type Node struct {
 	fuo     Position // first undecided offset: everything before it is committed and in this log
 	scan    Position // on a follower, the end of the complete entries found so far
 	floor   uint64   // offset at which this log began, at the start or at the last snapshot
-	ledTo   uint64   // lead.end of the last leadership, kept for Written during a new attempt
+	ledTo   uint64   // where this node's last leadership ended in the log; see Written
 	commit  uint64   // highest offset known to be committed; a follower's fuo advances to it
 	ahead   Position // how far the log has been checked against a received commit offset
 
@@ -70,19 +70,19 @@ type Node struct {
 	replied [rdmaio.MaxNodes + 1]uint64
 	// void has, for each peer, a request that this node still has to answer with voidOf, or 0.
 	void        [rdmaio.MaxNodes + 1]uint64
-	challenged  [rdmaio.MaxNodes + 1]uint64 // the peer's last request that made defers READ records
+	challenged  [rdmaio.MaxNodes + 1]uint64 // for each peer, the last request for which defers has READ records
 	grantedAt   int64                       // when the current holder got write permission for this log
 	heartbeatAt int64
 	standAt     int64 // earliest time for the next attempt to lead
 
 	stored      uint64 // index up to which this node's disk has the log
 	durable     uint64 // index up to which enough disks have the log
-	copiesUntil uint64 // see SetDiskCopies
-	released    uint64 // see SetReleased
+	copiesUntil uint64 // last index for which cfg.DiskCopies is known to apply
+	released    uint64 // index up to which entries meet the durability policy; see SetReleased
 
 	summons        uint64 // wordSummons, as this node last saw it
 	needsStateWord uint64 // wordNeedsState, as this node last saw it
-	needsStateAt   int64  // when this node first saw that value
+	needsStateAt   int64  // when this node first saw the current value of needsStateWord
 
 	cause      cause // why the last leadership ended; reset when there is a new leader
 	changes    [causes]uint64
@@ -145,10 +145,10 @@ type peer struct {
 	// sent is the offset up to which the leader has posted WRITEs to the peer's log. acked is the
 	// offset up to which the peer is known to have the log.
 	sent, acked uint64
-	counts      bool // the peer is admitted, so its completions count if it is a voter
+	counts      bool // the peer is admitted; if it is also a voter, it counts towards a majority
 	voter       bool // the peer was already admitted when it granted write permission
 	pushed      uint64
-	under       uint64 // the proposal number that was taken for this peer to join, or 0
+	under       uint64 // the proposal number that the leader took in order to add this peer, or 0
 	given       uint64 // the last proposal number that was posted to the peer
 	number      uint64 // the proposal number that is known to be in the peer's log header
 	pinnedSince int64
@@ -302,8 +302,9 @@ func (n *Node) publish() {
 	store(b, wordCounter, load(b, wordCounter)+1)
 }
 
-// publishFUO publishes the FUO and its chain checksum. A peer may READ the two words while they
-// change. The chain then matches no log at that offset, so the peer ignores the pair.
+// publishFUO publishes the first undecided offset (FUO) and the chain checksum at that offset. A
+// peer may READ the two words while they change. The checksum then matches no log at that offset,
+// so the peer ignores both words.
 func (n *Node) publishFUO() {
 	update(n.background, wordFUO, n.fuo.Offset)
 	update(n.background, wordFUOChain, uint64(n.fuo.Chain))
@@ -317,8 +318,9 @@ func (n *Node) Beat() {
 	}
 }
 
-// Next returns the next committed entry, or false if there is none. Each call marks the previous
-// entry as applied. The payload points into the log, and is valid until the next call.
+// Next returns the next committed entry. It returns false if there is none, or if the node has
+// stopped. Each call marks the previous entry as applied. The payload points into the log, and is
+// valid until the next call.
 func (n *Node) Next() (Entry, bool) {
 	n.applied = n.handed
 	for n.err == nil && n.handed.Offset < n.fuo.Offset {

@@ -14,8 +14,9 @@ func (n *Node) Writer() rdmaio.NodeID {
 	return n.holder
 }
 
-// Led reports whether this node is the leader, or its Writer is alive and is the leader. behind
-// reports whether the Writer, when it was last read, had committed more than this node knows of.
+// Led reports whether this node has a leader: either it leads, or its Writer is alive and leads.
+// The second result reports whether the Writer's last published commit offset is ahead of this
+// node's.
 func (n *Node) Led() (led, behind bool) {
 	h := n.byID[n.Writer()]
 	if h == nil {
@@ -35,8 +36,8 @@ func (n *Node) Alive(id rdmaio.NodeID) (alive, died bool) {
 }
 
 // PushCommit makes a leader write its commit offset to one follower, without waiting for
-// Config.CommitPush. It returns false if this node is not the leader, the follower is not
-// confirmed, or the follower's queue is full.
+// Config.CommitPush. It returns false if this node is not the leader, if the follower is not
+// confirmed or has not been sent all committed entries, or if the WRITE cannot be posted.
 func (n *Node) PushCommit(id rdmaio.NodeID) bool {
 	p := n.byID[id]
 	if n.role != Leader || p == nil || p.state != confirmed || p.sent < n.fuo.Offset {

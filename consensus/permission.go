@@ -111,9 +111,9 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 		n.challenged[asker.id] = request
 		n.readRecord(h) // the holder may have handed over since the last READ
 	}
-	// A new holder gets one heartbeat interval for its attempt before another request may end it.
-	// The result is judged by a READ that was posted after that interval. The request waits at most
-	// one more interval for such a READ.
+	// A holder that is still a candidate gets one heartbeat interval to become the leader. Only a
+	// READ that was posted after that interval can show that it has failed. The request waits at
+	// most one more interval for such a READ.
 	since := n.now - n.grantedAt
 	if h.seenAt-n.grantedAt < n.cfg.HeartbeatInterval {
 		since -= n.cfg.HeartbeatInterval
@@ -129,8 +129,9 @@ func (n *Node) watchHolder(p *peer) {
 	}
 }
 
-// revoke takes write permission from the current holder, unless the holder is the replica to. It
-// returns false if the transport cannot guarantee that the holder's WRITEs have stopped.
+// revoke takes write permission from the current holder, so that the given replica can get it. It
+// does nothing if that replica is already the holder. It returns false if the transport cannot
+// guarantee that the holder's WRITEs have stopped.
 func (n *Node) revoke(to rdmaio.NodeID) bool {
 	switch n.holder {
 	case 0, to:
@@ -150,7 +151,9 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 	return true
 }
 
-// ask requests write permission from a peer, unless a request is already pending or granted.
+// ask requests write permission from a peer, unless a request is already pending or granted. It
+// also does not ask a peer that has no state, is not connected, or has another layout or other
+// voters.
 func (n *Node) ask(p *peer) {
 	requested := p.asked != 0 && load(n.background, ackAt(p.id)) != voidOf(p.asked)
 	if requested || p.published.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {

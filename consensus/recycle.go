@@ -19,8 +19,8 @@ func (n *Node) logStart() uint64 {
 
 // recycle computes how far the leader may reuse its log. The limit is the lowest head (first
 // unapplied offset) of the leader, its confirmed followers and the voters that are about to be
-// confirmed. A follower that keeps the log full for too long is dropped, and may need a snapshot
-// when it returns.
+// confirmed. A follower that keeps the log full for too long is dropped, unless the leader needs it
+// for a majority. It may need a snapshot when it returns.
 func (n *Node) recycle() {
 	lowest := n.applied.Offset
 	for _, p := range n.peers {

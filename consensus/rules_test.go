@@ -68,9 +68,10 @@ func TestIncarnationsOfTheDeadAreKnown(t *testing.T) {
 	}
 }
 
-// An entry needs room for the skip record before it too. The test stops a follower's application
-// just after the start of the ring buffer, where the leader would overwrite its entries if it
-// ignored the skip record.
+// If an entry does not fit before the end of the ring buffer, a skip record fills that space, and
+// the leader must count those bytes too. The test stops a follower's application just after the
+// start of the ring buffer. A leader that ignored the skip record would overwrite the unapplied
+// entries there.
 func TestASkipRecordNeedsRoomToo(t *testing.T) {
 	for unread := range 12 {
 		s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.MaxLogPin, c.CommitPush = int64(time.Hour), 10_000 })

@@ -13,7 +13,7 @@ import (
 // which means that it has every entry that it has acknowledged. A non-voter gets the log like any
 // other member, but differs as follows:
 //
-//  1. It is never admitted to vote. So it never leads, and neither its log nor its disk counts.
+//  1. It never leads, and neither its log nor its disk counts towards a majority.
 //  2. The leader begins to write to it without a new proposal number, so no entry waits (attach).
 //  3. If it denies a WRITE or fills the log, the leader drops it at once, and attaches it again
 //     later.
@@ -109,7 +109,8 @@ func (n *Node) refuseSeats(p *peer) {
 }
 
 // mayLead reports whether this node may grant the asker write permission: the two must agree on the
-// voters. A candidate checks that too, but an older program does not.
+// voters. A candidate checks that too, but an older program does not. If the check needs the
+// asker's record and that has not been read yet, mayLead posts the READ and returns false.
 func (n *Node) mayLead(asker *peer) bool {
 	if !n.hasNonVoters() && !n.changed {
 		return true

@@ -146,7 +146,8 @@ func (s *stage) run(d time.Duration) {
 	}
 }
 
-// leads reports whether the replica is the leader and has exactly that many confirmed voters.
+// leads reports whether the replica is the leader, and has exactly the given number of confirmed
+// voters as followers.
 func (s *stage) leads(id, followers int) bool {
 	n := s.nodes[id]
 	return n != nil && n.Leading() && len(n.Status().Confirmed) == followers

@@ -87,8 +87,8 @@ func TestDecidedEntriesSurviveAStandstill(t *testing.T) {
 	}
 }
 
-// standstill runs that scenario. It returns the number of committed entries, and the index at which
-// the next leader found the end of the log.
+// standstill runs the scenario of TestDecidedEntriesSurviveAStandstill. It returns the number of
+// committed entries, and the index at which the next leader found the end of the log.
 func standstill(t *testing.T) (decided, found uint64) {
 	// CommitPush is so long that only entries carry the commit offset.
 	r := newRig(t, 3, calm, func(c *Config) { c.LogBytes, c.CommitPush = 4<<20, 1<<40 })

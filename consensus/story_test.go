@@ -94,8 +94,9 @@ func sortedKeys(m map[string]func()) []string {
 	return k
 }
 
-// args returns the command's plain arguments. It fails unless their number is words, which may be
-// -1 for any number. It also fails if the command has other key=value arguments than settings.
+// args returns the command's plain arguments, which are those without a value. The parameter words
+// is their expected count, or -1 for any count. args fails the test on another count, and on a
+// key=value argument whose key is not listed in settings.
 func (s *story) args(words int, settings ...string) []string {
 	s.t.Helper()
 	var plain []string

@@ -13,9 +13,10 @@ import (
 // (timeout.go). Safety does not depend on this file, because write permissions fence the old
 // leader.
 //
-//  1. Each voter watches the leader, if the leader has the setting too. Without the setting, a
-//     change of leader may be costly for the leader's clients. A new entry or a changed heartbeat
-//     counter is a sign of life. The voter's own pauses do not count as the leader's silence.
+//  1. Each voter watches the leader, but only if the leader has SuspectAfter too. A leader without
+//     it may have clients for which a change of leader is costly. A new entry or a changed
+//     heartbeat counter is a sign of life. The voter's own pauses do not count as the leader's
+//     silence.
 //  2. After the suspicion timeout without a sign of life, the voter suspects the leader, and
 //     publishes that in its record. It does nothing else, because a single candidate could depose a
 //     healthy leader.
@@ -36,7 +37,7 @@ const (
 	// other voters to agree, in ns.
 	suspiciousNap = int64(50 * time.Microsecond)
 	// The suspicion timeout is at least stallFactor times the second longest recent delay. A delay
-	// is remembered for one to two stallWindows, which is in ns.
+	// counts as recent for between stallWindow and twice that time, in ns.
 	stallFactor = 4
 	stallWindow = int64(time.Second)
 	// changeTakes is how long delays are ignored after an Event, in ns. The work for the event,
@@ -153,9 +154,9 @@ func (n *Node) sinceLastPoll() (gap int64) {
 	return gap
 }
 
-// noteStall records a delay of this node or of the leader. It ignores short sleeps, and stops that
-// reach the failure timeout. It also ignores delays around an Event such as a change of leader,
-// because they say nothing about the host's load.
+// noteStall records a delay of this node or of the leader. It ignores a delay that is as short as a
+// normal sleep, or as long as the failure timeout. It also ignores delays around an Event such as a
+// change of leader, because they say nothing about the host's load.
 func (n *Node) noteStall(delay int64) {
 	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && n.now-delay > n.watch.changedAt+changeTakes &&
 		!planted.Bug("suspicion not adapted to delays") {

@@ -17,8 +17,8 @@ const (
 	testElection = testSuspectAfter / 2
 )
 
-// watchful returns a cluster with SuspectAfter and the default heartbeat, which replica 1 leads.
-// The members in older have no SuspectAfter, like an older program.
+// watchful returns a cluster with SuspectAfter and the default heartbeat. Replica 1 leads. The
+// members that the last parameter lists have no SuspectAfter, like an older program.
 func watchful(t *testing.T, size int, older ...int) *stage {
 	s := newStage(t, size, calmFabric(), func(id int) Config {
 		c := smallConfig()
@@ -114,8 +114,8 @@ func TestAnUnreachableLeaderIsReplaced(t *testing.T) {
 	s.must("2 leads", testSuspectAfter+testElection, func() bool { return s.nodes[2].Leading() })
 }
 
-// A member that does not suspect the leader yet still follows the majority to the new leader at
-// once.
+// Replica 5 has a long suspicion timeout, so it does not suspect the stalled leader. It must still
+// follow the majority to the new leader at once.
 func TestAPatientMemberFollowsTheMajority(t *testing.T) {
 	s := watchful(t, 5)
 	s.nodes[5].watch.doublings, s.nodes[5].watch.halveAt = 6, s.net.Now()+backoffDecay

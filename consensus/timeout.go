@@ -19,9 +19,10 @@ const (
 	// silentIntervals is the number of heartbeats without progress that take a peer's score from
 	// scoreMax to below scoreDead.
 	silentIntervals = scoreMax - scoreDead + 1
-	// stoppedIntervals is the shortest delay, in heartbeats, that is ignored as a stop. A leader
-	// that is stopped until another replica leads wakes up after about silentIntervals. The margin
-	// allows for measuring in whole heartbeats.
+	// stoppedIntervals is the length, in heartbeats, from which a delay is ignored. Such a delay
+	// means that the replica was stopped, not that it waited for a processor. A leader that is
+	// stopped until another replica leads wakes up after about silentIntervals. The value is lower
+	// than that, because delays are measured in whole heartbeats.
 	stoppedIntervals = silentIntervals * 3 / 4
 	// delayFactor times the second longest delay is added to the timeout. The factor is large,
 	// because the longest delay of an hour is several times that of a few seconds.
@@ -37,8 +38,9 @@ type delays struct {
 	present, last [2]int64
 }
 
-// note records a delay, unless it is very short or counts as a stop. A wake-up may take three
-// intervals even on a quiet machine, for example while another process starts.
+// note records a delay, unless it is at most three heartbeat intervals or at least
+// stoppedIntervals. A wake-up may take three intervals even on a quiet machine, for example while
+// another process starts.
 func (d *delays) note(delay, now, interval int64) {
 	if delay <= 3*interval || delay >= stoppedIntervals*interval {
 		return

@@ -67,8 +67,9 @@ type Acceptor struct {
 	state   acceptorState
 	reason  string
 	account Account
-	// An epoch identifies a login of the account. epoch is that of the account's latest login, and
-	// own is that of this connection's login. Both are 0 until the Logon command is answered.
+	// An epoch identifies a login of the account. The field epoch is the account's latest login at
+	// this replica, and the field own is this connection's login. Both are 0 until the Logon
+	// command is accepted.
 	epoch, own uint32
 	requested  bool // this connection has submitted a request
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
@@ -84,8 +85,9 @@ type Acceptor struct {
 	wanted        uint64
 	sessionClosed bool
 	retired       book.Reason // why an operator's change ended the session, if it did
-	// ending is true once the state machine has ended the stream, and last is the stream's final
-	// sequence number. ended is true once all its messages and End of Session are in the output.
+	// The field ending is true once the state machine has ended the stream, and the field last is
+	// then the stream's final sequence number. The field ended is true once all its messages and
+	// End of Session are in the output.
 	ending, ended bool
 	last          uint64
 	// held is true if a request waits until the reports of earlier days have been delivered. See
@@ -94,7 +96,8 @@ type Acceptor struct {
 	repeats  repeats
 	receipts receipts
 
-	// throttle enforces the account's MaxRate, and excess is the extra allowance. See throttle.go.
+	// throttle enforces the account's MaxRate. excess limits the packets beyond that rate that
+	// cannot be rejected, such as cancels and heartbeats. See throttle.go.
 	throttle, excess rate.Limiter
 	counted          bool   // throttle has already counted the current request
 	in               []byte // unprocessed input, at most maxInput bytes
@@ -179,7 +182,7 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 			a.counted = false
 		case soupbin.LogoutRequested:
 			a.HangupInOrder("logged out by the client")
-		default: // heartbeats and debug packets count against the extra allowance, not MaxRate
+		default: // heartbeats and debug packets do not count against MaxRate; see throttle.go
 			a.countExcess(now)
 		}
 	}
@@ -449,8 +452,8 @@ func (a *Acceptor) Say(text string) {
 func (a *Acceptor) Hangup(why string) { a.close(why) }
 
 // HangupInOrder is like Hangup, for a client that has logged out or closed its socket in an orderly
-// way. Such a client has received every delivered report, and the acceptor confirms that to the
-// state machine. It does so even if Ended is already true.
+// way. The acceptor assumes that such a client has received every delivered report, and confirms
+// that to the state machine. It does so even if Ended is already true.
 func (a *Acceptor) HangupInOrder(why string) {
 	if a.confirmAll() && a.ended {
 		a.disconnect()
@@ -492,7 +495,7 @@ func (a *Acceptor) Sent(n int) {
 	a.out = a.out[:copy(a.out, a.out[n:])]
 }
 
-// TakeBytes returns the bytes to send, and makes next the buffer for further output. The caller
+// TakeBytes returns the bytes to send, and uses the given buffer for further output. The caller
 // owns the returned slice, so it can write the bytes without keeping the acceptor locked.
 func (a *Acceptor) TakeBytes(next []byte) []byte {
 	b := a.out

@@ -9,12 +9,12 @@ func (a *Acceptor) ClockStepped(by int64) {
 	a.excess.ClockStepped(by)
 	a.receipts.markedAt += by
 	a.repeats.loginAt += by
-	a.account.Earliest += min(by, 0) // or a step back would lengthen the lifetime of orders
+	a.account.Earliest += min(by, 0) // otherwise a step back would lengthen the lifetime of orders
 }
 
-// earliest returns the lower bound for the timestamps of new commands. The market's time can be set
-// back during a connection, and so can the clock. So the directory's current value is preferred to
-// the value from the login.
+// earliest returns the lower bound for the timestamps of new commands (see Account.Earliest). It
+// asks the directory for the current value if the directory supports that. The value from the login
+// may be out of date, because the market's time or the clock may have been set back since.
 func (a *Acceptor) earliest() int64 {
 	if market, follows := a.dir.(interface{ Earliest() int64 }); follows {
 		return market.Earliest()

@@ -48,7 +48,7 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	case book.Filled:
 		r.Type, r.UserRefNum = Executed, e.ClientID.Number()
 		r.Quantity, r.Price, r.Match = shares(e.LastQty), uint64(e.LastPrice*instrument.Tick), e.Match
-		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // for auctions and corrections, Code is OUCH's flag
+		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // for auctions and corrections, e.Code has the flag
 	case book.TradeCancelled:
 		r.Type, r.UserRefNum, r.Match, r.Reason = BrokenTrade, e.ClientID.Number(), e.Match, BrokenErroneous
 		r.ClOrdID = clOrdIDOf(&e.ClientID)

@@ -18,8 +18,9 @@ import (
 //     and calls OnReport.
 //  5. If the connection is lost, the caller connects again and begins at step 1.
 //
-// If the exchange refuses to continue the session, either the session has ended or this replica
-// lacks the message. The next login asks for the current session to find out which is the case.
+// If the exchange refuses to continue the session, either the session has ended or the replica
+// lacks the requested message. To find out which, the next login asks for the exchange's current
+// session, and the initiator compares the two session ids.
 
 // defaultSilence is the default of InitiatorConfig.Silence, in nanoseconds. It is longer than the
 // interval between a server's heartbeats, and short enough to detect a lost connection within two
@@ -90,8 +91,9 @@ type InitiatorConfig struct {
 type Initiator struct {
 	cfg  InitiatorConfig
 	soup soupbin.Client
-	// refused saves the position in a session that the exchange refused to continue, while the next
-	// login finds out whether that session has ended. At all other times it is nil.
+	// refused is set after the exchange has refused to continue a session. It saves the position in
+	// that session until the next login shows whether the session has ended. At all other times it
+	// is nil.
 	refused       *soupbin.Client
 	pending       pending
 	channelStates [channels]channelState
@@ -106,8 +108,8 @@ type Initiator struct {
 // channelState holds the next UserRefNum of one channel.
 type channelState struct {
 	next      uint32 // UserRefNum of the next request
-	known     bool   // next is valid, so requests may be sent
-	mustQuery bool   // the initiator must ask for next after the first login
+	known     bool   // the field next is valid, so requests may be sent
+	mustQuery bool   // the initiator must send an Account Query after the first login
 }
 
 // NewInitiator returns an Initiator that is not connected yet.
@@ -190,8 +192,10 @@ func (i *Initiator) AnyOrder() (*ClientOrder, int) {
 }
 
 // Send puts a request into Bytes, and keeps it until it is answered. If Ready is false, the request
-// waits for the next login. If the request's type is Numbered, Send sets r.UserRefNum to the
-// channel's next UserRefNum. It returns r.UserRefNum, or 0 for an AccountQuery.
+// waits for the next login. The exception is a request about an order that has ended or is unknown:
+// Send writes it only if Ready is true, and does not keep it. If the request's type is Numbered,
+// Send sets r.UserRefNum to the channel's next UserRefNum. It returns r.UserRefNum, or 0 for an
+// AccountQuery.
 //
 // If InitiatorConfig.Number is 0 and a channel is not in UserRefIdxs, the caller must first send an
 // AccountQuery in that channel and wait for the answer.
@@ -215,7 +219,8 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 		r.UserRefNum = l.next
 		l.next++
 	}
-	// A request about an order that has already ended gets no answer, so it is not kept.
+	// A request about an order that has ended, or is unknown, is not kept, because the client
+	// cannot expect an answer.
 	if about := r.targetOrder(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
 		i.pending.add(r)
 	}

@@ -98,8 +98,9 @@ func TestHeartbeatsConfirmReports(t *testing.T) {
 	}
 }
 
-// The sockets' buffers take far more than receiptMessages reports from a client that hangs. It gets
-// them all after a reset. Only a client that still sends packets confirms reports by their count.
+// The sockets' buffers can hold far more than receiptMessages reports for a client that hangs. So
+// writing many reports must not confirm them, and that client must get them all again after a
+// reset. They are confirmed only if the client still sends packets.
 func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
 	const batch, fills = 64, 2*receiptMessages + 64
 	for _, hangs := range []bool{true, false} {

@@ -10,10 +10,10 @@ import (
 
 // commandOf turns a request into a command, appends the command to a.cmds, and returns it. An
 // invalid request also becomes a command, which has a Reason and OUCH's reject code. The state
-// machine must make the reject, because a rejected request uses up its UserRefNum.
+// machine must be the one to reject it, because even a rejected request uses up its UserRefNum.
 func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	a.requested = true
-	a.cmds = slices.Grow(a.cmds, 1)[:len(a.cmds)+1] // append would build the command and then copy it
+	a.cmds = slices.Grow(a.cmds, 1)[:len(a.cmds)+1] // grow in place, because append would copy the command
 	c := &a.cmds[len(a.cmds)-1]
 	*c = book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch}
 	switch r.Type {

@@ -88,14 +88,14 @@ func (p *pending) add(r *Request) {
 	p.requests = append(p.requests, *r)
 }
 
-// settle removes every request for which answered returns true. Usually only the oldest request is
-// answered, and then no other request has to be moved.
+// settle removes every request that the given function selects. Usually that is only the oldest
+// request, and then no other request has to be moved.
 func (p *pending) settle(answered func(*Request) bool) {
 	for len(p.requests) > 0 && answered(&p.requests[0]) {
 		p.requests = p.requests[1:]
 	}
 	left := 0
-	for i := range p.requests { // by index, because a copy passed to answered would escape to the heap
+	for i := range p.requests { // by index, because a pointer to a copy would escape to the heap
 		if !answered(&p.requests[i]) {
 			if left != i {
 				p.requests[left] = p.requests[i]
@@ -216,8 +216,8 @@ func (p *pending) undoExecution(o *ClientOrder, match uint64) {
 	}
 }
 
-// total returns an order's total quantity after a Replaced or Modified report. answered selects the
-// request that the report answers.
+// total returns an order's total quantity after a Replaced or Modified report. The given function
+// selects the request that the report answers.
 //
 // The report normally has the open quantity, but an older server sends the total. For a partly
 // filled order, total recognizes the older server because the report has the same quantity as the
@@ -254,9 +254,9 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 }
 
 // lowered removes the requests that need no further answer after an order's quantity has fallen. If
-// no shares are open, these are all requests about the order. Otherwise they are each Cancel whose
-// total is already reached, and each Modify whose total is above the order's. The exchange ignores
-// such requests.
+// no shares are open, it removes the order and all requests about it. Otherwise it removes each
+// Cancel whose Quantity is at least the order's total, and each Modify whose Quantity is above that
+// total. The exchange ignores such requests.
 func (p *pending) lowered(o *ClientOrder) {
 	if o.Open() == 0 {
 		p.endOrder(o.key())

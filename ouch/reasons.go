@@ -3,7 +3,7 @@ package ouch
 import "exchange/book"
 
 // rejectReason returns the OUCH reject code for a Rejected event. If the acceptor itself found the
-// request invalid, the event already has the code. Otherwise the code follows from the state
+// request invalid, the event already has the code. Otherwise rejectReason translates the state
 // machine's reason.
 func rejectReason(e *book.Event) RejectReason {
 	if e.RejectCode() != 0 {

@@ -8,7 +8,7 @@ import "exchange/book"
 //
 //   - A login with a sequence number confirms all messages before that sequence number.
 //   - A packet from the client confirms the messages that were written at least receiptAfter
-//     earlier, or before at least receiptMessages later messages.
+//     earlier. It does so sooner if receiptMessages further messages have been written since.
 //   - A logout or an orderly close by the client confirms all written messages.
 //
 // Writing confirms nothing, because the sockets' buffers can hold megabytes for a client that is
@@ -22,9 +22,9 @@ const (
 // receipts tracks which messages the client of one connection has received.
 type receipts struct {
 	book.Receipt
-	// due is the sequence number of the latest message that needs a receipt. mark is that of the
-	// last message that had been written at the time markedAt. The next receipt confirms up to
-	// mark.
+	// due is the sequence number of the latest message that needs a receipt. mark is the sequence
+	// number up to which the next receipt will confirm messages. A packet from the client causes
+	// that receipt, once receiptAfter has passed since markedAt.
 	due, mark uint64
 	markedAt  int64
 }
@@ -42,8 +42,9 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 // needsReceipt marks the types of reports that the state machine always keeps until a receipt.
 var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true}
 
-// written records that a report was written with the given sequence number. If many messages have
-// been written since the mark, the client's next packet confirms the mark without further delay.
+// written records that a report was written with the given sequence number. Once receiptMessages
+// messages have been written after p.mark, it backdates p.markedAt, so that the client's next
+// packet causes a receipt.
 func (p *receipts) written(now int64, number uint64, r *Report) {
 	if needsReceipt[r.Type] || r.Type == Replaced && r.State == StateDead {
 		p.due = number
@@ -53,8 +54,8 @@ func (p *receipts) written(now int64, number uint64, r *Report) {
 	}
 }
 
-// confirm submits a receipt for the messages up to the mark, if a report still needs a receipt. It
-// then moves the mark to the last written message.
+// confirm submits a receipt for the messages up to receipts.mark, if a report still needs a
+// receipt. It then moves the mark to the last written message.
 func (a *Acceptor) confirm(now int64) {
 	p := &a.receipts
 	if p.due > p.To && p.mark > p.To {

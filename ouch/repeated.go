@@ -28,8 +28,8 @@ type repeats struct {
 	answered [channels]struct{ first, last uint32 } // range of UserRefNums; last is 0 if it is empty
 }
 
-// begin sets up the check at a login. wanted is the sequence number in the login, dayStart is that
-// of the current day's first message, and next is that of the next new message.
+// begin sets up the check at a login. Its last three parameters are sequence numbers: the one that
+// the login asked for, the first of the current day, and that of the next new message.
 func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 	p.loginAt = now
 	switch {

@@ -91,7 +91,7 @@ func Attributed(id *book.ClientID) (Firm, bool) {
 }
 
 // massCancelFilter returns the filter of a Mass Cancel in the form of a client id. An order matches
-// if its client id has the same value in every byte that is not zero in the pattern.
+// if its client id equals the filter in every byte that is not zero in the filter.
 func massCancelFilter(r *Request) (id book.ClientID) {
 	if len(Trim(r.Firm[:])) > 0 {
 		copy(id[carriedFirm:], r.Firm[:])

@@ -47,8 +47,9 @@ type Aside struct {
 }
 
 // SetAside keeps a copy of the journal before Truncate or Begin drops the entries after a position.
-// If orders is not nil, SetAside uses it to count the orders in each payload. Nothing may be
-// appended meanwhile. made is false if an earlier call has already set the same entries aside.
+// If the function orders is not nil, SetAside uses it to count the orders in each dropped payload.
+// Nothing may be appended meanwhile. The second result is false if an earlier call has already set
+// the same entries aside.
 func (j *Journal) SetAside(
 	after consensus.Position, why string, orders func(payload []byte) int,
 ) (a Aside, made bool, err error) {

@@ -30,7 +30,7 @@ func newCursor(f File) *cursor {
 	return c
 }
 
-// window returns n bytes of the file from the offset at, or fewer at the end of the file.
+// window returns n bytes of the file from the given offset, or fewer at the end of the file.
 func (c *cursor) window(at int64, n int) ([]byte, error) {
 	if skip := at - c.from; skip >= 0 && skip+int64(n) <= int64(len(c.buf)) {
 		return c.buf[skip : skip+int64(n)], nil
@@ -94,7 +94,8 @@ const (
 )
 
 // find searches from a file offset for the next valid record that can come after the position,
-// directly or after missing records. It moves the cursor to the start of that record.
+// directly or after missing records. The parameter until is the highest index that it accepts. It
+// moves the cursor to the start of that record, or returns false if there is none.
 func (c *cursor) find(from int64, after consensus.Position, until uint64) (s stored, ok bool, err error) {
 	for at := from; ; {
 		b, err := c.window(at, c.size)
@@ -120,8 +121,8 @@ func (c *cursor) find(from int64, after consensus.Position, until uint64) (s sto
 	}
 }
 
-// nextHeader returns the offset in b of the first valid record header whose index is between after
-// and until. It returns -1 if there is none.
+// nextHeader returns the offset in b of the first valid record header whose index is in the range
+// [after, until]. It returns -1 if there is none.
 func nextHeader(b []byte, after, until uint64) int {
 	for i := 0; i+recordBytes <= len(b); i++ {
 		if i%zeroBlock == 0 && i+zeroBlock <= len(b) && bytes.Equal(b[i:i+zeroBlock], zeros[:zeroBlock]) {

@@ -8,7 +8,9 @@ import (
 )
 
 // Truncate drops the records and snapshots after a position, because the cluster has continued
-// without them. It waits for the disk. To keep a copy of them, call SetAside first.
+// without them. It waits for the disk. To keep a copy of them, call SetAside first. It does nothing
+// if the journal already ends at the position, and returns an error if the journal does not have
+// the position.
 func (j *Journal) Truncate(after consensus.Position) error {
 	for j.Work() {
 	}
@@ -40,9 +42,9 @@ func (f *files) Has(at consensus.Position) error {
 	return nil
 }
 
-// Begin drops all records, and continues the journal after the position at. A replica calls it when
-// it has received the state at that position. Save a snapshot of that state first. Begin drops the
-// other snapshots, and waits for the disk.
+// Begin drops all records, and continues the journal after the given position. A replica calls it
+// when it has received the state at that position. Save a snapshot of that state first. Begin drops
+// the other snapshots, and waits for the disk.
 func (j *Journal) Begin(at consensus.Position) error {
 	for j.Work() {
 	}
@@ -52,8 +54,8 @@ func (j *Journal) Begin(at consensus.Position) error {
 	return j.restart(at, true)
 }
 
-// restart cuts the journal by beginning a new segment at the position. If empty is true, it drops
-// all earlier records too.
+// restart drops the records after the position, by beginning a new segment there. If the parameter
+// empty is true, it drops all earlier records too.
 func (j *Journal) restart(at consensus.Position, empty bool) error {
 	j.removing.Lock()
 	defer j.removing.Unlock()

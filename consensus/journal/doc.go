@@ -11,13 +11,13 @@
 // A record is one committed entry. Append copies it into the ring, a buffer in shared memory. The
 // writer, a goroutine of the journal, takes a group of records from the ring, writes them to the
 // newest segment file, and syncs that file. The records are then stored. When the journal is idle,
-// the writer adds a mark, which is a record without an entry that says that all before it is
-// synced.
+// the writer adds a mark. A mark is a record without an entry, and proves that all earlier records
+// are synced.
 //
 // # What it promises
 //
-//   - An appended record survives the end of the process, even by kill -9. A stored record survives
-//     a power cut.
+//   - An appended record survives the end of the process, even by kill -9, unless the host has no
+//     shared memory (Volatile). A stored record survives a power cut.
 //   - After a disk error the journal stops permanently (Err), because the disk's content is
 //     unknown.
 //   - A record that was being written when the power failed is cut off. All other missing or
@@ -35,7 +35,7 @@
 //	00000000000000001000.snapshot  the state after entry 1000             snapshot.go
 //	set-aside/*/                   copies of the journal before a cut     aside.go
 //	unfinished                     marks an incomplete copy of a journal  fill.go
-//	*.new                          incomplete files, which Open removes
+//	*.new                          files that are not complete yet
 //	/dev/shm/exchange-journal-*    records that are not synced yet        ring.go
 //
 // Other packages keep files in the same directory:

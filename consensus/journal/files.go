@@ -53,8 +53,8 @@ func (f *files) Last() consensus.Position {
 }
 
 // load builds the list of segments. It begins with the newest file, and follows each header's link
-// to the previous segment. A file that is not reached in this way was dropped by a cut, and the
-// next Open removes it.
+// to the previous segment. A file that is not reached in this way was dropped, for example by
+// Truncate or Begin, and the next Open removes it.
 func (f *files) load() error {
 	names, err := f.disk.List(f.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -76,7 +76,7 @@ func (f *files) load() error {
 	for n := newest; n >= oldest && n != 0; n = f.oldest.previous {
 		s := &segment{name: segmentName(f.dir, n)}
 		err := s.read(f.disk, there[n])
-		// If this header is lost, use the copy of its place in the next segment's header.
+		// If this header is lost, use the next segment's header, which repeats its fields.
 		if isHeader(err) && f.oldest != nil && f.oldest.continues.sequence == n {
 			s.id, s.place = f.oldest.id, f.oldest.continues
 			if err == errMissing {
@@ -118,8 +118,8 @@ func mixed(a, b *segment) error {
 	return fmt.Errorf("%s belongs to another journal than %s; a journal's files cannot be mixed", a.name, b.name)
 }
 
-// read reads the segment's header. It returns errMissing if there is false, which means that the
-// file does not exist.
+// read reads the segment's header. The boolean says whether the file exists. If it does not, read
+// returns errMissing.
 func (s *segment) read(disk Disk, there bool) error {
 	if !there {
 		return errMissing

@@ -85,8 +85,8 @@ func storedJournal(tb testing.TB) (w *world, names []string, files map[string][]
 // the file is truncated instead.
 //
 // The journal must never return a record that was not stored, and must find and repair the damage
-// of a single changed byte. If match is true, the checksums are recomputed after the changes. The
-// journal may then return anything, but must neither hang nor panic.
+// of a single changed byte. If the fuzzed boolean is true, the checksums are recomputed after the
+// changes. The journal may then return anything, but must neither hang nor panic.
 func FuzzReader(f *testing.F) {
 	whole, names, files := storedJournal(f)
 	f.Add([]byte{}, false)
@@ -222,8 +222,8 @@ func readAnything(w *world) {
 	}
 }
 
-// readChanged opens, repairs and checks a journal with changed bytes. one is true if at most one
-// byte was changed.
+// readChanged opens, repairs and checks a journal with changed bytes. Pass true if at most one byte
+// was changed.
 func (w *world) readChanged(one bool) error {
 	for range 20 {
 		j, err := journal.Open(w.dir(), w.o)

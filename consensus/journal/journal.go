@@ -70,7 +70,7 @@ type Journal struct {
 
 	stored  atomic.Uint64
 	last    atomic.Uint64 // index of the last record in the ring
-	since   atomic.Int64  // a time at or before the Append of the oldest record that is not stored
+	since   atomic.Int64  // when the oldest unstored record was appended, or an earlier time
 	failure atomic.Pointer[error]
 
 	sleeper sleeper
@@ -154,8 +154,8 @@ var begun = time.Now()
 func now() int64 { return int64(time.Since(begun)) }
 
 // Append copies a record into the ring buffer, from which the writer stores it. It never waits. It
-// returns false if the buffer is full because the disk lags, or if the journal has stopped. The
-// record must directly follow the previous one.
+// returns false if the buffer is full because the disk lags, or if the journal has stopped. It
+// panics if the record's index is not the next one, or if the record exceeds a quarter of the ring.
 func (j *Journal) Append(r Record) bool {
 	if r.After.Index != j.next {
 		panic(fmt.Sprintf("journal: record %d appended in place of %d", r.After.Index, j.next))
@@ -200,8 +200,8 @@ func (j *Journal) Close() error {
 	return errors.Join(err, j.release(err == nil))
 }
 
-// release frees the journal's files, memory and lock. If whole is true, all records are stored, and
-// the shared memory is removed too.
+// release frees the journal's files, memory and lock. Pass true if all records are stored: release
+// then also deletes the shared memory.
 func (j *Journal) release(whole bool) error {
 	j.dropPrepared()
 	err := j.ring.memory.Close(whole)

@@ -6,7 +6,8 @@ import "bytes"
 // stay random.
 const labelBytes = 8
 
-// HasLabel reports whether the journal was created with the label as its Options.Label.
+// HasLabel reports whether the journal's id begins with the label. That is the case if the journal
+// was created with this label as its Options.Label.
 func (v *View) HasLabel(label string) bool {
 	return bytes.HasPrefix(v.newest.id[:labelBytes], []byte(label))
 }

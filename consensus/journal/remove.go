@@ -10,8 +10,8 @@ import (
 )
 
 // Remove deletes a journal that is not in use. It deletes the segments, snapshots, shared memory
-// and set-aside folders, and the files named in others. It also deletes the directory if that is
-// then empty.
+// and set-aside folders, and any further files that the caller names. It also deletes the directory
+// if that is then empty.
 func Remove(dir string, others ...string) error {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil

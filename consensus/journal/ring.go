@@ -22,8 +22,8 @@ const (
 	ringHead      = 64  // end of the last record; the loop writes it
 	ringTail      = 128 // end of the last synced record; the writer writes it
 	ringStored    = 192 // index up to which all records are synced
-	ringSession   = 256 // the session (segment.go) of the process that uses the ring
-	ringNext      = 264 // the session that Open is about to begin
+	ringSession   = 256 // which Open of the journal uses the ring; see place.session in segment.go
+	ringNext      = 264 // the value that Open is about to store in ringSession
 	ringExecution = 320 // the value of SetExecution
 	ringPage      = 4096
 	ringFormat1   = 0x31474e49524a5845 // "EXJRING1"
@@ -76,8 +76,9 @@ func (r *ring) belongs(h *header) bool {
 }
 
 // extent returns how much of the newest segment is valid. If the ring has survived the process,
-// only the synced records are valid, and the ring has the rest. The file may show more, but after a
-// failed sync the page cache can have data that is not on the disk.
+// only the segment's synced records are valid, and the ring has the later records. The file may
+// show more, but after a failed sync the page cache can have data that is not on the disk. If the
+// ring is lost, the extent is unknown (noLimit).
 func (r *ring) extent(h *header) extent {
 	if !r.belongs(h) {
 		return extent{until: noLimit}
@@ -88,7 +89,8 @@ func (r *ring) extent(h *header) extent {
 // void marks the ring's content as invalid.
 func (r *ring) void() { r.store(ringMagic, 0) }
 
-// reset empties the ring and assigns it to a journal whose records are stored up to the index at.
+// reset empties the ring and assigns it to a journal. The last parameter is the index up to which
+// that journal's records are stored.
 func (r *ring) reset(id [16]byte, session, at uint64) {
 	r.void()
 	r.store(ringSession, session)
@@ -147,9 +149,9 @@ func (r *ring) populateAhead() {
 // waiting reports whether the ring has records that are not synced yet.
 func (r *ring) waiting() bool { return r.load(ringHead) != r.load(ringTail) }
 
-// read returns the record at the ring offset at, and the offset of the next record. The payload is
-// valid until release. ok is false if at is the head, or if the data there is not a possible
-// record.
+// read returns the record at the given ring offset, and the offset of the next record. The payload
+// is valid until release is called. read returns false if the offset is the head, or if the length
+// there is impossible.
 func (r *ring) read(at, head uint64) (rec Record, next uint64, ok bool) {
 	if at == head {
 		return rec, at, false
@@ -176,7 +178,7 @@ func (r *ring) read(at, head uint64) (rec Record, next uint64, ok bool) {
 	return rec, next, true
 }
 
-// release frees the ring up to the offset at, and records that all records up to the index are
+// release frees the ring up to the given offset, and notes that all records up to the index are
 // synced.
 func (r *ring) release(at, index uint64) {
 	r.store(ringStored, index)

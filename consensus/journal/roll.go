@@ -76,9 +76,10 @@ func (j *Journal) roll(record int64) error {
 	return j.begin(h, j.newest, record)
 }
 
-// begin creates a segment with the header h, and makes it the newest. The segment continues the
-// segment after, or begins the journal anew if after is nil. The file gets its final name only when
-// its header is synced, and is used only when that name is synced too.
+// begin creates a segment with the header h, and makes it the newest. The parameter after is the
+// previous segment, or nil if the journal begins anew. The parameter record is the size of a record
+// that must fit, in bytes. The file gets its final name only when its header is synced, and is used
+// only when that name is synced too.
 func (j *Journal) begin(h header, after *segment, record int64) error {
 	h.previous, h.continues = 0, place{}
 	if after != nil {

@@ -6,8 +6,9 @@ import (
 	"io/fs"
 )
 
-// Salvage calls each with every intact record after an index, in order, until each returns false.
-// It skips damage, so records may be missing in between. A payload is valid until each returns.
+// Salvage passes every intact record after an index to a callback, in order, until the callback
+// returns false. It skips damage, so records may be missing in between. A payload is valid only
+// during the call.
 //
 // The journal may be open, or too damaged to be opened. So replicas can repair each other even if
 // all of their journals are damaged.

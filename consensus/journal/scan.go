@@ -127,9 +127,9 @@ func (s *scan) ended(e extent) End {
 	return EndLost
 }
 
-// scanAll reads a segment's entries up to the index until, and the marks that follow them. It
-// continues after gaps. It does not report the bytes after the last valid record as a gap. If each
-// is not nil, scanAll calls it with every entry, and stops when it returns false.
+// scanAll reads a segment's entries up to the given index, and the marks that follow them. It
+// continues after gaps. It does not report the bytes after the last valid record as a gap. If the
+// callback is not nil, scanAll calls it with every entry, and stops when it returns false.
 func scanAll(f File, s *segment, until uint64, each func(Record) bool) (scan, error) {
 	found := scan{end: s.start, at: segmentPage, synced: s.start.Index}
 	c := newCursor(f)

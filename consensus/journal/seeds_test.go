@@ -26,7 +26,7 @@ type world struct {
 	j    *journal.Journal
 	dirs int
 
-	base      consensus.Position // position before the first record of decided
+	base      consensus.Position // position before the first record in w.decided
 	decided   []journal.Record   // the records that the cluster has committed; the journal may have fewer
 	appended  uint64             // index of the last record that was appended to the journal
 	stored    uint64             // highest index that the journal has reported as stored
@@ -148,8 +148,8 @@ func (w *world) repair(d *journal.Damage, repair func(journal.Source) error) err
 	return nil
 }
 
-// check compares the reopened journal with the model. The journal must reach at least the index
-// least. made is the number of silent faults before the journal was opened.
+// check compares the reopened journal with the model. The first parameter is the index that the
+// journal must reach. The second is the number of silent faults before the journal was opened.
 func (w *world) check(least uint64, made int) error {
 	last := w.j.Last()
 	if last.Index < least {
@@ -376,7 +376,8 @@ func (w *world) cut() error {
 	return w.read(at.Index)
 }
 
-// errHalf ends a run after a failed cut, because the journal may then have either history.
+// errHalf ends a run after a failed Truncate or Begin, because it is then unknown whether the
+// records were dropped.
 var errHalf = errors.New("a cut failed")
 
 func (w *world) run(steps int) error {
@@ -397,7 +398,8 @@ func (w *world) run(steps int) error {
 	return nil
 }
 
-// seeds returns the number of seeds that a test runs: JOURNAL_SEEDS if it is set, otherwise usual.
+// seeds returns the number of seeds that a test runs: JOURNAL_SEEDS if it is set, otherwise the
+// given default.
 func seeds(usual int) int {
 	if n, err := strconv.Atoi(os.Getenv("JOURNAL_SEEDS")); err == nil {
 		return n

@@ -31,7 +31,7 @@ import (
 //	 8 u64 previous  number of the previous segment, or 0
 //	16 u64 session   number of the first segment that was written after the same Open
 //	24 start         position before the first record, 20 bytes (consensus.Position.AppendTo)
-//	44 u32 cut       1 if the previous segment may have dropped records after start
+//	44 u32 cut       1 if the previous segment may still have invalid records after start
 //
 // A segment's records are valid only up to the start of the next segment. So the journal is cut by
 // beginning a new segment, and the old segment's later records never become valid again.
@@ -200,7 +200,7 @@ func (s *segment) open(disk Disk) (File, *offsets, error) {
 	return f, s.offsets, err
 }
 
-// replace replaces the segment's file with the file named by, and forgets the old file's offsets.
+// replace renames the given file over the segment's file, and forgets the old file's offsets.
 func (s *segment) replace(disk Disk, by string) error {
 	s.file.Lock()
 	defer s.file.Unlock()

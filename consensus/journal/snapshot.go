@@ -74,7 +74,8 @@ func (j *Journal) SaveSnapshot(at consensus.Position, epoch uint64, version uint
 	return j.SaveSnapshotAs(Snapshot{At: at, Epoch: epoch, Version: version}, state)
 }
 
-// SaveSnapshotAs is like SaveSnapshot, but takes At, Epoch, Version and Members from about.
+// SaveSnapshotAs is like SaveSnapshot, but takes At, Epoch, Version and Members from the given
+// Snapshot.
 func (j *Journal) SaveSnapshotAs(about Snapshot, state io.WriterTo) error {
 	at, name := about.At, snapshotName(j.dir, about.At.Index)
 	if err := j.saveSnapshot(name+newSuffix, about, state); err != nil {

@@ -39,7 +39,7 @@ func TestSweep(t *testing.T) {
 	if err := os.Rename(filepath.Join(parent, "moved"), filepath.Join(parent, "elsewhere")); err != nil {
 		t.Fatal(err)
 	}
-	// an unrelated directory takes the old name
+	// An unrelated directory takes the old name of the renamed directory.
 	if err := os.Mkdir(filepath.Join(parent, "moved"), 0o700); err != nil {
 		t.Fatal(err)
 	}

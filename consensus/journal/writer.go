@@ -29,7 +29,7 @@ type writer struct {
 	end    consensus.Position // position after the last record that was written
 	buf    []byte
 	cached int       // bytes written since the file's page cache was last dropped
-	marked bool      // no record has been written since the last mark
+	marked bool      // no entry has been written since the last mark, or since the segment began
 	ready  *prepared // the file for the next segment, or nil
 }
 
@@ -80,9 +80,10 @@ func (j *Journal) stopping() bool {
 	}
 }
 
-// pause waits for Options.Every, so that more records share the next sync. It uses a timer and not
-// the sleeper's system call. After each long system call the Go runtime's monitor wakes about sixty
-// times, which costs more processor time than the sync.
+// pause waits for Options.Every, so that more records share the next sync. It does not wait if a
+// full group is already in the ring. It uses a timer and not the sleeper's system call. After each
+// long system call the Go runtime's monitor wakes about sixty times, which costs more processor
+// time than the sync.
 func (j *Journal) pause() {
 	if j.o.Every == 0 || j.ring.load(ringHead)-j.ring.load(ringTail) >= commitBytes {
 		return
@@ -108,8 +109,8 @@ func (j *Journal) Work() bool {
 }
 
 // Mark writes a mark, which proves that all records before it are synced. It does nothing if the
-// last record is already a mark. Call it only if Options.Manual is set, when nothing has been
-// appended for some time.
+// newest segment is empty or already ends with a mark. Outside this package, call it only if
+// Options.Manual is set, when nothing has been appended for some time.
 func (j *Journal) Mark() {
 	j.step(func() (bool, error) {
 		if j.marked {
@@ -119,8 +120,8 @@ func (j *Journal) Mark() {
 	})
 }
 
-// step runs work under the writer's lock, unless the journal has stopped. An error of work stops
-// the journal. step reports whether work has stored records.
+// step runs the given function under the writer's lock, unless the journal has stopped. An error
+// from the function stops the journal. step reports whether the function has stored records.
 func (j *Journal) step(work func() (bool, error)) bool {
 	if j.Err() != nil {
 		return false

@@ -69,8 +69,8 @@ func newEtcd() []*etcdMember {
 	return all
 }
 
-// run is the member's loop, until m.quit is closed. It calls led when the member becomes the
-// leader.
+// run is the member's loop, until m.quit is closed. It calls the callback, if that is not nil,
+// whenever the member becomes the leader.
 func (m *etcdMember) run(tick time.Duration, led func(m *etcdMember)) {
 	defer close(m.gone)
 	ticker := time.NewTicker(tick)
@@ -139,7 +139,7 @@ func (m *etcdMember) ready() {
 type etcdEngine struct {
 	leader *etcdMember
 	end    func()
-	waits  bool // block for messages, because Go reads no socket while all processors are spinning
+	waits  bool // wait for messages without spinning, because Go reads no socket while all processors spin
 }
 
 const never = time.Hour

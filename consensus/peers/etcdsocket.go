@@ -18,7 +18,8 @@ import (
 // message itself has the library's own encoding.
 const messageHead = 4
 
-// connect makes a member use the sockets for its messages. It calls ended when a socket is closed.
+// connect makes a member use the sockets for its messages. It calls the callback when a socket is
+// closed or has invalid data.
 func (m *etcdMember) connect(sockets map[uint64]net.Conn, ended func()) {
 	var buf []byte
 	m.send = func(msg *raftpb.Message) {
@@ -96,7 +97,7 @@ func startEtcd() (*etcdEngine, error) {
 			return nil, err
 		}
 		children = append(children, c)
-		// The followers start one at a time, so this connection comes from the follower id.
+		// The followers start one at a time, so this connection comes from the one just started.
 		sockets[id], err = l.Accept()
 		if err != nil {
 			end()

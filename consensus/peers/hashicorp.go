@@ -91,8 +91,8 @@ func startHashicorpHard() (*hashicorpEngine, error) {
 	return newHashicorp(5*time.Millisecond, inMemory)
 }
 
-// find waits until a leader has committed an entry. It ignores the member with the index but, which
-// may be -1.
+// find waits until a leader has committed an entry. It ignores the member with the given index.
+// Pass -1 to ignore none.
 func (e *hashicorpEngine) find(but int) error {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Microsecond) {
 		for i, r := range e.all {

@@ -29,8 +29,9 @@ import (
 
 // engine is a running cluster of three members with a leader.
 type engine interface {
-	// round replicates count entries of size bytes, and keeps up to flight of them in flight. It
-	// calls record with each entry's time from the proposal to the commit at the leader.
+	// round replicates entries. The integers are the size of an entry in bytes, the limit on
+	// entries in flight, and the number of entries. round calls the callback with each entry's time
+	// from the proposal to the commit at the leader.
 	round(size, flight, count int, record func(time.Duration)) error
 	stop()
 }
@@ -44,7 +45,7 @@ type killable interface {
 }
 
 var engines = map[string]struct {
-	processes int // number of processes for the request round; failover always uses one
+	processes int // number of processes that a "round" request uses; "failover" always uses one
 	start     func() (engine, error)
 	startHard func() (killable, error)
 }{

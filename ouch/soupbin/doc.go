@@ -4,7 +4,7 @@
 //
 // Server and Client are the two ends of a connection. Neither has a socket or a clock. The caller
 // passes in the received bytes and the time, and gets back events and the bytes to send. Times are
-// in nanoseconds, from any clock that never goes back.
+// in nanoseconds, from any clock. If a server's clock is set, call Server.ClockStepped.
 //
 // # Terms
 //

@@ -89,13 +89,13 @@ func ParseLogin(payload []byte) (l Login, err error) {
 	return l, nil
 }
 
-// Decide checks the login's session id and sequence number. active is the server's current session,
-// first is the lowest sequence number that the server keeps, and next is that of the next new
-// message.
+// Decide checks the login's session id and sequence number. Its parameters are the server's current
+// session, the lowest sequence number that the server keeps, and the sequence number of the next
+// new message.
 //
-// Decide returns the sequence number at which to start sending. If ok is false, the caller rejects
-// the login with SessionNotAvailable. A sequence number above next is rejected too, because the
-// client has then received messages that this server does not have.
+// Decide returns the sequence number at which to start sending. If it returns false, the caller
+// rejects the login with SessionNotAvailable. That happens for another session, and for a message
+// that is no longer kept. It also happens if the client is ahead of this server.
 func (l *Login) Decide(active Session, first, next uint64) (number uint64, ok bool) {
 	if !l.Session.Blank() && l.Session != active {
 		return 0, false

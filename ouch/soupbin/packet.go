@@ -202,7 +202,7 @@ func parseNumber(b []byte) (uint64, error) {
 }
 
 // AppendRefusal appends the answer for a connection that the server refuses before it has read the
-// login. The answer is a debug packet with the text why, followed by Login Rejected.
+// login. The answer is a debug packet with the given text, followed by Login Rejected.
 func AppendRefusal(dst []byte, reason Reason, why string) []byte {
 	return AppendPacket(AppendPacket(dst, Debug, []byte(why)), LoginRejected, []byte{byte(reason)})
 }

@@ -27,8 +27,8 @@ func (f *file) sectors() (all []int64) {
 	return all
 }
 
-// put copies sector n of the cache to sector at on the disk of the file to. Unless the write is
-// misdirected, that is the same sector of the same file.
+// put writes sector n of f's cache to the disk. The other two parameters are the target file and
+// the target sector. Unless the write is misdirected, they are f and n.
 func (f *file) put(n int64, to *file, at int64) {
 	if from := n * sector; from < int64(len(f.cache)) && at*sector < int64(len(to.disk)) {
 		copy(to.disk[at*sector:], f.cache[from:min(from+sector, int64(len(f.cache)))])

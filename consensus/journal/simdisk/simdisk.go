@@ -47,8 +47,8 @@ type Disk struct {
 	made    int // number of silent faults so far
 }
 
-// change is an operation on file names that SyncDir has not yet made durable. It removes the name
-// from, and points name to file. If file is nil, it removes name.
+// change is an operation on file names that SyncDir has not yet made durable. It gives the file the
+// name, or removes the name if the file is nil. In a rename, the field from has the old name.
 type change struct {
 	name string
 	file *file
@@ -206,7 +206,8 @@ func (d *Disk) room(size int64) bool {
 	return d.Capacity == 0 || size <= d.Capacity
 }
 
-// set points a name to a file, or removes the name if f is nil. It also removes the name from.
+// set gives the file f the name, or removes the name if f is nil. In a rename, the last parameter
+// is the old name, which set removes.
 func (d *Disk) set(name string, f *file, from string) {
 	c := change{name, f, from}
 	c.apply(d.names)
