@@ -22,6 +22,8 @@ import (
 //     and then cancels it.
 //   - A reduction waits after the order. It is executed between the order's acceptance and its
 //     matching.
+//
+// The reduction of an open all-or-none order does wait, because it can make that order trade.
 
 // turn describes the waiting request that the market is executing now.
 type turn struct {
@@ -228,7 +230,15 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 	if c.Kind == Replace && len(m.Forgotten()) != 0 {
 		r.OrigID = o.Name // use the current id, since an older id from disk is known only during this command
 	}
-	return follows || m.hasLine(o.Instrument) && !m.reduces(c, slot)
+	return follows || m.hasLine(o.Instrument) && (!m.reduces(c, slot) || m.mayMakeFillable(c, o))
+}
+
+// mayMakeFillable reports whether the reduction c leaves a smaller all-or-none order, which the
+// book may then be able to fill. If such a reduction did not wait, the order could take the fills
+// of requests that arrived earlier.
+func (m *Market) mayMakeFillable(c *Command, o *order) bool {
+	leavesRest := c.Kind == Replace || c.Qty < int64(o.Open)
+	return m.rules.reducesAllOrNoneInTurn() && o.conditions()&AllOrNone != 0 && leavesRest
 }
 
 // cancelsWhole reports whether the command cancels its whole order. An OUCH Cancel with a quantity

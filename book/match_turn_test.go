@@ -89,6 +89,28 @@ func TestWhatMeetsABusyInstrument(t *testing.T) {
 	}
 }
 
+// FIRM's all-or-none order is too large to be filled. OTHER's order for the only offer arrives
+// before the reduction, so OTHER must get that offer.
+func TestAReducedAllOrNoneOrderDoesNotPassWaitingOrders(t *testing.T) {
+	for request, stays := range map[string]bool{
+		"replace less whole 5@110": true, "reduce whole 4995": true, "reduce whole 5000": false, "cancel c whole": false,
+	} {
+		s := backlogStory(t, TurnsBehaviour)
+		s.play("A enter offer sell 5@110 ABC; A enter whole buy 5000@110 ABC aon")
+		s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 1000@100 ABC")
+		s.play("B enter b buy 5@110 ABC ioc; A " + request)
+		if waits := s.m.Session(1).Waiting > 0; waits != stays {
+			t.Errorf("%s: waits is %v, want %v", request, waits, stays)
+		}
+		if got := s.reportsOfOther("tick"); got != "then, b accepted 5/5, b filled 0/5" {
+			t.Errorf("%s: the other firm gets %q", request, got)
+		}
+		if open := s.m.Resting(); (open == 1) != stays {
+			t.Errorf("%s: %d orders are open", request, open)
+		}
+	}
+}
+
 func TestATrailingStopBeginsAtThePriceOfItsTurn(t *testing.T) {
 	s := lineStory(t)
 	s.reportsOfOther("B enter t sell 1@market ABC trail=5")

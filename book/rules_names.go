@@ -183,6 +183,10 @@ func (rules rulesVersion) hasTakeovers() bool { return rules >= IsolationBehavio
 // (match_turn.go). In earlier versions, an order is accepted at once and then queued.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
+// reducesAllOrNoneInTurn reports whether the reduction of an open all-or-none order waits for its
+// turn in a busy instrument.
+func (rules rulesVersion) reducesAllOrNoneInTurn() bool { return rules >= TurnsBehaviour }
+
 // sharesWork reports whether the market counts the matching work by which each firm delays waiting
 // requests, and limits that work (match_shares.go).
 func (rules rulesVersion) sharesWork() bool { return rules >= TurnsBehaviour }
