@@ -47,10 +47,11 @@ func (g *Gateway) storedQuery(c *call) (q ledger.WebQuery, h book.WebHorizon, ba
 // times returns those of a page in ns, from the first to before the second.
 func (p *page) times() (from, to int64) {
 	const ms = int64(time.Millisecond)
+	from = min(max(p.start, 0), math.MaxInt64/ms) * ms
 	if p.end >= math.MaxInt64/ms {
-		return max(p.start, 0) * ms, math.MaxInt64
+		return from, math.MaxInt64
 	}
-	return max(p.start, 0) * ms, max((p.end+1)*ms, 1)
+	return from, max((p.end+1)*ms, 1)
 }
 
 // complete adds the dropped items to those that collect has found in the blotter.

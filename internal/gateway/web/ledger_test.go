@@ -47,6 +47,18 @@ func TestCCXTPagesTheLedgerByTime(t *testing.T) {
 	}
 }
 
+// Clients write the last day of the calendar for "no end". Nanoseconds cannot count that far.
+func TestAnEndDateMayBeFarInTheFuture(t *testing.T) {
+	r := withFees(t)
+	for i := range 3 {
+		r.propose(book.Transfer{ID: fmt.Sprint("more-", i), Participant: "BOB", Currency: "USD", Amount: "1"})
+	}
+	got := r.readList("GET /accounts/USD/ledger?limit=3&end_date=9999-12-31", "", byHeader)
+	if got.items != 4 || got.last.status != 200 {
+		t.Errorf("%d rows of 4, and %s", got.items, got.last.text)
+	}
+}
+
 // coinbasepro-csharp pages transfers by times without a zone.
 func TestTransfersBeforeAndAfterATime(t *testing.T) {
 	r := withFees(t)
