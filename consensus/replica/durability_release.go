@@ -318,8 +318,8 @@ func (r *Replica) held() string {
 	if !g.late || g.released >= r.applied.Index && !g.full {
 		return ""
 	}
-	if g.relies {
-		return fmt.Sprintf("this replica is a non-voter, and the leader has not released entry %d", g.released+1)
+	if g.relies { // This is a non-voter, or a voter on probation.
+		return fmt.Sprintf("the leader has not released entry %d, and this replica's disk does not count", g.released+1)
 	}
 	durable := r.node.Durable()
 	if g.policy <= policyMemory {
