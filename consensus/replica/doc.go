@@ -199,8 +199,7 @@
 //   - A non-voter with a journal does the same, and stays a non-voter.
 //   - A member that the new site has removed gets only the list of members, which names the new
 //     epoch (Replica.adoptAnswer in takeover_rivals.go). It sets its entries aside too, and then
-//     Run returns ErrRemoved. If its loop was running, it may stop first, and set the entries
-//     aside at its next start.
+//     Run returns an error. That is ErrRemoved, unless its application has executed those entries.
 //   - A replica without a journal has nothing to set aside. When it has lost its leader, it asks
 //     the new voters for their epoch. It joins that epoch if it has applied no entry. Otherwise it
 //     stops, and takes their state at its next start (epoch_without_journal.go).

@@ -106,7 +106,8 @@ func (r *Replica) connectMembers(committed bool) bool {
 	if err := r.unlisted(*known); err != nil && !planted.Bug("a member that has left keeps running") {
 		// A host that was started before it is added keeps waiting. A replica that has been a
 		// member stops, just as it does if it gets the list shortly before its loop begins.
-		if committed || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner {
+		wasMember := committed || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner
+		if wasMember && !r.mustYield(*known) {
 			r.Fail(err)
 		}
 		return false

@@ -133,6 +133,14 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 	m.SetNewestList(s.r.Members().ofEpoch())
 }
 
+// mustYield reports whether a list names a takeover that has ended the epoch in which the loop
+// runs. Package epoch then makes the replica leave that epoch, and yield sets the lost entries
+// aside. The replica must not stop before that, even if the list has removed it.
+func (r *Replica) mustYield(list Membership) bool {
+	in := r.members.epoch
+	return r.storage != nil && list.ofEpoch().Holds(in) && list.TookOver > in.TakeOver.At
+}
+
 // errOvertaken stops a replica whose application has executed entries that a takeover gave up.
 var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w",
 	errDiverged)
