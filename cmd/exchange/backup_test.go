@@ -141,3 +141,34 @@ func TestBackupsUnderLoad(t *testing.T) {
 		t.Errorf("%d of %d orders rest", s.Resting, s.Orders)
 	}
 }
+
+// An operator restores an early backup by mistake, and then a later one. The orders between the two
+// restores are lost, although the present history has no mark where they begin.
+func TestTheLossesOfAMistakenRestoreAreListed(t *testing.T) {
+	d := newDurable(t)
+	backUp := func() (dir string, client durable) {
+		leader := d.whole()
+		d.stopAll()
+		dir = filepath.Join(t.TempDir(), "backup")
+		expectOutput(t, 0, []string{"backup", "-c", d.file[leader], "-o", dir})
+		return dir, *d
+	}
+	d.startAll()
+	d.enter("monday")
+	monday, mondayClient := backUp()
+	d.startAll()
+	d.enter("tuesday")
+	tuesday, tuesdayClient := backUp()
+	*d = mondayClient
+	d.restore(monday)
+	d.enter("mistaken")
+	leader := d.whole()
+	d.stopAll()
+	old := filepath.Join(t.TempDir(), "old")
+	d.must(os.Rename(d.journal(leader), old))
+	*d = tuesdayClient
+	d.restore(tuesday)
+	d.enter("kept")
+	expectOutput(t, 0, []string{"recover", "-c", d.file[d.whole()], "--lost", t.TempDir(), "--old-journal", old},
+		"with 1 orders", "the old journals of the other replicas were not compared")
+}

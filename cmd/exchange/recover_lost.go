@@ -38,10 +38,12 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir, oldJo
 	if err != nil {
 		return fmt.Errorf("--lost reads the journal of the file's replica, so run it on that host: %w", err)
 	}
-	if own.History == 0 {
-		return failed(fmt.Errorf("replica %d knows of no takeover, --continue-from or restore yet. Start it, also if "+
-			"it was removed, and let it reach a member that runs", cfg.ID))
+	const startIt = "Start it, also if it was removed, and let it reach a member that runs"
+	noHistory := failed(fmt.Errorf("replica %d knows of no takeover, --continue-from or restore yet. %s", cfg.ID, startIt))
+	if own.History == 0 && oldJournal == "" {
+		return noHistory
 	}
+	overtaken := replica.Overtaken(cfg.JournalDir()) // A running replica may set entries aside at any moment.
 	uncut, err := records.CutMoved(cfg.JournalDir())
 	if err != nil {
 		return failed(err)
@@ -62,12 +64,25 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir, oldJo
 	if err = unlessStopped(ctx, err); err != nil {
 		return failed(err)
 	}
+	notAside := fmt.Sprintf("replica %d has not set aside yet what a takeover gave up. %s", cfg.ID, startIt)
+	switch {
+	case overtaken && len(losses) == 0:
+		return failed(errors.New(notAside))
+	case overtaken:
+		doubts = append(doubts, "the list may not be whole: "+notAside)
+	case own.History == 0 && len(losses) == 0:
+		return noHistory
+	}
 	a := lostAnswer{Schema: "exchange.lost/v1", Written: append([]export.Lost{}, written...), Had: []string{}}
 	a.Doubts = doubts
 	for _, l := range had {
 		a.Had = append(a.Had, l.Folder)
 	}
 	a.compare(ctx, cfg, own, losses, slices.Concat(written, had))
+	if oldJournal != "" && len(cfg.Members) != 1 { // No member knows where its old journal has gone.
+		a.Doubts = append(a.Doubts, "the old journals of the other replicas were not compared, and may have more. "+
+			"Run the command with each of them too, and keep the longest list")
+	}
 	if asJSON {
 		err = printJSON(out, a)
 	} else {

@@ -15,7 +15,8 @@ import (
 	"exchange/internal/state"
 )
 
-// Loss is the entries that a replica had, and that the history which Began has given up.
+// Loss is the entries that a replica had, and that the history which Began has given up. Began is
+// zero if no such history is found, as when an operator has rolled all hosts back.
 type Loss struct {
 	Began       time.Time
 	First, Last uint64
@@ -101,8 +102,9 @@ func (f *lossFinder) compareOld(ctx context.Context, dir string) ([]Loss, error)
 	return f.compare(ctx, places)
 }
 
-// compare returns the loss in some places, if they have one. Entries that end without a new history
-// were never acknowledged, or were replaced by recover --set-aside.
+// compare returns the loss in some places, if they have one. Two histories part where at least one
+// of them begins. Entries that differ without a new history were never acknowledged, or were
+// replaced by recover --set-aside.
 func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, error) {
 	present, err := records.Open([]string{f.journalDir}, f.options)
 	if err != nil {
@@ -117,38 +119,73 @@ func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, erro
 		return nil, err
 	}
 	began, err := historyAfter(ctx, present, common)
-	if err != nil || began.IsZero() {
+	if err != nil {
 		return nil, err
 	}
 	of, err := historyAfter(ctx, old, common)
-	if err != nil {
+	if err != nil || began.IsZero() && of.IsZero() {
 		return nil, err
+	}
+	if began.IsZero() {
+		// The cluster has returned to entries that the lost history had given up, as when an
+		// operator restores a later backup after an earlier one.
+		began, err = historySince(ctx, present, common, of)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return []Loss{{Began: began, First: common + 1, Last: old.Last(), Places: places, Of: of}}, nil
 }
 
-// historyAfter returns the time of the history whose mark follows an entry; zero: no mark does.
+// historyAfter returns the time of the history whose mark follows an entry; zero: no mark does. It
+// executes nothing, because the next command may be one that crashes a replica.
 func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began time.Time, err error) {
-	result, err := r.Replay(ctx, records.Span{First: entry + 1}, records.Visitor{Step: func(s *records.Step) error {
-		if s.Command.Kind == book.RaiseBehaviour {
+	result, err := r.Entries(ctx, records.Span{First: entry + 1}, func(_ *journal.Record, all []book.Command) error {
+		first := slices.IndexFunc(all, func(c book.Command) bool { return c.Kind != book.RaiseBehaviour })
+		if first < 0 {
 			return nil
 		}
-		if state.MarksHistory(s.Command) {
-			began = s.History.UTC()
-		}
+		began = timeOfMark(&all[first])
 		return io.EOF
-	}})
+	})
 	if err == nil && len(result.Missing) > 0 {
 		return time.Time{}, &MissingError{Sentences(result.Missing)}
 	}
 	return began, err
 }
 
+// historySince returns the time of the first history that begins after an entry and after a time.
+// It returns the zero time if there is none.
+func historySince(ctx context.Context, r *records.Reader, entry uint64, since time.Time) (began time.Time, err error) {
+	_, err = r.Entries(ctx, records.Span{First: entry + 1}, func(_ *journal.Record, all []book.Command) error {
+		for i := range all {
+			if at := timeOfMark(&all[i]); at.After(since) {
+				began = at
+				return io.EOF
+			}
+		}
+		return nil
+	})
+	return began, err
+}
+
+// timeOfMark returns the time of the history that a command begins, or the zero time for any other
+// command.
+func timeOfMark(c *book.Command) time.Time {
+	if !state.MarksHistory(c) {
+		return time.Time{}
+	}
+	return time.Unix(0, int64(state.HistoryBegan(c))).UTC()
+}
+
 // folderName is the same at every replica that has the loss.
 func (l Loss) folderName() string {
 	const layout = "20060102T150405.000Z"
-	if l.Of.IsZero() {
+	switch {
+	case l.Of.IsZero():
 		return l.Began.Format(layout)
+	case l.Began.IsZero():
+		return "of-" + l.Of.Format(layout)
 	}
 	return l.Began.Format(layout) + "-of-" + l.Of.Format(layout)
 }
