@@ -217,6 +217,8 @@ func (r *Recovery) ContinueFrom(ctx context.Context, from int) (*Recovery, error
 		return nil, fmt.Errorf("--continue-from %d: it is a non-voter; %s loses least", from, Flags(*r.Best))
 	case m.NonVoter:
 		return nil, fmt.Errorf("--continue-from %d: it is a non-voter; choose a voter, or see --take-over", from)
+	case !m.Running && m.Error == "": // Its directory is on this host.
+		return nil, fmt.Errorf("replica %d does not run: start it first", from)
 	case !m.Running:
 		return nil, fmt.Errorf("replica %d does not run: start it first (%s)", from, m.Error)
 	}
