@@ -39,7 +39,8 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir, oldJo
 		return fmt.Errorf("--lost reads the journal of the file's replica, so run it on that host: %w", err)
 	}
 	const startIt = "Start it, also if it was removed, and let it reach a member that runs"
-	noHistory := failed(fmt.Errorf("replica %d knows of no takeover, --continue-from or restore yet. %s", cfg.ID, startIt))
+	noHistory := failed(fmt.Errorf("replica %d knows of no takeover, --continue-from or restore yet. %s",
+		cfg.ID, startIt))
 	if own.History == 0 && oldJournal == "" {
 		return noHistory
 	}
