@@ -26,10 +26,11 @@ type course struct {
 	*testing.T
 	dir, path string
 	flags     []string
-	// file, said and stop are those of the last lesson.
-	file *cluster.File
-	said *lockedBuffer
-	stop func()
+	// The next four are those of the last lesson.
+	file    *cluster.File
+	said    *lockedBuffer
+	process *os.Process
+	stop    func()
 }
 
 // classHead has a ranking, so a demo with a directory keeps the market.
@@ -64,6 +65,7 @@ func (c *course) launch(text string) {
 	if err := command.Start(); err != nil {
 		c.Fatal(err)
 	}
+	c.process = command.Process
 	c.stop = func() {
 		interrupt()
 		_ = command.Wait() // the error is that of the context, or of a refusal

@@ -23,13 +23,18 @@ func (c *changes) apply() error {
 	}
 	for _, name := range c.leaving {
 		member := c.record.Member(name)
-		member.Standing, member.Person = market.Left, c.now.persons[name].Since
+		member.Standing, member.Person = market.Leaving, c.now.persons[name].Since
 	}
 	for _, step := range []func([]admin.Change) error{c.saveIntent, c.removeKeys, c.emptyBooks, c.makeChanges,
 		c.setPrices, c.setCover} {
 		err = step(planned)
 		if err != nil {
 			return err
+		}
+	}
+	for _, member := range c.record.Members {
+		if member.Standing == market.Leaving {
+			member.Standing = market.Left
 		}
 	}
 	c.record.NoteApplied(c.cluster.Base())

@@ -65,6 +65,7 @@ func (c *changes) refusal(why error) error {
 // plan takes step 1.
 func (r *round) plan() (*changes, error) {
 	r.awaitNewestRules()
+	r.finishBookings()
 	now, err := r.readState()
 	if err == nil {
 		err = r.readOlderFirms(now)
@@ -113,15 +114,15 @@ func (c *changes) sortFirms() {
 		member, listed := c.record.Members[name], slices.Contains(inFile, name) || name == market.PageFirm
 		person, known := c.now.persons[name]
 		switch {
-		case c.applied.Entry(participantKey(name)) != nil && !c.now.admits(name),
+		case c.applied.Entry(participantKey(name)) != nil && !c.now.admits(name) && !c.wasLeaving(name),
 			member.Standing == market.Present && !c.now.hasFirm(name, member),
-			member.Standing == market.Left && known && person.Since != member.Person:
+			member.Standing.IsOut() && known && person.Since != member.Person:
 			c.gone[name] = true
 		case listed && member.Standing == market.Absent:
 			c.joining = append(c.joining, name)
-		case listed && member.Standing == market.Left:
+		case listed && member.Standing.IsOut():
 			c.returning = append(c.returning, name)
-		case !listed && (member.Standing == market.Present || member.Standing == market.Joining):
+		case !listed && member.Standing != market.Absent && member.Standing != market.Left:
 			c.leaving = append(c.leaving, name)
 		}
 	}

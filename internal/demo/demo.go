@@ -18,9 +18,11 @@
 package demo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -51,6 +53,7 @@ type Demo struct {
 
 	options Options
 	market  *market.File
+	text    []byte // of the market file at the start; nil: there is no such file
 	logons  market.Logons
 	ctx     context.Context // of Start
 	page    *demoPage
@@ -68,6 +71,7 @@ type Demo struct {
 // Start starts the cluster, and waits until the market is ready.
 func Start(ctx context.Context, o Options) (_ *Demo, err error) {
 	d := &Demo{options: o, market: o.File, ctx: ctx, failed: make(chan error, 1)}
+	d.text = textOf(o.MarketFile)
 	s := setup{Demo: d}
 	if o.File == nil {
 		d.market, s.sample = sampleMarket(o.Traders)
@@ -165,11 +169,26 @@ func (d *Demo) reset() error {
 	d.round.begin()
 	d.resets.Add(1)
 	d.options.Notice("the market was reset")
+	if text := textOf(d.options.MarketFile); text != nil && !bytes.Equal(text, d.text) {
+		d.options.Notice(d.options.MarketFile + " was edited, but a reset uses the file as it was at the demo's " +
+			"start; to apply the edit, end the demo and start it again")
+	}
 	if len(replaced) > 0 {
 		d.options.Notice("new logins replace those that an operator had revoked; hand out the new handouts of " +
 			someOf(replaced))
 	}
 	return nil
+}
+
+// textOf returns the content of a market file. It returns nil for a sample, and for a pipe, which
+// cannot be read a second time.
+func textOf(path string) []byte {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	text, _ := os.ReadFile(path) // the text serves only a notice
+	return text
 }
 
 func (d *Demo) closeRound() {

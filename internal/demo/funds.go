@@ -21,6 +21,7 @@ func (r *round) equipFirms() (err error) {
 	if err != nil {
 		return err
 	}
+	var firms []market.Firm
 	var changed []string
 	for _, firm := range append(slices.Clone(r.market.Firms), market.Firm{Name: market.PageFirm}) {
 		member := r.market.Record.Member(firm.Name)
@@ -28,10 +29,21 @@ func (r *round) equipFirms() (err error) {
 		if r.gone[firm.Name] || known && !r.opening.hasFirm(firm.Name, member) {
 			continue
 		}
-		if known && len(transfersFor(firm, member)) > 0 {
+		firms = append(firms, firm)
+		member.Booking = map[string]string{}
+		for _, t := range transfersFor(firm, member) {
+			member.Booking[t.currency] = t.total.String()
+		}
+		if known && len(member.Booking) > 0 {
 			changed = append(changed, firm.Name)
 		}
-		err = r.equip(firm, member)
+	}
+	err = r.saveRecord() // for finishBookings, if the demo dies during the transfers
+	if err != nil {
+		return err
+	}
+	for _, firm := range firms {
+		err = r.equip(firm, r.market.Record.Member(firm.Name))
 		if err != nil {
 			return cmp.Or(r.saveRecord(), err)
 		}
@@ -44,20 +56,48 @@ func (r *round) equipFirms() (err error) {
 
 func (r *round) equip(firm market.Firm, member *market.Member) error {
 	member.Person = r.opening.persons[firm.Name].Since
-	for _, t := range transfersFor(firm, member) {
-		err := r.book(firm.Name, member, t)
-		if err != nil {
-			return fmt.Errorf("the funds of %s: %w; correct them in the file, and start the demo again", firm.Name, err)
-		}
+	err := r.bookFunds(firm, member)
+	if err != nil {
+		return fmt.Errorf("the funds of %s: %w; correct them in the file, and start the demo again", firm.Name, err)
 	}
 	if member.Standing != market.Present && !member.KeyRevoked {
-		err := r.twice(func() error { return r.cluster.AddKey(r.keyOf(firm.Name)) })
+		err = r.twice(func() error { return r.cluster.AddKey(r.keyOf(firm.Name)) })
 		if err != nil {
 			return fmt.Errorf("the key of %s: %w", firm.Name, err)
 		}
 	}
 	member.Standing = market.Present
 	return nil
+}
+
+// bookFunds makes the transfers that bring a firm's opening funds to those of the file.
+func (r *round) bookFunds(firm market.Firm, member *market.Member) error {
+	for _, t := range transfersFor(firm, member) {
+		err := r.book(firm.Name, member, t)
+		if err != nil {
+			return err
+		}
+	}
+	member.Booking = nil
+	return nil
+}
+
+// finishBookings repeats the transfers that the last demo had begun, so that the record has what is
+// booked before it is compared with the file. No firm has traded since then. A transfer that the
+// leader refuses was not booked then either, and the file may no longer ask for it.
+func (r *round) finishBookings() {
+	members := r.market.Record.Members
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		member, funds := members[name], map[string]any{}
+		for currency, amount := range member.Funds {
+			funds[currency] = amount
+		}
+		for currency, amount := range member.Booking {
+			funds[currency] = amount
+		}
+		_ = r.bookFunds(market.Firm{Name: name, Funds: funds}, member)
+		member.Booking = nil
+	}
 }
 
 // transfer is a deposit or a withdrawal that brings a firm's opening funds to a new total.

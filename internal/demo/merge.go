@@ -90,9 +90,16 @@ func (m *merge) adds(wanted *reference.Entry) bool {
 		return true
 	case m.removed[ownerOf(wanted)]:
 		return false
-	case m.applied.Entry(wanted.Key) != nil || login != nil && login.Revoked:
+	case m.applied.Entry(wanted.Key) != nil && !m.wasLeaving(ownerOf(wanted)), login != nil && login.Revoked:
 		m.kept = append(m.kept, wanted.Key.String())
 		return false
 	}
 	return true
+}
+
+// wasLeaving reports whether the last demo ended while it removed a firm. The applied file still
+// has such a firm, but no operator has removed the entries that the market lacks.
+func (m *merge) wasLeaving(firm string) bool {
+	member := m.record.Members[firm]
+	return member != nil && member.Standing == market.Leaving
 }

@@ -31,7 +31,7 @@ func (r *round) noteRevoked(now *state, applied *reference.Data) {
 	}
 	for _, e := range loginsOf(applied) {
 		login, member := record.Login(e.Key), record.Members[ownerOf(e)]
-		if login != nil && (member == nil || member.Standing != market.Left) {
+		if login != nil && (member == nil || !member.Standing.IsOut()) {
 			login.Revoked = !now.hasLogin(e)
 		}
 	}

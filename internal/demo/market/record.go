@@ -32,14 +32,19 @@ type Record struct {
 // Standing says how far a firm is in the market.
 type Standing string
 
-// A firm is Absent, then Joining, and Present once it has its funds and its key. It has Left when
-// the file no longer has it, and is Present again when the file gets it back.
+// A firm is Absent, then Joining, and Present once it has its funds and its key. It is Leaving when
+// the file no longer has it, and has Left once that file is applied. It is Present again when the
+// file gets it back.
 const (
 	Absent  Standing = ""
 	Joining Standing = "joining"
 	Present Standing = "present"
+	Leaving Standing = "leaving"
 	Left    Standing = "left"
 )
+
+// IsOut reports whether the demo itself has removed the firm, or has begun to.
+func (s Standing) IsOut() bool { return s == Leaving || s == Left }
 
 // Member is a firm in the Record.
 type Member struct {
@@ -52,6 +57,9 @@ type Member struct {
 	// first one of each currency, and so gives each its id.
 	Funds        map[string]string `json:"funds,omitempty"`
 	FundsChanges int               `json:"funds_changes,omitempty"`
+	// Booking has the opening balances that the demo is about to book, by currency. A demo that
+	// finds some here does not know which of them are booked.
+	Booking map[string]string `json:"booking,omitempty"`
 	// KeyRevoked says that an operator has removed the firm's key. KeyNumber counts its
 	// replacements.
 	KeyRevoked bool `json:"key_revoked,omitempty"`
