@@ -127,7 +127,11 @@ func (firm *Firm) check() error {
 		return fmt.Errorf("%w, because OUCH uses it too", logon.CheckOUCHPassword(firm.Password))
 	}
 	for currency, written := range firm.Funds {
-		if amount, err := book.ParseAmount(Text(written)); err != nil || amount == (book.Amount{}) {
+		amount, err := book.ParseAmount(Text(written))
+		if err != nil {
+			return fmt.Errorf("funds: %s = %v: write an amount above 0 (%w)", currency, written, err)
+		}
+		if amount == (book.Amount{}) {
 			return fmt.Errorf("funds: %s = %v: write an amount above 0", currency, written)
 		}
 	}

@@ -104,6 +104,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"[[firms]]\nname = '../A'":                                  "[[firms]] number 1: name",
 		"[[firms]]\nname = 'A1'\n[[firms]]\nname = 'A'\ncount = 2":  "A1 appears twice",
 		"[[firms]]\nname = 'PLAY'":                                  "uses the name PLAY itself",
+		"[[firms]]\nname = 'A'\nfunds = {USD = 9e18}":               "digits",
 		"[[firms]]\nname = 'A'\nfunds = {USD = -1}":                 "an amount above 0",
 		"[[firms]]\nname = 'A'\nfunds = {usd = 1}":                  "did you mean USD",
 		"[[firms]]\nname = 'A'\ncount = 0":                          "count 0: use 1 to",
