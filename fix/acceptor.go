@@ -32,7 +32,7 @@ type AcceptorConfig struct {
 	LogoutLinger int64
 	// MaxFrame is the length limit for messages of a logged-on session, and MaxLogonFrame is the
 	// limit before the Logon. Both are in bytes, and default to the constants of the same names.
-	// MaxFrame cannot be set above its default.
+	// MaxFrame cannot be set above its default, and MaxLogonFrame cannot be set above MaxFrame.
 	MaxFrame, MaxLogonFrame int
 	// Application handles the application messages. If it is nil, they are requests to the
 	// exchange.
@@ -110,10 +110,10 @@ type Acceptor struct {
 	resetAt     int64
 	receipts    receipts
 	clientClock clientClock
-	// answering is the MsgSeqNum of a request whose long answer is still in progress, or 0. The
-	// request is for a mass status or for a list of instruments. Input is paused until the answer
-	// is complete, so that a client cannot pile up such expensive requests. For a list, the field
-	// answer has the progress.
+	// answering is not 0 while a long answer is in progress: a mass status or a list of
+	// instruments. It holds the MsgSeqNum of the request, or answeringUpdate for an update of a
+	// list. Input is paused until the answer is complete, so that a client cannot pile up such
+	// expensive requests. The progress of a list is in the next field.
 	answering uint64
 	answer    listAnswer
 	market    marketData
@@ -132,17 +132,19 @@ type Acceptor struct {
 	timers timers
 	framer framer
 	msg    Message
-	// patterns has the fast path's template for each MsgType from D to G (pattern.go).
+	// patterns has the fast path's template for each of the MsgTypes D, F and G (pattern.go). The
+	// index is the MsgType minus 'D'.
 	patterns [4]pattern
 	filled   filled
-	carried  []byte // the carried fields of the last request; the buffer is reused
+	carried  []byte // the last request's carried fields (details.go); the buffer is reused
 	cmds     []book.Command
 	out      []byte
 	ctx      EncodeContext
 }
 
-// logonSeen remembers the client's Logon: what it asked for, and its MsgSeqNum (inSeq), which
-// identifies the book's answer. inSeq is 0 while no answer is outstanding.
+// logonSeen remembers the client's Logon and the settings that it asked for. inSeq is the Logon's
+// MsgSeqNum, by which the acceptor recognizes the book's answer. inSeq is 0 while no answer is
+// outstanding.
 type logonSeen struct {
 	inSeq, nextExpected uint64
 	heartbeat           uint16
@@ -160,9 +162,9 @@ type timers struct {
 	started, lastIn, lastOut, logoutBy int64
 	// heartbeat is HeartBtInt in ns, or 0 if heartbeats are off.
 	heartbeat int64
-	// testing is set while a TestRequest is unanswered, and asked is when an Initiator sent it.
-	// challenged is when an Acceptor last submitted a TestRequest because a second connection
-	// wanted the session.
+	// testing is set while a TestRequest is unanswered. The field asked is the time at which an
+	// Initiator sent that TestRequest. The field challenged is the time at which an Acceptor last
+	// submitted a TestRequest because a second connection wanted the session.
 	testing           bool
 	asked, challenged int64
 }
@@ -282,7 +284,7 @@ func (a *Acceptor) tickSession(now int64) {
 
 // Logout ends the session in an orderly way. It sends a Logout with the text, waits for the
 // client's answer, and then closes. The text is cut at book.MaxText bytes. A connection that has
-// not logged on is closed at once.
+// not logged on is closed at once. Logout does nothing if the session is already logging out.
 func (a *Acceptor) Logout(now int64, text string) {
 	a.start(now)
 	switch a.state {
@@ -337,7 +339,8 @@ func (a *Acceptor) Sent(n int) {
 }
 
 // TakeBytes returns Bytes and gives up that buffer, so that the caller can write it while the
-// acceptor continues. The acceptor uses other as its new buffer, and overwrites its contents.
+// acceptor continues. The argument becomes the acceptor's new buffer, and its contents are
+// overwritten.
 func (a *Acceptor) TakeBytes(other []byte) []byte {
 	b := a.out
 	a.out = other[:0]
@@ -389,9 +392,12 @@ func (a *Acceptor) close(reason string) {
 	a.disconnect()
 }
 
-// disconnect submits a Disconnect command, with a last receipt if the client has received
-// everything. The command needs the connection's epoch. So while our Logon command is unanswered,
-// disconnect does nothing, and onAnswer calls it again.
+// disconnect submits a Disconnect command. If the client is known to have received every message,
+// the command includes a last receipt (receipts.go). Without such a receipt, no command is needed
+// if the book has already ended the connection.
+//
+// The command needs the connection's epoch. So while our Logon command is unanswered, disconnect
+// does nothing, and onAnswer calls it again.
 func (a *Acceptor) disconnect() {
 	if a.epoch == 0 || a.sessionClosed && !a.receipts.final || a.logon.inSeq != 0 {
 		return

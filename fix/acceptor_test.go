@@ -212,9 +212,9 @@ func splitSent(b []byte) string {
 
 // frames builds FIX frames from the input lines of a test command.
 //
-// A line "TYPE SEQ field|field" gets a correct header and trailer. A field with a header tag
-// replaces that header field: an empty value makes it empty, and "-" omits it. A line "raw TEXT" is
-// used as it is, except that 9=? and 10=? are computed.
+// A line "TYPE SEQ field|field" gets a correct header and trailer. A field with the tag 8, 34, 49,
+// 52 or 56 replaces that header field. Except for tag 8, the value "-" omits the field. A line "raw
+// TEXT" is used as it is, except that 9=? and 10=? are computed.
 func (s *story) frames(t *testing.T, d *datadriven.TestData) []byte {
 	var out []byte
 	for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {

@@ -40,7 +40,7 @@ type EncodeContext struct {
 
 // EncodeEvent appends the FIX message for an event that has a sequence number. The result depends
 // only on the event and the context. If events of this kind have no FIX message, it appends
-// nothing.
+// nothing. It cannot encode market data (see IsMarketData), whose content is not in the event.
 func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	switch ev.Kind {
 	case book.SessionMessageSent:
@@ -63,8 +63,8 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return dst
 }
 
-// Resendable reports whether a resend repeats the event's message. It returns false for session
-// messages and market data, which a GapFill replaces.
+// Resendable reports whether a resend repeats the event's message. It returns false for the
+// messages of the session protocol and for market data (W, X, f and h). A GapFill replaces these.
 func Resendable(ev *book.Event) bool {
 	if ev.Kind != book.SessionMessageSent {
 		return true

@@ -35,7 +35,7 @@ func (a *Acceptor) application(in *inbound) {
 		c.Flags |= book.PossResend
 	}
 	if !a.cfg.Application.Take(in.m, c) {
-		// Take back the command, so that the reject can use up the MsgSeqNum instead.
+		// Remove the command again, so that the reject can use up the MsgSeqNum instead.
 		a.cmds = a.cmds[:len(a.cmds)-1]
 		a.expected--
 		a.unsupported(in)
@@ -99,8 +99,10 @@ func readsOnly(msgType string) bool {
 	return false
 }
 
-// sentBeforeReset reports whether a request was first sent before the last reset of the sequence
-// numbers. The original may have been executed, so the copy must be rejected.
+// sentBeforeReset reports whether a request's OrigSendingTime is before the last reset of the
+// sequence numbers, or is unreadable. The original request may have been executed, so this copy
+// must be rejected. It returns false if the request lacks the field or the time of the reset is
+// unknown.
 func (a *Acceptor) sentBeforeReset(m *Message) bool {
 	if a.resetAt == 0 || !m.has(tagOrigSendingTime) || planted.Bug("requests from before a reset are carried out") {
 		return false

@@ -13,10 +13,10 @@ func checkSum(b []byte) uint8 {
 	return checkSumSoft(b)
 }
 
-// checkSumSoft is checkSum without vector instructions. It adds 8 bytes at a time into two sums.
-// all is the sum of the whole words. even is the sum of only their even bytes, in four lanes of 16
-// bits. So all-even has the sums of the odd bytes, also in four lanes. The last line adds up all
-// lanes.
+// checkSumSoft is checkSum without vector instructions. It adds 8 bytes at a time into two
+// variables. The variable all is the sum of the whole words. The variable even is the sum of only
+// the bytes at even offsets, in four lanes of 16 bits. So the difference of the two has the sums of
+// the bytes at odd offsets, also in four lanes. The last line adds up all lanes.
 func checkSumSoft(b []byte) (sum uint8) {
 	const lanes = 0x00ff00ff00ff00ff
 	const atOnce = 1024 // few enough bytes that no lane overflows its 16 bits

@@ -290,7 +290,8 @@ func TestFieldOrder(t *testing.T) {
 	}
 }
 
-// everyReport returns an event for each combination of a kind of report and a reason.
+// everyReport returns a sample event for each of the basic kinds of reports and session messages,
+// with each reason up to book.NotAuthorized.
 func everyReport() []*book.Event {
 	var all []*book.Event
 	for kind := book.Accepted; kind <= book.SessionMessageSent; kind++ {

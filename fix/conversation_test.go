@@ -22,8 +22,8 @@ type machine interface {
 }
 
 // world is a random simulation of clients and a venue. Connections break and leaders die at random
-// times. Bytes arrive in chunks of random size. Commands are applied after a delay, in one order
-// for all sessions. When a leader dies, its uncommitted commands are lost.
+// times. Bytes arrive in chunks of random size. The commands of all sessions form one queue, and
+// are applied after a delay. When a leader dies, its uncommitted commands are lost.
 type world struct {
 	t           *testing.T
 	rng         *rand.Rand
@@ -249,7 +249,7 @@ func (p *party) serve() {
 }
 
 // cut breaks the connection while the leader stays alive. It then commits commands and delivers
-// events until the acceptor is over.
+// events until Acceptor.Over returns true.
 func (p *party) cut() {
 	p.client.Hangup(p.now)
 	p.connected, p.resending = false, false

@@ -27,8 +27,8 @@ import (
 // DetailsSource is an optional interface of a Directory. It gives access to the book's table of
 // order details. Without it, reports do not return carried fields such as Account.
 type DetailsSource interface {
-	// Details returns an order's optional fields. number is the result of book.Event.Details. The
-	// second result is false if the book has dropped these details.
+	// Details returns an order's optional fields. The argument is the result of book.Event.Details.
+	// The second result is false if the book has dropped these details.
 	Details(number uint32) (book.Details, bool)
 }
 
@@ -39,8 +39,8 @@ type CurrencySource interface{ Currency() string }
 // groupSeparator replaces the SOH between the fields of a repeating group in the stored text.
 const groupSeparator = 0x02
 
-// carried has the tags of the carried fields, which an order's reports return unchanged. A FIX
-// version carries only those that its ExecutionReport may have.
+// carried has the tags of the carried fields, which an order's reports repeat unchanged. In each
+// FIX version, only the tags that its ExecutionReport may have are carried.
 var carried = setOf(tagAccount, tagCommission, tagCommType, tagText, tagSecurityID, tagSecurityIDSource, tagRule80A,
 	tagTradeDate, tagExecBroker, tagPositionEffect, tagIssuer, tagSecurityDesc,
 	tagClientID, tagSecurityExchange, tagComplianceID, tagSolicitedFlag, tagClearingFirm, tagClearingAccount,
@@ -69,9 +69,10 @@ func setOf(tags ...int) *tagSet {
 var ignored = setOf(tagHandlInst, tagExDestination, tagExDestinationIDSource, tagCustomerOrFirm, tagNoTradingSessions,
 	tagTradingSessionID, tagTradingSessionSubID, tagMarketID, tagEncodedTextLen, tagEncodedText)
 
-// isHarmless reports whether a field is harmless: its tag is in ignored, or its value asks only for
-// what the exchange does anyway. Reports return a field of the second kind if the FIX version lets
-// them have it.
+// isHarmless reports whether a field can be accepted without any effect on the request. This is
+// true of each tag in the set ignored. It is also true of a value that asks only for what the
+// exchange does anyway, or that correctly describes the instrument. Reports repeat such a value if
+// the FIX version lets them have the field.
 func (a *Acceptor) isHarmless(m *Message, tag int, value []byte) bool {
 	switch tag {
 	case tagSettlType, tagQtyType:
@@ -92,10 +93,10 @@ func currencyOf(market InstrumentTable) string {
 	return "USD"
 }
 
-// describe submits the fields that the reports of a new order or a replace request must return. It
-// must be called before the request's own command is appended. described is book.Described if there
-// are such fields. refused is the tag of the first field that is unsupported or cannot be stored,
-// or 0.
+// describe submits the carried fields of a new order or a replace request, which the order's
+// reports must repeat. It must be called before the request's own command is appended. The first
+// result is book.Described if there are such fields, and 0 otherwise. The second result is the tag
+// of the first field that is unsupported or cannot be stored, or 0.
 func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int) {
 	v := a.session.Version
 	text, refused := appendRequestFields(appendShortMark(a.carried[:0], m), m)
@@ -160,7 +161,8 @@ func appendShortMark(text []byte, m *Message) []byte {
 }
 
 // appendCarried appends a field to the text of the carried fields. It returns the text unchanged
-// and false if the value contains a reserved byte, or if the text would become too long.
+// and false if the value contains a NUL, an SOH or a groupSeparator, or if the text would become
+// longer than book.MaxFields.
 func appendCarried(text []byte, tag int, value []byte) (_ []byte, kept bool) {
 	with := append(append(append(appendUint(text, uint64(tag)), '='), value...), soh)
 	for _, c := range value {
@@ -237,8 +239,8 @@ type reportDetails struct {
 	selfTrade bool          // the order has a self-trade prevention mode
 	text      []byte        // the encoded fields, each with an SOH before it
 	fields    []reportField // in ascending order of tags
-	// sent counts the fields that the current report has already written or skipped. next is the
-	// tag of the next field, or math.MaxInt if there is none.
+	// The field sent counts the entries of d.fields that the current report has already written or
+	// skipped. The field next is the tag of the next entry, or math.MaxInt if there is none.
 	sent, next int
 	// bodyAt is the offset of the current report's body in the output buffer. indicatorAt is the
 	// offset at which a drop copy has its CopyMsgIndicator (797). originals.go uses both.
@@ -258,9 +260,9 @@ type reportDetails struct {
 type detailsKey struct {
 	number     uint32
 	instrument uint16
-	// slides is set for an order with book.PostOnlySlide. describesTerms is set if the report lists
-	// such terms in Text (58), as detailTerms describes. It stays false for orders without such
-	// terms, so that all their reports share one key.
+	// slides is set for an order with book.PostOnlySlide. describesTerms is set if this report may
+	// name PostOnlySlide or the self-trade mode in Text (58) (see detailTerms). It stays false for
+	// an order that has neither, so that all reports of that order share one key.
 	slides, describesTerms bool
 }
 
@@ -324,8 +326,9 @@ func (d *reportDetails) finish(e *encoder) []byte {
 	return e.finish()
 }
 
-// before appends the remaining fields of the details whose tags are below tag. The caller then
-// writes its own field with that tag, so a field of the details with the same tag is skipped.
+// before appends the fields of the details that are not yet written and whose tags are lower than
+// the given tag. The caller then writes its own field with that tag, so a field of the details with
+// the same tag is skipped.
 func (d *reportDetails) before(b []byte, tag int) []byte {
 	if d.next <= tag {
 		return d.appendUpTo(b, tag)
@@ -348,9 +351,10 @@ func (d *reportDetails) appendUpTo(b []byte, tag int) []byte {
 	return b
 }
 
-// prepare encodes the order's details into d, and sorts their fields by tag. It drops the fields
-// that an ExecutionReport of this FIX version cannot have. If a tag occurs twice, the carried field
-// wins over the field that detailTerms adds.
+// prepare encodes the order's details into d, and sorts their fields by tag. It stores the Side,
+// the echoed fields and the routing fields separately. It drops any other field that an
+// ExecutionReport of this FIX version cannot have. If a tag occurs twice, the carried field wins
+// over the field that detailTerms adds.
 func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	e := encoderOn(append(append(d.text[:0], soh), what.Fields[:strings.LastIndexByte(what.Fields, soh)+1]...))
 	e.detailTerms(ev, what, instrument, ctx)
@@ -416,8 +420,8 @@ func (d *reportDetails) insert(f reportField) {
 	}
 }
 
-// The texts for two order terms that the report has no field for. They go into Text (58), unless
-// the report has another text.
+// These texts name two terms of an order, for reports that have no field for them. They go into
+// Text (58), unless the report has another text.
 const (
 	slides    = "PriceProtectionScope (1092) 1"
 	selfTrade = "SelfMatchPreventionInstruction (2964) "
@@ -435,9 +439,11 @@ func describesTerms(ev *book.Event) bool {
 }
 
 // detailTerms writes the terms that are stored in the order's details and not in the event, such as
-// MinQty and the expiry. They are the current terms, after any replace. If the FIX version has no
-// field for self-trade prevention or for a sliding post-only order, it names these terms in Text
-// (58).
+// MinQty and the expiry. They are the current terms, after any replace.
+//
+// The client's dictionary may have no field or value for the self-trade mode, and its FIX version
+// may have no field for PostOnlySlide. detailTerms then names these terms in Text (58), but only in
+// the reports for which describesTerms is true.
 func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	shares := func(tag int, lots int64) {
 		if lots != 0 {

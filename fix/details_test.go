@@ -10,7 +10,7 @@ import (
 	"exchange/book"
 )
 
-// asked lists the fields that an order may have with the value N, but that reports do not return.
+// asked lists the tags that an order may have with the value N, but that its reports do not repeat.
 var asked = []int{tagLocateReqd, tagForexReq}
 
 // examples returns test values for a field in this FIX version. If the dictionary lists the allowed
@@ -77,8 +77,8 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 		}
 		for tag := range v.fields {
 			if !rule.allowed.has(tag) || understood.has(tag) || v.fields[tag].format == formatData || v.fields[tag].format == formatLength {
-				// The understood fields have their own test. Data fields and their length fields
-				// are valid only as pairs.
+				// The fields that the order handlers interpret have their own test. Data fields and
+				// their length fields are valid only as pairs.
 				continue
 			}
 			for _, value := range v.examples(tag) {
@@ -122,8 +122,8 @@ func TestNoFieldIsTakenAndDropped(t *testing.T) {
 	}
 }
 
-// A replace request overwrites the carried fields that it has, and keeps the others. A repeating
-// group is replaced as a whole.
+// A replace request overwrites the carried fields that it contains. The order's other carried
+// fields stay. A repeating group is replaced as a whole.
 func TestReplaceKeepsWhatItDoesNotSay(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	tr.enter("11=x|1=ACC1|58=first|55=ABC|54=2|40=2|44=10.50|38=10|453=2|448=A|447=D|452=1|448=B|452=3|60=<now>")

@@ -48,8 +48,8 @@ type fieldRule struct {
 	defined bool
 	format  format
 	place   place
-	// unread is set for a body field that the order handlers do not read (see understood). reported
-	// is set if an ExecutionReport may have the field.
+	// unread is set for a body field that the order handlers do not interpret: its tag is not in
+	// the set named understood. The field reported is set if an ExecutionReport may have the tag.
 	unread, reported bool
 	// values is the index of the field's allowed values in Version.values. It is 0 if any value is
 	// allowed.
@@ -115,8 +115,8 @@ type messageRule struct {
 	allowed  tagSet
 	required []int
 	groups   []groupAt
-	// fields, if it is not nil, has the only tags that count as defined in this message. It is set
-	// for the session messages of FIXT.1.1, which may use only the tags of FIXT.1.1 itself.
+	// If the set in fields is not nil, only its tags count as defined in this message. The session
+	// messages of FIXT.1.1 have such a set, because they may use only the tags of FIXT.1.1 itself.
 	fields *tagSet
 }
 
@@ -136,7 +136,8 @@ type Version struct {
 
 	fields [indexedTags]fieldRule
 	values []valueSet
-	// one has the rules for one-byte MsgTypes, and longer has the rules for the other MsgTypes.
+	// These two fields have the rules of the supported messages. The array is for one-byte
+	// MsgTypes, and the map is for the other MsgTypes.
 	one    [128]*messageRule
 	longer map[string]*messageRule
 	// known has every MsgType that the version defines, including those that we do not support.

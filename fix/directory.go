@@ -51,7 +51,7 @@ type SessionConfig struct {
 	// Dictionary names the data dictionary of the client's FIX engine.
 	Dictionary ClientDictionary
 	// IgnoreTags and EchoTags list tags that are accepted in any message, without a check of their
-	// values. The reports for a request return its fields that are listed in EchoTags.
+	// values. If a request has fields that are listed in EchoTags, its reports repeat them.
 	// Version.CheckTags says which tags may be listed.
 	IgnoreTags, EchoTags []int
 	// MessagesPerSecond limits the rate of messages of all kinds, and 0 means no limit.

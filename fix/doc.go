@@ -7,9 +7,10 @@
 //
 // Package book (called "the book" in comments) keeps everything that must outlive a connection:
 // sequence numbers, orders and client order ids. When an inbound message uses up its MsgSeqNum,
-// exactly one book.Command records that. Each message that is sent under a new sequence number is
-// the encoding of one book.Event. So a new leader continues with the same sequence numbers, and a
-// resend encodes the same event again.
+// exactly one book.Command records that. Each message that is sent under a new sequence number gets
+// that number from one book.Event, and is encoded from that event. So a new leader continues with
+// the same sequence numbers, and a resend encodes the same event again. Market data is the
+// exception: its content is read when the message is sent, and a resend does not repeat it.
 //
 // # Files, in the order in which an order passes them
 //

@@ -36,7 +36,8 @@ func (e *encoder) bytes(tag int, value []byte) { e.end(append(e.tag(tag), value.
 func (e *encoder) char(tag int, c byte)        { e.end(append(e.tag(tag), c)) }
 func (e *encoder) uint(tag int, n uint64)      { e.end(appendUint(e.tag(tag), n)) }
 
-// decimal writes the number units x 10^-scale, with at least min digits after the point.
+// decimal writes the number units x 10^-scale. The parameter min is the smallest number of digits
+// after the point.
 func (e *encoder) decimal(tag int, units int64, scale, min int) {
 	e.end(fixedpoint.Append(e.tag(tag), units, scale, min))
 }

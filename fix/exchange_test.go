@@ -423,7 +423,7 @@ func (m message) has(t *testing.T, fields string) {
 	}
 }
 
-// replaceWord replaces the field old with new in a list of fields that are separated by spaces.
+// replaceWord replaces one field with another in a list of fields that are separated by spaces.
 func replaceWord(fields, old, new string) string {
 	return strings.TrimSpace(strings.ReplaceAll(fields+" ", old+" ", new+" "))
 }

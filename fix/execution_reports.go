@@ -20,9 +20,9 @@ import (
 // to that power.
 const averageDecimals, averageUnit = 4, 10_000
 
-// encodeExecutionReport appends an ExecutionReport (8). ev supplies the body, and sent supplies the
-// sequence number and the time for the header. The two are the same event, except when a report
-// from before a reset is sent again under a new sequence number.
+// encodeExecutionReport appends an ExecutionReport (8). The event ev supplies the body. The second
+// event supplies the sequence number and the time for the header. The two are the same event,
+// except when a report from before a reset is sent again under a new sequence number.
 func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) []byte {
 	e := executionReport(dst, ev, sent, ctx)
 	return ctx.details.finish(&e)
@@ -53,7 +53,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 		return append(b, c)
 	}
 	execType, status := execTypeOf(ev, v), orderStatus(ev, v)
-	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // false if the order, and so its terms, are unknown
+	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // false for a status report that has found no order
 	isTrade := ev.Kind == book.Filled || ev.Kind == book.TradeCancelled
 	if isTrade && ev.Price == 0 {
 		isOrder = ev.KnowsOrder()
@@ -62,8 +62,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	b := e.buf[:len(e.buf)-1]
 	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
 		places+averageDecimals, decimals)
-	// The status report for an ended order that was requested by OrderID has no ClOrdID, because
-	// the book has not kept it.
+	// If a client asks by OrderID for the status of an order that has ended, the report has no
+	// ClOrdID. The book does not store that id.
 	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder {
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
@@ -145,7 +145,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	return e
 }
 
-// averagePrice returns AvgPx (6), in price units divided by averageUnit.
+// averagePrice returns AvgPx (6) as an integer with averageDecimals more decimals than the
+// instrument's prices.
 func averagePrice(ev *book.Event, in *Instrument) int64 {
 	return averageUnits(ev.Notional, uint64(in.Tick)*averageUnit, uint64(ev.Cum))
 }
@@ -189,8 +190,9 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 }
 
 // appendLiquidity appends LastLiquidityInd (851), if the FIX version defines the value for this
-// fill. It omits the field for a fill from before the cluster version that added the trade log.
-// Such a fill was first sent without the field, and a resend must have the same body.
+// fill and ctx.Instruments is a TradeLogSource. It omits the field for a fill from before the
+// cluster version that added the trade log. Such a fill was first sent without the field, and a
+// resend must have the same body.
 func appendLiquidity(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	how := liquidity(ev.Code, ev.Resting)
 	if source, is := ctx.Instruments.(TradeLogSource); is && ctx.Version.fields[tagLastLiquidityInd].goodBytes[how] {
@@ -222,7 +224,7 @@ func amends(ev *book.Event) bool {
 }
 
 // appendExecRefID appends ExecRefID (19), which is the ExecID of the fill that the report cancels
-// or corrects.
+// or corrects. It appends nothing if the event does not identify that fill.
 func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	was := ev.Amends()
 	if was.Index == 0 {
@@ -251,7 +253,7 @@ func appendID(b []byte, id *book.ClientID) []byte {
 
 // appendExecInst appends ExecInst (18) with those of the order's instructions that the FIX version
 // defines. It appends nothing if there are none. If the order was rejected because of its ExecInst,
-// the client's own value is returned.
+// it appends the value that the client sent.
 func appendExecInst(b []byte, ev *book.Event, refused []byte, ctx *EncodeContext) []byte {
 	list := valueIfTag(refused, tagExecInst)
 	if list == nil {
@@ -359,9 +361,9 @@ func ordType(t book.OrderType) byte {
 	return '2'
 }
 
-// ordTypeIn returns the OrdType (40) in a FIX version. FIX.4.2 has no market-to-limit type and no
-// on-close time in force. So it reports the first as a limit order, and expresses the second in
-// OrdType.
+// ordTypeIn returns the OrdType (40) in a FIX version. FIX.4.2 has no market-to-limit type, so such
+// an order is reported as a limit order. FIX.4.2 also has no on-close time in force, and uses the
+// OrdTypes 5 (market on close) and B (limit on close) instead.
 func ordTypeIn(t book.OrderType, tif book.TimeInForce, v *Version) byte {
 	switch c := ordType(t); {
 	case !v.isFIX42:

@@ -24,7 +24,7 @@ func appendMiscFee(b []byte, fee int64, in *Instrument, ctx *EncodeContext) []by
 	return append(b, "\x01139=4"...) // MiscFeeType 4 is an exchange fee
 }
 
-// tradeFee writes the fee of one side of a trade, unless the fee is 0.
+// tradeFee writes the fee of one side of a trade, unless the fee is 0 or the instrument is unknown.
 func (e *encoder) tradeFee(t *book.TradeReport, ctx *EncodeContext) {
 	if in, known := ctx.Instruments.InstrumentByNumber(t.Instrument); known && t.Fee != 0 {
 		e.end(appendMiscFee(e.buf[:len(e.buf)-1], t.Fee, &in, ctx))

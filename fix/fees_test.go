@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// D sells to A and pays a maker fee, and then the trade is cancelled. Both reports to D must have
-// the fee, and so must both trade capture reports to F. A pays no fee.
+// Session D sells to session A and pays a maker fee, and then the trade is cancelled. Both reports
+// to session D must have the fee, and so must both trade capture reports to session F. Session A
+// pays no fee.
 func TestReportsHaveTheFee(t *testing.T) {
 	for version, fee := range map[*Version]string{FIX42: ` 12=0.025 13=3 `, FIX44: ` 136=1 137=0.025 138=USD 139=4 `} {
 		tr := clearing(t)

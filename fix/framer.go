@@ -44,8 +44,8 @@ type framer struct {
 	// <= len(buf).
 	r, w  int
 	limit int
-	// scanned is the offset from r at which the search for the trailer continues, so that no byte
-	// is searched twice. It is 0 before the search begins.
+	// scanned is the offset from r at which the search for the trailer continues, so that the
+	// search does not start again when more bytes arrive. It is 0 before the search begins.
 	scanned int
 	// passing is the overlong message that is being skipped, or nil.
 	passing *passing
@@ -55,8 +55,8 @@ func newFramer(limit, buffer int) framer {
 	return framer{buf: make([]byte, buffer), limit: limit}
 }
 
-// enlarge gives the framer a larger buffer and a higher limit. Frames that next returned earlier
-// stay valid.
+// enlarge gives the framer a larger buffer and a higher limit. Frames that framer.next returned
+// earlier stay valid.
 func (f *framer) enlarge(limit, buffer int) {
 	larger := make([]byte, buffer)
 	f.w = copy(larger, f.buf[f.r:f.w])
@@ -64,8 +64,8 @@ func (f *framer) enlarge(limit, buffer int) {
 	f.buf, f.limit = larger, limit
 }
 
-// write copies as many bytes into the buffer as fit, and returns their number. Frames that next
-// returned earlier become invalid.
+// write copies as many bytes into the buffer as fit, and returns their number. Frames that
+// framer.next returned earlier become invalid.
 func (f *framer) write(b []byte) int {
 	if f.r == f.w {
 		f.r, f.w = 0, 0
@@ -144,8 +144,8 @@ func (f *framer) next() ([]byte, frameStatus) {
 	return in[:total], frameReady
 }
 
-// bodyLength parses the fields 8 and 9 at the start of in. It returns the offset of the body and
-// the value of BodyLength. If the fields are garbled, it drops the bytes that it has read.
+// bodyLength parses the fields 8 and 9 at the start of the input. It returns the offset of the body
+// and the value of BodyLength. If the fields are garbled, it drops the bytes that it has read.
 func (f *framer) bodyLength(in []byte) (body, length int, status frameStatus) {
 	const maxBeginString, maxLengthDigits = 16, 9
 	first := bytes.IndexByte(in[:min(len(in), maxBeginString)], soh)

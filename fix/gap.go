@@ -34,20 +34,21 @@ const (
 // gap tracks the missing inbound sequence numbers, and buffers the messages that arrived after
 // them.
 type gap struct {
-	// open is set while we wait for missing messages. until is the last missing sequence number.
-	// Invariant: if open is set, then expected <= until.
+	// open is set while we wait for missing messages. The field until is the last missing sequence
+	// number. Invariant: while the gap is open, the expected sequence number is at most g.until.
 	open  bool
 	until uint64
 	// frames has copies of the buffered messages, by sequence number. bytes is their total length.
 	frames map[uint64]keptFrame
 	bytes  int
 
-	// missing is the sequence number for which the ResendRequest was last repeated. requests counts
-	// the ResendRequests for that sequence number.
+	// The field missing is the sequence number for which the ResendRequest was last repeated. The
+	// field requests counts the ResendRequests for that sequence number.
 	missing  uint64
 	requests int
-	// resent is the sequence number of the last resent message that arrived too early, or 0. prompt
-	// is set if a resend has left out the expected message.
+	// The field resent is the sequence number of the last resent message that arrived too early, or
+	// 0. The field prompt is set if a resend has left out the expected message, so that
+	// shortGapTimeout applies.
 	resent uint64
 	prompt bool
 	// request is the sequence number of our last ResendRequest. passedOver is set if our own resend
@@ -55,8 +56,8 @@ type gap struct {
 	// then never have processed the request.
 	request    uint64
 	passedOver bool
-	// lastExpected is the expected sequence number at the last check for progress. since is the
-	// start of the timeout: the time of the last progress or of the last request.
+	// lastExpected is the expected sequence number at the last check for progress. The field since
+	// is the start of the timeout: the time of the last progress or of the last ResendRequest.
 	lastExpected uint64
 	since        int64
 	// logon is the MsgSeqNum of the client's Logon if the client resends because of our
@@ -74,8 +75,8 @@ type keptFrame struct {
 	refused bool
 }
 
-// ask opens a gap that ends with the sequence number until. It reports whether the caller must send
-// a ResendRequest, which is not the case if a gap is already open.
+// ask opens a gap, given its last missing sequence number. It returns true if the caller must send
+// a ResendRequest. If a gap is already open, it changes nothing and returns false.
 func (g *gap) ask(until uint64) bool {
 	if g.open {
 		return false
@@ -141,7 +142,8 @@ func (g *gap) stuck(now int64, expected uint64, heartbeat int64) bool {
 	return now-g.since >= timeout
 }
 
-// keep buffers a copy of a frame that arrived after the gap, if there is room.
+// keep buffers a copy of a frame that arrived after the gap. It does nothing if the buffer is full
+// or already has a frame with this sequence number.
 func (g *gap) keep(seq uint64, kept keptFrame) {
 	if len(g.frames) >= maxGapMessages || g.bytes+len(kept.frame) > maxGapBytes {
 		return

@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// The way of a received frame:
+// A received frame takes these steps:
 //
 //  1. readFrames takes the next frame from the framer, unless input is paused.
 //  2. readFrame tries the fast path (pattern.go). Otherwise it parses and validates the frame.
@@ -89,9 +89,11 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 	}
 }
 
-// afterLogout handles a message that arrives after we have submitted our Logout. It answers a
-// ResendRequest, and accepts the client's Logout. It ignores any other message and does not use up
-// its MsgSeqNum, so the client will be asked to resend that message after its next Logon.
+// afterLogout handles a message that arrives after we have submitted our Logout. It accepts the
+// client's Logout. It answers a valid ResendRequest, unless the book has already ended the
+// connection. It ignores any other message and does not use up its MsgSeqNum, so the client will be
+// asked to resend that message after its next Logon. If closeOnLogout is set, it ignores all
+// messages.
 func (a *Acceptor) afterLogout(now int64, m *Message) {
 	switch {
 	case a.closeOnLogout:
@@ -125,9 +127,9 @@ type inbound struct {
 	m     *Message
 	fault fault
 	seq   uint64
-	// possDup is set if the message has 43=Y. kept is set if the message was buffered after a gap,
-	// so that its time, CompIDs and rate were checked on arrival. refused is set if the message
-	// exceeded the rate limit.
+	// possDup is set if the message has 43=Y. The field kept is set if the message was buffered
+	// after a gap. Its time, CompIDs and rate were then checked on arrival, and are not checked
+	// again. The field refused is set if the message exceeded the rate limit.
 	possDup, kept, refused bool
 }
 
@@ -150,8 +152,8 @@ func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 	a.readKept(now)
 }
 
-// readKept processes the messages that were buffered after a gap, for as long as the next expected
-// message is among them.
+// readKept processes the messages that were buffered after a gap. It stops when the next expected
+// message is not among them, when input is paused, or when the session is not active.
 func (a *Acceptor) readKept(now int64) {
 	for a.state == stateActive && !a.resend.active && a.answering == 0 && a.captures.awaited == 0 {
 		if a.gap.onlyLogon(a.expected) {
@@ -170,8 +172,9 @@ func (a *Acceptor) readKept(now int64) {
 }
 
 // checkSeqNum compares the message's MsgSeqNum with the expected one, and passes the message to the
-// handler for that case. It checks the CompIDs and times first. An invalid message is rejected when
-// its MsgSeqNum is the expected one.
+// handler for that case. A message with an invalid field is rejected when its MsgSeqNum is the
+// expected one. For a valid message that has just arrived, checkSeqNum first checks the CompIDs and
+// SendingTime.
 func (a *Acceptor) checkSeqNum(now int64, in *inbound) {
 	if in.fault.found && in.seq == a.expected {
 		if a.admitted(now, in) {
@@ -221,8 +224,8 @@ func (a *Acceptor) inWindow(now int64, m *Message) bool {
 	return ok && a.sentInWindow(now, sent)
 }
 
-// sentInWindow reports whether a SendingTime is close enough to our clock. It also records the
-// time, which confirm needs for the next receipt.
+// sentInWindow reports whether a SendingTime is close enough to our clock. It also records that
+// time in clientClock, from which confirm decides whether a receipt is due.
 func (a *Acceptor) sentInWindow(now, sent int64) bool {
 	a.clientClock.note(now, sent)
 	window := a.session.SendingTimeWindow
@@ -230,8 +233,8 @@ func (a *Acceptor) sentInWindow(now, sent int64) bool {
 }
 
 // handleReset handles the two messages whose MsgSeqNum is not compared with the expected one: a
-// SequenceReset without GapFillFlag, and a Logon that resets the sequence numbers. It reports
-// whether it has handled the message.
+// SequenceReset without GapFillFlag, and a valid Logon with 141=Y if the session allows a reset. It
+// reports whether it has handled the message.
 func (a *Acceptor) handleReset(now int64, in *inbound) bool {
 	m := in.m
 	reset := m.is(tagMsgType, '4') && !m.is(tagGapFillFlag, 'Y')
@@ -348,10 +351,12 @@ func (a *Acceptor) alreadySeen(now int64, in *inbound) {
 	}
 }
 
-// originalTime reports whether a message with 43=Y has a valid OrigSendingTime. If not, it submits
-// a Reject. The Reject uses up the MsgSeqNum if that is the expected one. Otherwise a client that
-// always omits the field could never close its gap. A GapFill may omit the field, because it was
-// never sent before.
+// originalTime reports whether a message with 43=Y has a valid OrigSendingTime. If the field is
+// missing, it submits a Reject. If the field is later than SendingTime, it submits a Reject and a
+// Logout. A GapFill may omit the field, because it was never sent before.
+//
+// The Reject uses up the MsgSeqNum if that is the expected one. Otherwise a client that always
+// omits the field could never close its gap.
 func (a *Acceptor) originalTime(now int64, in *inbound) bool {
 	if !in.m.has(tagOrigSendingTime) {
 		if in.m.is(tagMsgType, '4') {

@@ -39,9 +39,9 @@ type InitiatorConfig struct {
 	AdoptNumbers bool
 	// Silence is how long the venue may send nothing before the connection counts as lost, in ns.
 	// It detects a host that has failed without closing the connection. After half of this time,
-	// the client sends a TestRequest. The default is 1.6 s. A negative value selects FIX's usual
-	// times: a TestRequest after 1.2 x HeartBtInt, and the end after 2.4 x HeartBtInt. If
-	// heartbeats are off, there is no limit.
+	// the client sends a TestRequest. The default is 1.6 s. A negative value, or a value above 2.4
+	// x HeartBtInt, selects FIX's usual times: a TestRequest after 1.2 x HeartBtInt, and the end
+	// after 2.4 x HeartBtInt. If heartbeats are off, there is no limit.
 	Silence int64
 	// Precision is the precision of the timestamps that the client sends.
 	Precision TimePrecision
@@ -191,8 +191,8 @@ func (i *Initiator) Connect(now int64) {
 }
 
 // ResetNumbers asks the venue to reset both sequence numbers to 1 within the running session
-// (141=Y). It does nothing unless the session is logged on. Until its answer, the venue's messages
-// still have the old sequence numbers.
+// (141=Y). It does nothing if the session is not logged on, or if a reset is already unanswered.
+// Until the venue answers, its messages still have the old sequence numbers.
 //
 // Call it only when all requests are answered, because earlier messages cannot be resent
 // afterwards. If the connection is lost before the venue's answer, the messages sent since this
@@ -213,8 +213,8 @@ func (i *Initiator) ResetNumbers(now int64) {
 }
 
 // resetRefused checks the text of a Logout that arrives while a reset is unanswered. If the text
-// says "MsgSeqNum too low", the venue has not reset. The client then returns to the venue's
-// sequence number, because otherwise every later Logon would fail too.
+// says "MsgSeqNum too low", the venue has not reset. The client then continues with the sequence
+// number that the text says is expected, because otherwise every later Logon would fail too.
 func (i *Initiator) resetRefused(text string) {
 	if expected, ok := expectedIn(text); ok && i.resetting {
 		i.resetting = false
@@ -355,7 +355,8 @@ func (i *Initiator) admin(now int64, msgType string, body func(*encoder)) {
 }
 
 // Send sends an application message, and returns its sequence number. body has the fields after the
-// header, each as tag=value SOH.
+// header, each as tag=value SOH. If the session is not logged on, the message is only stored (see
+// Initiator).
 func (i *Initiator) Send(now int64, msgType string, body []byte) uint64 {
 	seq := i.nextOut
 	i.nextOut++
@@ -376,8 +377,9 @@ func (i *Initiator) transmit(now int64, seq uint64, msgType string, body []byte,
 	i.timers.lastOut = now
 }
 
-// resend answers a request for the sequence numbers from begin to end. It sends the stored messages
-// again with 43=Y and OrigSendingTime, and GapFills for all others.
+// resend answers a request for the sequence numbers in the range begin..end, where an end of 0
+// means all later messages. It sends the stored messages again with 43=Y and OrigSendingTime, and
+// GapFills for all others.
 func (i *Initiator) resend(now int64, begin, end uint64) {
 	if end == 0 || end >= i.nextOut {
 		end = i.nextOut - 1

@@ -2,7 +2,7 @@ package fix
 
 import "exchange/book"
 
-// The way of a message from the venue:
+// A message from the venue takes these steps:
 //
 //  1. readFrames cuts and parses the frames. It does not validate them against the dictionary.
 //  2. message checks the header and the MsgSeqNum. The first message of a connection goes to
@@ -121,7 +121,7 @@ func (i *Initiator) jumpTo(next uint64) {
 
 // tooHigh buffers a message that arrived after a gap, and asks for the missing messages. It answers
 // a ResendRequest at once, because both sides may have a gap and would otherwise wait for each
-// other.
+// other. A Logout closes the connection at once.
 func (i *Initiator) tooHigh(now int64, m *Message, seq uint64, kind byte) {
 	i.gap.keep(seq, keptFrame{frame: m.frame})
 	if i.gap.ask(seq - 1) {

@@ -136,8 +136,8 @@ func listingOf(table InstrumentTable, number uint16) (l Listing) {
 	return l
 }
 
-// describes reports whether the value of Currency (15) or SecurityType (167) matches the
-// instrument.
+// describes reports whether the value of Currency (15) or SecurityType (167) is acceptable for the
+// instrument. The SecurityTypes CS and NONE are acceptable for every instrument.
 func (a *Acceptor) describes(in *Instrument, tag int, value []byte) bool {
 	l := listingOf(a.dir, in.Number)
 	if tag == tagSecurityType {

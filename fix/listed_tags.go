@@ -7,8 +7,8 @@ import (
 
 // A session's settings IgnoreTags and EchoTags list tags that the exchange would otherwise reject,
 // including custom tags. Fields with these tags are removed from each message before it is
-// validated. Echoed fields are stored with the order like carried fields (details.go), and come
-// last in the body of its reports.
+// validated. A field with a tag in EchoTags is called "echoed". It is stored with the order like a
+// carried field (details.go), and comes last in the body of the order's reports.
 
 // The limits for IgnoreTags and EchoTags: how many tags they may list together, and the highest
 // tag.

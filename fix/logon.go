@@ -94,8 +94,8 @@ func (c *SessionConfig) invalidLogonTag(m *Message) int32 {
 }
 
 // submitLogon submits the Logon command, and pauses the input until the answer arrives. The book
-// checks the sequence numbers when it applies the command (book/session.go). A reset of the
-// sequence numbers within a session takes the same way.
+// checks the sequence numbers when it applies the command (book/session.go). submitLogon also
+// handles a Logon that resets the sequence numbers within a session.
 func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	heartbeat, _ := parseUint(m.get(tagHeartBtInt))
 	next, _ := parseUint(m.get(tagNextExpectedMsgSeqNum))
@@ -256,9 +256,9 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.context(now, false).ResetUnasked = !seen.reset && a.session.QuietReset
 	a.send(now, ev)
 	if seen.inSeq >= ev.NextInbound() {
-		// The Logon's MsgSeqNum was too high. Open the gap without a ResendRequest of our own:
-		// either the client resends because of our tag 789, or the book's next event is a
-		// ResendRequest.
+		// The Logon's MsgSeqNum was too high, so there is a gap. The acceptor need not submit a
+		// ResendRequest. Either the client resends because of our tag 789, or the book's next event
+		// is a ResendRequest.
 		a.gap.ask(seen.inSeq)
 		if seen.nextExpected != 0 && a.session.SendNextExpected {
 			a.gap.logon = seen.inSeq
@@ -280,7 +280,7 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 		return
 	}
 	a.lastOut = ev.OutSeq
-	sent := max(now, ev.Time) // the leader that stamped the event may have a clock that is ahead
+	sent := max(now, ev.Time) // the event has the leader's time, which may be ahead of our clock
 	switch {
 	case IsMarketData(ev) && a.cfg.Application == nil:
 		a.sendMarketData(sent, ev)

@@ -32,14 +32,15 @@ const (
 	refusedRival = book.ForRival
 )
 
-// Rival is the state of the connection that holds a session which a new connection wants.
+// Rival describes a session's old connection to a new connection that wants the same session.
 type Rival struct {
 	// Alive is set if the connection has answered the TestRequest. Epoch is the connection's epoch,
 	// or 0 if it is not logged on.
 	Alive bool
 	Epoch uint32
-	// AskedAt is the time at which the connection was really challenged, if that was later than the
-	// time that the caller passed.
+	// AskedAt is the time at which the Directory called Challenge. It may be later than the time
+	// that the new acceptor passed, and the timeout of the contest then starts later too. It may be
+	// left at 0.
 	AskedAt int64
 }
 
@@ -47,10 +48,10 @@ type Rival struct {
 // Directory does not implement Contest, a second connection is closed at once, without a message.
 type Contest interface {
 	Directory
-	// Rival calls Challenge on the acceptor that holds the session, and returns the result. since
-	// is the time at which the new connection's Logon arrived. If the result has an Epoch, the
-	// server must deliver the session's next events to the new acceptor too, so that it sees the
-	// Logout that may refuse it.
+	// Rival calls Challenge on the acceptor that holds the session, and returns the result. The
+	// parameter since is the time at which the new connection's Logon arrived. If the result has an
+	// Epoch, the server must deliver the session's next events to the new acceptor too. One of them
+	// may be the Logout that refuses the new connection.
 	Rival(session uint16, now, since int64) Rival
 }
 
@@ -58,15 +59,15 @@ type Contest interface {
 type contested struct {
 	frame []byte
 	since int64
-	// until is the time at which the new connection gives up. It is 0 until the old connection has
-	// been challenged.
+	// The field until is the time at which the new connection gives up. It is 0 before the old
+	// connection has been challenged.
 	until int64
 	// refused is set once the Logout for the new connection is submitted. mark is a value in that
 	// command by which the acceptor recognizes the event.
 	refused bool
 	mark    uint16
-	// elsewhere is set if the book has answered that the old connection is at another replica.
-	// since is then the time of that answer.
+	// elsewhere is set if the book has answered that the old connection is at another replica. The
+	// field since then holds the time of that answer.
 	elsewhere bool
 }
 
@@ -86,8 +87,9 @@ func (a *Acceptor) contest(now int64, m *Message) {
 	a.continueContest(now)
 }
 
-// continueContest continues a contest. It submits the Logon if the session has become free. It
-// refuses the Logon if the old connection is alive or the time is up.
+// continueContest continues the wait for the session's old connection. It submits the Logon if the
+// session has become free. It refuses the Logon if the old connection is alive or the time is up.
+// If the old connection is at another replica, it repeats the Logon command instead.
 func (a *Acceptor) continueContest(now int64) {
 	c := &a.contested
 	if c.elsewhere {
@@ -196,10 +198,12 @@ func forRival(ev *book.Event) bool {
 	return ev.Kind == book.SessionMessageSent && ev.Code == book.MsgLogout && ev.Reason == refusedRival
 }
 
-// Challenge checks whether this connection is alive, because a new connection has wanted the
-// session since the given time. The first call sends a TestRequest. Later calls report whether the
-// client has sent anything since then, and close the connection if it has been silent for a second.
-// A connection that is logging out is closed at once.
+// Challenge checks whether this connection is alive, because a new connection wants the session.
+// The parameter since is the time at which the new connection's Logon arrived.
+//
+// The first call submits a TestRequest. Later calls report whether the client has sent anything
+// after that, and close the connection if it has been silent for a second. A connection that is
+// logging out is closed at once. The result is the zero Rival if the connection is not logged on.
 func (a *Acceptor) Challenge(now, since int64) Rival {
 	t := &a.timers
 	switch {

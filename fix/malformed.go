@@ -20,7 +20,7 @@ const (
 	overlongTag
 )
 
-// readMalformed handles a frame that parse has refused for the reason why. It rejects a malformed
+// readMalformed handles a frame for which parse has returned an error. It rejects a malformed
 // message of an active session, and drops any other frame as garbled.
 func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 	if a.state != stateActive || !hasValidFraming(frame) {

@@ -35,11 +35,12 @@ type MarketView interface {
 // gets only the last trade, and only when its price or size has changed.
 type TradeView interface {
 	MarketView
-	// FollowTrades returns the same values as Last, and a cursor for the trades after that one.
+	// FollowTrades returns the same values as Last, and a cursor for the trades after the last
+	// trade.
 	FollowTrades(instrument uint16) (price, qty int64, cursor uint64)
 	// Trades returns up to n trades of the instrument from the cursor on, the oldest first, and the
-	// cursor for the trades after them. kept is false if the next trade is no longer stored. The
-	// caller owns the slice.
+	// cursor for the trades after them. The last result is false if the trade at the cursor is no
+	// longer stored. The caller owns the slice.
 	Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool)
 }
 
@@ -141,8 +142,8 @@ type subscription struct {
 	topic      topic
 	// tradingSession is the TradingSessionID (336) to send, if the topic is ofTradingSession.
 	tradingSession string
-	// incremental is set if updates contain only the changes. once is set if the subscription ends
-	// with its first message.
+	// incremental is set if updates contain only the changes. The field once is set if the
+	// subscription ends with its first message.
 	incremental, once bool
 	// inProgress is set while the command for the next message is submitted, but the message is not
 	// yet sent.
@@ -152,8 +153,9 @@ type subscription struct {
 	sent    marketState
 }
 
-// marketState is the part of the market that a subscription covers, at one moment. known is set in
-// subscription.sent once a message was sent.
+// marketState is the part of the market that a subscription covers, at one moment.
+// subscription.sent is the state that the last message had. Its field known is false until the
+// first message is sent.
 type marketState struct {
 	known      bool
 	sides      [2][]book.PriceLevel
@@ -161,8 +163,8 @@ type marketState struct {
 	day        TradingDay // set only for a status subscription
 	call       []callEntry
 	removed    bool
-	// earlier is the last trade before a change of the tick or lot size, in the units of Decimals.
-	// It is set only for a snapshot that has no newer trade.
+	// The field earlier is the last trade before a change of the tick or lot size, in the units of
+	// Decimals. It is set only for a snapshot that has no newer trade.
 	earlier struct{ price, qty int64 }
 	// trades has the trades since the previous message, and cursor is the position after them. lost
 	// is set if the next trade is no longer stored.
@@ -213,8 +215,8 @@ func (a *Acceptor) askMarketData(c *book.Command, s *subscription) {
 	setText(c, []byte(s.id))
 }
 
-// wanted returns a subscription for each instrument of a MarketDataRequest. why is the
-// MDReqRejReason (281) if the request must be rejected, and 0 otherwise.
+// wanted returns a subscription for each instrument of a MarketDataRequest. The second result is
+// the MDReqRejReason (281) if the request must be rejected, and 0 otherwise.
 func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why byte) {
 	levels, ok := parseUint(m.get(tagMarketDepth))
 	switch {
@@ -359,8 +361,8 @@ func (a *Acceptor) followMarket() {
 }
 
 // followRevisions moves each subscription to its instrument's new number after a change of the tick
-// or lot size. A subscription moves only when it has sent all trades of the old number, so no trade
-// is lost.
+// or lot size. A subscription moves only after it has sent all trades that took place under the old
+// instrument number, so no trade is lost.
 func (a *Acceptor) followRevisions() {
 	revision := a.listingRevision()
 	if revision == a.market.revision {

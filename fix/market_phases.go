@@ -32,7 +32,8 @@ type TradingDay struct {
 }
 
 // TradingDayOf reads an instrument's TradingDay from the market. Instrument 0 stands for the whole
-// market, for which only Point and Phase are set.
+// market, for which only Point and Phase are set. If the instrument has since got a new number, the
+// result has no prices.
 func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	if instrument == 0 {
 		return TradingDay{Point: m.Phase(), Phase: marketPhase(m)}
@@ -41,7 +42,7 @@ func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	status := m.PhaseStatus(present)
 	d := TradingDay{State: m.Instrument(present).State, Point: m.Phase(), Phase: status.Phase,
 		Extended: status.Extensions > 0}
-	if present != instrument { // an old number has another tick size, so leave out all prices
+	if present != instrument { // under an old instrument number the tick size may differ, so leave out all prices
 		return d
 	}
 	if d.inCall() {
@@ -57,8 +58,9 @@ func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 }
 
 // marketPhase returns the phase of the whole market. It is continuous trading if any instrument is
-// between its opening and its closing call phase. Otherwise it is the first of these that any
-// instrument is in: closing call, opening call, closed.
+// between its opening and its closing call phase, or if the market has no instruments. Otherwise it
+// is the closing call if any instrument is in that phase, else the opening call if any instrument
+// is in that phase, and else closed. Retired instrument numbers do not count.
 func marketPhase(m *book.Market) book.TradingPhase {
 	phase := book.PhaseContinuous // the result if the market has no instruments
 	for n := 1; n <= m.NumInstruments(); n++ {

@@ -85,8 +85,8 @@ func (h *hall) numbers(session uint16) (in, out uint64) {
 }
 
 // TestConversationsWithTheBook lets three clients trade with each other at a real market, while
-// connections break and leaders die. In addition to the checks of TestConversations, the open
-// orders that follow from the clients' reports must match the book.
+// connections break and leaders die. It makes the checks of TestConversations. In addition, the
+// orders that are open according to the clients' reports must match the book.
 func TestConversationsWithTheBook(t *testing.T) {
 	traded := uint64(0)
 	for seed := int64(1); seed <= 25; seed++ {
@@ -117,8 +117,8 @@ func TestConversationsWithTheBook(t *testing.T) {
 	}
 }
 
-// BenchmarkPipeline measures the way of an order from the client to the book, and of its reports
-// back. It uses batches of 256 orders, and no sockets or replication.
+// BenchmarkPipeline measures the time that an order takes from the client to the book, and that its
+// reports take back. It uses batches of 256 orders, and no sockets or replication.
 func BenchmarkPipeline(b *testing.B) {
 	const batch = 256
 	m := book.NewMarket(book.DefaultLimits())

@@ -8,7 +8,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	header(&e, ctx, "r", ev.OutSeq, ev.Time, d.routing)
 	e.bytes(tagClOrdID, trimNULs(ev.ClientID[:]))
 	place := ev.Index
-	if ev.OrderID != 0 { // the request is a repetition, and OrderID has the index of the first answer
+	if ev.OrderID != 0 { // the client has repeated the request; OrderID has the log index of the first answer
 		place = ev.OrderID
 	}
 	e.uint(tagOrderID, place)

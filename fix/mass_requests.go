@@ -17,8 +17,8 @@ type selection struct {
 	side       book.Side
 	flags      uint8 // book.OneSide if the request selects by side
 	account    book.ClientID
-	// why is the reject reason, or NoReason. If it is book.UnsupportedOrder, tag is the unsupported
-	// field.
+	// The field why is the reject reason, or NoReason. If the reason is book.UnsupportedOrder, tag
+	// is the tag of the unsupported field.
 	why book.Reason
 	tag int
 }
@@ -88,8 +88,8 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 	c.Code, c.Conditions = book.CancelOfSession, described
 	s.fill(c)
 	if s.why != book.NoReason {
-		// The command cancels nothing, so Code can carry the request type, which the reject must
-		// return.
+		// The command cancels nothing, so its Code is free to carry the MassCancelRequestType,
+		// which the reject must repeat.
 		c.Code = m.get(tagMassCancelRequestType)[0]
 	}
 }

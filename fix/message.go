@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// indexedTags is the size of the tables that are indexed by tag. Message finds a lower tag without
-// a search.
+// indexedTags is the size of the tables that are indexed by tag. Message finds a field whose tag is
+// below this value without a search.
 const indexedTags = 3072
 
 // field is one tag=value of a frame. Its value is frame[start:end].
@@ -21,13 +21,13 @@ type field struct {
 type Message struct {
 	frame  []byte
 	fields []field
-	// first is indexed by tag. It has 1 + the index in fields of the first field with that tag, or
-	// 0 if there is no such field.
+	// The array first is indexed by tag. An entry is 1 + the index in m.fields of the first field
+	// with that tag, or 0 if there is no such field.
 	first   [indexedTags]uint16
-	highest int // first has no entry above this tag, so clear can stop there
+	highest int // m.first has no entry above this tag, so clear can stop there
 	seconds secondsRead
-	// ignore and echo are the session's listed tags (listed_tags.go). Fields with these tags are
-	// removed from fields. Those with a tag in echo are moved to echoed.
+	// ignore and echo are the session's IgnoreTags and EchoTags (listed_tags.go). A field with one
+	// of these tags is removed from m.fields. If its tag is in m.echo, it is moved to m.echoed.
 	ignore, echo []int
 	echoed       []field
 }

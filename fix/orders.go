@@ -15,9 +15,9 @@ import (
 //  3. It submits the request's own command, with the order's terms (terms.go). If a value is
 //     invalid, the command gets a Reason, and the book rejects the request.
 //
-// A request that fits a pattern takes the fast path instead. So if you add a check of a field in
-// blankTags, add it to pattern_request.go too. If you add a check of a carried text field, exclude
-// that field in carriesAnyText.
+// A request like the previous one takes the fast path instead (pattern.go). So if you add a check
+// of a field that is listed in blankTags, add it to pattern_request.go too. If you add a check of a
+// carried field that holds text, exclude that field in carriesAnyText.
 
 // newOrder turns a NewOrderSingle (D) into an Enter command.
 func (a *Acceptor) newOrder(in *inbound) {
@@ -182,9 +182,9 @@ func (a *Acceptor) orderCommand(kind book.CommandKind, in *inbound) *book.Comman
 	return c
 }
 
-// requiredIDs checks required id fields. If one is missing or does not fit into a command, it
-// rejects the message and returns false. This is a session-level Reject, because a report could not
-// return an id that was cut short.
+// requiredIDs checks required id fields. If one is missing, is too long for a command or contains a
+// NUL, it rejects the message and returns false. This is a session-level Reject, because a report
+// could not repeat the whole id.
 func (a *Acceptor) requiredIDs(in *inbound, tags ...int) bool {
 	for _, tag := range tags {
 		// FIX makes some of these fields optional. For example, other fields may replace Symbol,
@@ -197,8 +197,8 @@ func (a *Acceptor) requiredIDs(in *inbound, tags ...int) bool {
 	return a.optionalIDs(in, book.ClientIDLen, tags...)
 }
 
-// optionalIDs checks optional id fields. If one is longer than longest bytes or contains a NUL, it
-// rejects the message and returns false.
+// optionalIDs checks optional id fields. If one contains a NUL or exceeds the given length in
+// bytes, it rejects the message and returns false.
 func (a *Acceptor) optionalIDs(in *inbound, longest int, tags ...int) bool {
 	for _, tag := range tags {
 		if !fitsID(in.m.get(tag), longest) {

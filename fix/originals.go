@@ -31,8 +31,9 @@ type original struct {
 }
 
 // originalKey identifies a report's body. index, session and outSeq are the parts of the ExecID,
-// and identify the event. time tells apart events with the same ExecID parts before and after a
-// restore. The numbers of details and instruments are not in the key, because they are reused.
+// and identify the event. The time tells apart events with the same ExecID parts before and after a
+// restore. The event's instrument number and its index into the table of order details are not in
+// the key, because these values are reused.
 type originalKey struct {
 	index, outSeq uint64
 	time          int64

@@ -10,8 +10,8 @@ import (
 	"exchange/book"
 )
 
-// changingDetails is a DetailsSource that returns its field details for every number, so that the
-// test can change what a number means. It counts the look-ups.
+// changingDetails is a DetailsSource that returns the same details for every look-up, and counts
+// the look-ups. The test changes these details between reports.
 type changingDetails struct {
 	*floor
 	details book.Details
@@ -30,9 +30,9 @@ var someFields = []string{"1=mine\x01", "453=1\x02448=a\x02452=3\x01", "50=desk\
 	"5001=echoed\x01", "526=" + strings.Repeat("x", 250) + "\x01"}
 
 // compareDropCopies encodes random reports and their drop copies with and without Originals, and
-// checks that the bytes are equal. It reuses session numbers, sequence numbers and numbers of
-// details, to provoke false hits in the cache. It returns how many copies were built from the
-// cache.
+// checks that the bytes are equal. To provoke false hits in the cache, different reports get the
+// same session number, sequence number and index into the table of details. It returns how many
+// copies were built from the cache.
 func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports int) (made int) {
 	random, source := rand.New(rand.NewPCG(seed, 0)), &changingDetails{floor: newFloor()}
 	session := func(dropCopy bool) (with, without *EncodeContext) {

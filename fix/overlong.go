@@ -24,8 +24,9 @@ type passing struct {
 	sum  byte
 }
 
-// passOver starts to skip the current message, which next has found too long. It returns false if
-// the BodyLength is not plausible: it is above maxPassed, or too small to explain the length.
+// passOver starts to skip the current message, for which framer.next has returned frameOversize. It
+// returns false if the BodyLength is not plausible: it is above maxPassed, or it claims that the
+// message is within the limit.
 func (f *framer) passOver() bool {
 	in := f.buf[f.r:f.w]
 	body, length, status := f.bodyLength(in)
@@ -54,7 +55,7 @@ func (f *framer) pass() ([]byte, frameStatus) {
 	f.passing = nil
 	sum, ok := parseUint(trailer[3:6])
 	if !bytes.HasPrefix(trailer, []byte("10=")) || trailer[6] != soh || !ok || sum != uint64(p.sum) {
-		return nil, frameGarbled // next then searches the remaining bytes for the start of a message
+		return nil, frameGarbled // framer.next then searches the remaining bytes for the start of a message
 	}
 	f.r += len("10=000\x01")
 	return p.head[:bytes.LastIndexByte(p.head, soh)+1], frameOverlong

@@ -29,7 +29,7 @@ type pattern struct {
 	command    book.Command
 	carried    carriedPattern // the carried fields, which are submitted before the command
 	instrument Instrument     // the instrument of the last request, to save a look-up
-	revision   uint64         // the ListingRevision at the time instrument was looked up
+	revision   uint64         // the ListingRevision at the time of that look-up
 	// currency and securityType are the values of the tags 15 and 167 in the pattern's fixed text.
 	// The symbol may change, so they must be checked against each new instrument.
 	currency, securityType []byte
@@ -95,13 +95,15 @@ func (f *filled) value(blank int) []byte {
 const (
 	// keptMisses is how many requests in a row may miss a pattern before a new pattern replaces it.
 	keptMisses = 1
-	// After mostMisses misses in a row, the client evidently changes more than the blanks. To save
-	// work, only one request in retryEvery is then turned into a pattern and tried.
+	// After mostMisses misses in a row, the client evidently changes more than the values in the
+	// blanks. To save work, the acceptor then makes a pattern from only one of every retryEvery
+	// requests.
 	mostMisses, retryEvery = 8, 64
 )
 
-// notePattern is called for each order, cancel or replace request that took the general path. It
-// counts the miss, and may turn the request into the new pattern for its MsgType.
+// notePattern is called for each order, cancel or replace request that became a command on the
+// general path. It counts the request as a miss of the pattern, and may turn it into the new
+// pattern for its MsgType.
 func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	p := &a.patterns[in.m.msgType()[0]-'D']
 	p.misses++
@@ -115,10 +117,14 @@ func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	}
 }
 
-// repeatable reports whether a command can serve as a pattern. It must have no reject reason and no
-// flags. It must have no stop price or other value in ticks or lots outside the blanks, because the
-// next request may be for another instrument. It must not be for an auction, because OrdType can
-// set that time in force, and OrdType is not a blank.
+// repeatable reports whether a command can serve as a pattern. These conditions must hold:
+//
+//   - It has no reject reason and no flags, and its fields after OrigID are 0.
+//   - It has no budget, stop price or other value in ticks or lots outside the blanks, because the
+//     next request may be for another instrument.
+//   - It uses the default decimals (see fineTerms).
+//   - It is not for an auction, because OrdType can set that time in force, and OrdType is not a
+//     blank.
 func repeatable(c *book.Command) bool {
 	return c.Reason == book.NoReason && c.Flags == 0 && c.Type != book.Budget && c.TIF < book.OnOpen &&
 		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0

@@ -47,8 +47,8 @@ func (p *carriedPattern) addBlank(tag int, value []byte) int {
 	return noBlank
 }
 
-// appendFilled appends the text, with the frame's values in the blanks. kept is false if the result
-// is too long to be stored with an order.
+// appendFilled appends the text, with the frame's values in the blanks. It returns false if the
+// result is too long to be stored with an order.
 func (p *carriedPattern) appendFilled(dst []byte, f *filled) (_ []byte, kept bool) {
 	from := 0
 	for i, blank := range p.blanks {

@@ -72,8 +72,8 @@ var unusualValues = []string{
 	"a\x02b", "\x02", "\x03", strings.Repeat("y", 790), "20240229-23:59:58,123", "20240229-23:59:57", "20240229-20:00:00", "20240301-10:00:00",
 }
 
-// requestOf builds a request from a template. Sometimes it replaces one value with odd, or inserts
-// odd at a random place in the frame.
+// requestOf builds a request from a template. The parameter odd is an unusual text. Sometimes
+// requestOf replaces one value with that text, or inserts it at a random place in the frame.
 func requestOf(random *rand.Rand, v *Version, shape string, seq uint64, odd string) []byte {
 	fields := strings.Split(shape, "|")
 	for i, f := range fields {

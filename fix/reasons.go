@@ -69,8 +69,8 @@ func businessRejectText(reason uint8) string {
 	return "Other"
 }
 
-// reason returns reason if the FIX version defines that value for the tag. Otherwise it returns the
-// fallback value instead.
+// reason returns the given reject reason if the FIX version defines that value for the tag.
+// Otherwise it returns its last argument.
 func (v *Version) reason(tag int, reason, instead uint64) uint64 {
 	var text [4]byte
 	if v.values[v.fields[tag].values].has(appendUint(text[:0], reason)) {

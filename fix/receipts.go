@@ -24,9 +24,10 @@ const receiptWindow = 4096
 type receipts struct {
 	// from is the lowest sequence number that this connection has written, including resends.
 	from uint64
-	// next is the receipt to submit next. It covers the messages written up to the time nextAt, and
-	// its To is 0 if everything is confirmed. lastAt is when the last report was written. more is
-	// set if that report came after next.To.
+	// The field next is the receipt that will be submitted when it is due. It covers the messages
+	// that were written up to the time nextAt. next.To is 0 if all messages are confirmed. lastAt
+	// is the time at which the last report was written. The field more is set if that report is too
+	// new for the receipt to cover it.
 	next           book.Receipt
 	nextAt, lastAt int64
 	more           bool
@@ -38,8 +39,8 @@ type receipts struct {
 // clientClock estimates when the client sent its last message, by our clock. The time of arrival is
 // not good enough: the message may have waited in the socket, and the client may have died since.
 type clientClock struct {
-	// sent is the last SendingTime, or 0. behind is how far the client's clock is behind ours, as
-	// measured with the message that had the shortest delay.
+	// The field sent is the client's last SendingTime, or 0. The field behind is how far the
+	// client's clock is behind ours, as measured with the message that had the shortest delay.
 	sent, behind int64
 }
 
@@ -58,9 +59,9 @@ func (r *receipts) written(now int64, number uint64) {
 	}
 }
 
-// resent records a resend that began at the sequence number from. All messages up to last count as
-// newly written, because a client with a gap does not process later messages until the gap is
-// closed.
+// resent records a resend. Its arguments are the sequence number at which the resend began, and
+// that of our newest message. All messages up to the newest count as just written, because a client
+// with a gap does not process later messages until the gap is closed.
 func (r *receipts) resent(now int64, from, last uint64) {
 	r.from = min(r.from, from)
 	r.next.To = 0
@@ -107,8 +108,8 @@ func encodeCarriedOver(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	return dst
 }
 
-// encodeReportsLost appends the BusinessMessageReject which says that some reports from before a
-// reset are no longer kept.
+// encodeReportsLost appends the BusinessMessageReject which says that the exchange has dropped some
+// reports from before a reset, and so cannot send them again.
 func encodeReportsLost(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	e := encoderOn(dst)
 	header(&e, ctx, "j", ev.OutSeq, ev.Time, nil)

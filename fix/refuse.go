@@ -8,8 +8,8 @@ import (
 )
 
 // The command for a Reject or a BusinessMessageReject has only book.MaxText bytes of text. That
-// text is not the reject's Text (58), which normally follows from the reason. It holds the
-// "extras": further fields of the reject, each as tag=value SOH.
+// text is not the reject's Text (58), which is normally the standard text of the reject reason. The
+// command's text holds the "extras": further fields of the reject, each as tag=value SOH.
 //
 //   - RefSeqNum (45), if the rejected message did not use up its sequence number.
 //   - RefTagID (371) and RefMsgType (372), if they do not fit into their fields of the command.
@@ -95,9 +95,10 @@ func (a *Acceptor) refuseText(in *inbound, reason uint8, text string) {
 	a.refuseRequest(in, reason, text, nil)
 }
 
-// refuseRequest submits a BusinessMessageReject. It includes text as Text (58) and id as
-// BusinessRejectRefID (379), unless they are empty. It returns the request's SubIDs only if there
-// is room left for them.
+// refuseRequest submits a BusinessMessageReject. The argument text becomes its Text (58), and id
+// becomes its BusinessRejectRefID (379). The reject also gets the request's SenderSubID and
+// TargetSubID, swapped. Each of these fields is left out if it is empty or if there is no room left
+// for it.
 func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string, id []byte) {
 	c := a.refuse(in, codeBusinessReject)
 	c.Reason = book.Reason(reason)
@@ -137,9 +138,9 @@ func (v *Version) business(reason uint8) uint8 {
 	return uint8(v.reason(tagBusinessRejectReason, uint64(reason), businessOther))
 }
 
-// refuse submits a Reject or a BusinessMessageReject, as code says, and returns the command. It
-// fills in the rejected message's MsgSeqNum and MsgType, and the routing fields to return. The
-// caller adds the reason.
+// refuse submits a Reject or a BusinessMessageReject, and returns the command. code is the MsgType
+// to send. refuse fills in the rejected message's MsgSeqNum and MsgType, and the routing fields for
+// the answer. The caller adds the reason.
 func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	consumed := uint64(0)
 	if in.seq == a.expected {
@@ -155,7 +156,8 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 		extras = appendExtra(extras, tagRefMsgType, msgType)
 	}
 	for _, route := range routes {
-		// Room is short, so return only the OnBehalfOf and DeliverTo fields, which a hub needs.
+		// There is little room, so copy only the OnBehalfOf and DeliverTo fields, which a hub needs
+		// to route the reject.
 		forHub := route.to >= tagOnBehalfOfCompID && route.to != tagSenderLocationID && route.to != tagTargetLocationID
 		if forHub {
 			extras = appendRoute(extras, route.to, in.m.get(route.from))

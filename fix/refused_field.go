@@ -7,9 +7,9 @@ import (
 )
 
 // refusedPrefix begins the text that names the field for which a new order is rejected. It is
-// followed by tag=value, or by the tag alone if the value is too long. The text travels in OrigID
-// of the command and the event, because a new order has no other use for OrigID. With it, the
-// report can name the field, and can return a value that the book cannot represent.
+// followed by tag=value, or by the tag alone if the value cannot be stored. The text travels in
+// OrigID of the command and the event, because a new order has no other use for OrigID. With it,
+// the report can name the field, and can repeat a value that the book cannot represent.
 const refusedPrefix = "field "
 
 // refuseField rejects a new order or a replace request as unsupported, unless the command already
@@ -23,7 +23,7 @@ func refuseField(c *book.Command, m *Message, tag int) {
 		return
 	}
 	text := appendUint([]byte(refusedPrefix), uint64(tag))
-	value := m.Value(tag) // nil for a custom tag
+	value := m.Value(tag) // nil for a tag above 3071, such as a custom tag
 	if n := len(text) + 1 + len(value); value != nil && n <= len(c.OrigID) && bytes.IndexByte(value, 0) < 0 {
 		text = append(append(text, '='), value...)
 	}

@@ -21,14 +21,15 @@ type resendRange struct {
 	// active is set from the client's request until ResendDone. asked is set once the caller has
 	// got the range from ResendRequest.
 	active, asked bool
-	// from and to are the first and the last sequence number of the range. next is the one that
-	// Resend expects next. Invariant: next <= to+1.
+	// The fields from and to are the first and the last sequence number of the range. The field
+	// next is the sequence number that Resend expects next. Invariant: next <= to+1.
 	from, next, to uint64
 	// fillFrom is the first sequence number that the next GapFill will replace, or 0 if no GapFill
 	// is pending.
 	fillFrom uint64
-	// whole is the sequence number from which the store has supplied every message so far. The
-	// receipt starts there, because the client may lack earlier messages.
+	// The field whole is the first sequence number after the last message that the store has lost,
+	// or the start of the range if none is lost so far. The receipt for the resend starts there,
+	// because the client may lack earlier messages.
 	whole uint64
 }
 
@@ -133,7 +134,7 @@ func (a *Acceptor) ResendDone(now int64) {
 	a.readFrames(now)
 }
 
-// fill sends the pending GapFill, if there is one. next is its NewSeqNo.
+// fill sends the pending GapFill, if there is one. The parameter next is its NewSeqNo.
 func (a *Acceptor) fill(now int64, next uint64) {
 	if a.resend.fillFrom == 0 {
 		return

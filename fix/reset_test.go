@@ -24,7 +24,8 @@ type days struct {
 	open    map[uint16]*visit
 }
 
-// The sessions: owner and other trade, and ownersCopy is the drop copy of owner.
+// The numbers of the test's sessions. The first two trade with each other, and the third gets the
+// drop copies of the first.
 const (
 	owner uint16 = 1 + iota
 	other
@@ -121,7 +122,7 @@ func (d *days) newDay(flags uint8) {
 	d.wait(10 * time.Millisecond)
 }
 
-// sell lets the session other log on, sell qty to the owner's bid, and log out.
+// sell logs on the session "other", sells qty to the bid of the session "owner", and logs out.
 func (d *days) sell(qty int) {
 	v := d.logon(other, 1, "141=Y")
 	v.send("D", fmt.Sprintf("11=s%d|55=ABC|54=2|38=%d|40=2|44=10|60=<now>", d.market.Index(), qty))
@@ -240,7 +241,7 @@ const (
 	notExecuted = "35=j|372=D|58=first sent before the sequence numbers were reset: not carried out"
 )
 
-// yesterday returns a market in which the session owner has used the MsgSeqNums 1 to 6. A new day
+// yesterday returns a market in which the session "owner" has used the MsgSeqNums 1 to 6. A new day
 // has then reset the sequence numbers.
 func yesterday(t *testing.T) *days {
 	d := newDays(t)
@@ -331,8 +332,8 @@ func TestAGapThatLooksLikeOldNumbersGetsIn(t *testing.T) {
 	d.logon(owner, 7).gets(toldOfReset)
 	d.wait(time.Minute)
 	d.logon(owner, 8).gets("35=A|34=1", "35=2|7=1")
-	// A lost connection does not prove that the client missed the reset. It may have accepted our
-	// sequence numbers, so they continue.
+	// A lost connection does not prove that the client missed the reset. The client may have
+	// accepted our Logon, so the sequence numbers must not start again.
 	d.open[owner].drop()
 	d.logon(owner, 9).gets("35=A|34=3", "35=2|7=1")
 
@@ -361,8 +362,8 @@ func TestOldNumbersDoNotPassReportsWhenALogoutIsLost(t *testing.T) {
 	d.logon(owner, 50).drop().gets("35=A|34=1", "35=2|7=1", "150=F|!97")
 	v := d.logon(owner, 52)
 	v.gets("35=A|34=1", "35=2|7=1", "150=F|97=Y")
-	// Once the client has filled the gap, it must have accepted our sequence numbers, so they
-	// continue.
+	// A client that has filled the gap must have accepted our Logon, so the sequence numbers must
+	// not start again.
 	v.seq = 1
 	v.send("4", "43=Y|122=<now>|123=Y|36=53").drop()
 	d.logon(owner, 53).gets("35=A|34=4")
@@ -618,8 +619,8 @@ func TestAReportKeepsItsFieldsOverAResetInsideTheSession(t *testing.T) {
 	d.sell(10)
 	v.seq = 1
 	v.logon("141=Y").drop()
-	// Confirm the drop copies. Otherwise they would keep the carried fields stored, and hide a
-	// loss.
+	// Let the drop-copy session confirm its reports. Unconfirmed copies would keep the carried
+	// fields stored, and the test could then not notice if the book dropped them too early.
 	d.logon(ownersCopy, 1).send("2", "7=1|16=0").leave()
 	for day := range 20 {
 		d.newDay(book.ResetNumbers)

@@ -3,7 +3,7 @@ package fix
 import "exchange/book"
 
 // The answer to a SecurityDefinitionRequest (c) is one SecurityDefinition (d) for each instrument.
-// The event of such a message has the instrument number (see the type definition), the
+// The event of such a message has the instrument number (see definitionOf), the
 // SecurityResponseType (323) in Reason, and the request's id as its text.
 
 // The values of SecurityResponseType (323).
@@ -15,7 +15,8 @@ const (
 )
 
 // securityDefinitionRequest answers a SecurityDefinitionRequest (c) for its Symbol. If the request
-// has no Symbol, the answer lists all instruments.
+// has neither a Symbol nor a SecurityID, the answer lists all instruments. A request for the
+// security types, or for an unsupported type, gets one message without an instrument.
 func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 	if !a.optionalIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return

@@ -148,7 +148,8 @@ func (l *Listing) likeShare(in *Instrument) bool {
 	return in.Decimals.WithFee(0) == 0 && l.FeedSymbol == ""
 }
 
-// appendTickAndLot appends the tick size to a Text (58), and also the lot size if lot is true.
+// appendTickAndLot appends the tick size to a Text (58), and also the lot size if the last argument
+// is true.
 func appendTickAndLot(text []byte, in *Instrument, lot bool) []byte {
 	text = in.appendPrice(append(text, "tick "...), 1)
 	if lot {
@@ -157,7 +158,7 @@ func appendTickAndLot(text []byte, in *Instrument, lot bool) []byte {
 	return text
 }
 
-// appendListing appends reference data to a Text (58). For an instrument that is not like a share,
+// appendListing appends reference data to a Text (58). Unless likeShare is true of the instrument,
 // it appends the decimals and the feed symbol, which ITCH and OUCH clients need. It also appends
 // the reference price, if there is one.
 func appendListing(text []byte, in *Instrument, l *Listing) []byte {

@@ -35,7 +35,7 @@ type listSubscription struct {
 
 // requestedList returns the request with its instruments, and keeps it as a subscription if it asks
 // for updates. It returns nil if no list is to be sent: the request ends a subscription, or it is
-// rejected because there are too many.
+// rejected because the connection has too many subscriptions.
 func (a *Acceptor) requestedList(in *inbound, code byte, symbol []byte) *listSubscription {
 	s := &listSubscription{code: code, symbol: string(symbol), revision: a.listingRevision()}
 	copy(s.id[:], in.m.get(tagSecurityReqID))
@@ -103,8 +103,8 @@ func (a *Acceptor) followLists() {
 	}
 }
 
-// without returns a copy of numbers without the elements of others. others must be in ascending
-// order.
+// without returns a copy of the first list without the elements of the second. The second list must
+// be in ascending order.
 func without(numbers, others []uint16) []uint16 {
 	return slices.DeleteFunc(slices.Clone(numbers), func(n uint16) bool {
 		_, found := slices.BinarySearch(others, n)
@@ -112,9 +112,9 @@ func without(numbers, others []uint16) []uint16 {
 	})
 }
 
-// listAnswer is a list of instruments that is being sent, possibly in many messages. They are
-// submitted in batches of symbolsAtOnce messages, and each batch waits until the previous batch is
-// sent. Input is paused meanwhile, so that a client cannot pile up commands.
+// listAnswer is a list of instruments that is being sent, possibly in many messages. The messages
+// are submitted in batches of at most symbolsAtOnce, and each batch waits until the previous batch
+// is sent. Input is paused meanwhile, so that a client cannot pile up commands.
 type listAnswer struct {
 	id     book.ClientID
 	code   byte
@@ -132,7 +132,8 @@ type listAnswer struct {
 // no request, and so no MsgSeqNum.
 const answeringUpdate = 1<<64 - 1
 
-// answerList starts to send a list of instruments. in is the request, or nil for an update.
+// answerList starts to send a list of instruments. The parameter in is the request, or nil for an
+// update.
 func (a *Acceptor) answerList(in *inbound, s *listSubscription, numbers []uint16, reason book.Reason) {
 	a.answer = listAnswer{id: s.id, code: s.code, reason: reason, total: uint16(len(numbers)), left: numbers}
 	a.answering = answeringUpdate

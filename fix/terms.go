@@ -25,7 +25,8 @@ import (
 type termsReader struct {
 	c *book.Command
 	m *Message
-	// A copy, because a pointer would escape to the heap along with market, and cost an allocation.
+	// The instrument is copied. A pointer to it would escape to the heap together with the field
+	// market, and cost an allocation.
 	instrument Instrument
 	market     InstrumentTable
 }
@@ -161,9 +162,9 @@ func (t *termsReader) timeInForce() {
 	}
 }
 
-// forAuction sets the time in force to on-open or on-close, as the field with the tag requests. It
-// rejects that field if the cluster version has no auctions. Auctions came in the same version as
-// the trade log, so the function checks for the trade log.
+// forAuction sets the time in force to on-open or on-close. tag is the field that has asked for
+// this. That field is rejected if the cluster version has no auctions. Auctions came in the same
+// version as the trade log, so the function checks for the trade log.
 func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 	if source, is := t.market.(TradeLogSource); is {
 		if _, logs := source.TradeLogAfter(); !logs {
@@ -228,9 +229,9 @@ func (t *termsReader) expire() {
 	c.Expire = end
 }
 
-// expireOn returns the expiry for the date at the start of the field's value. For noEndDate it
-// returns book.NoEnd, and otherwise the result of time. It rejects any other date after
-// lastExpireDay, because the order would not expire when the client asked.
+// expireOn reads the date at the start of the field's value, and calls the given function to turn
+// that day into an expiry. For noEndDate it returns book.NoEnd instead. It rejects any other date
+// after lastExpireDay, because the order would not expire when the client asked.
 func (t *termsReader) expireOn(tag int, time func(day int64) int64) int64 {
 	date := t.m.get(tag)
 	date = date[:min(len(date), len(noEndDate))]

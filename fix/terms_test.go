@@ -205,9 +205,9 @@ func TestIDsOfOUCHAreReadable(t *testing.T) {
 	}
 }
 
-// The event of a rejected OUCH order has its reject code in the field where other events have the
-// number of their details. Its drop copy must not show the details of another order, and must not
-// contain binary OUCH data.
+// The event of a rejected OUCH order has its reject code in the field where other events have their
+// index into the table of order details. Its drop copy must not show the details of another order,
+// and must not contain binary OUCH data.
 func TestDropCopyOfWhatOUCHRefused(t *testing.T) {
 	tr := openFloor(t, FIX44)
 	if _, answer := tr.enter("1=ANOTHER|11=x|55=ABC|54=1|38=10|60=<now>|40=2|44=9.00"); !strings.Contains(string(answer), " 1=ANOTHER ") {

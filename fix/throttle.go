@@ -16,8 +16,8 @@ type throttle struct {
 	counted   bool // the current frame has already been counted
 }
 
-// allowanceSeconds sets the size of the extra budget. A client can resend as many messages as it
-// may send in this many seconds at its full rate.
+// allowanceSeconds sets the size of throttle.allowance. A client can resend at least as many
+// messages as it may send in this many seconds at its full rate.
 const allowanceSeconds = 60
 
 func (t *throttle) allows(now int64, s *SessionConfig) bool {
@@ -47,7 +47,8 @@ func (a *Acceptor) tooMany(now int64, in *inbound) bool {
 }
 
 // countFrame is called after each frame, and counts the frame if it was not yet counted. If such a
-// frame is above the rate, and MaxRefused or the extra budget is exceeded, it logs the client out.
+// frame is above the rate, and MaxRefused or throttle.allowance is exceeded, it logs the client
+// out. It never does so if MaxRefused is 0.
 func (a *Acceptor) countFrame(now int64) {
 	s, t := &a.session, &a.throttle
 	if !t.counted && a.state == stateActive && !t.take(now, s.MessagesPerSecond, s.MessageBurst) && s.MaxRefused > 0 &&
@@ -57,8 +58,9 @@ func (a *Acceptor) countFrame(now int64) {
 	t.counted = false
 }
 
-// admitted reports whether the message is within the session's rate limit. If not, it submits a
-// BusinessMessageReject, or a Logout if too many messages in a row were above the rate.
+// admitted reports whether the rate limit lets the message be processed. Session messages always
+// pass. If the message does not pass, admitted submits a BusinessMessageReject, or a Logout if too
+// many messages in a row were above the rate.
 func (a *Acceptor) admitted(now int64, in *inbound) bool {
 	if !in.kept {
 		in.refused = a.tooMany(now, in)

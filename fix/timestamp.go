@@ -24,7 +24,7 @@ const (
 // secondText caches the text of the last timestamp that was written, up to its decimal point. Most
 // timestamps fall into the same second as the previous one. The zero value is an empty cache.
 type secondText struct {
-	end  uint64 // the cached second plus 1, counted from the Unix epoch
+	end  uint64 // 1 + the cached time in seconds since the Unix epoch, or 0 if the cache is empty
 	text [18]byte
 }
 

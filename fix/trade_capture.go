@@ -27,8 +27,8 @@ import (
 // uint16) bool. That method reports whether the name of the session's participant now belongs to a
 // new person.
 type TradeLogSource interface {
-	// TradeLogAfter returns the results of book.Market.TradeLogAfter. Once logs is true, neither
-	// result changes.
+	// TradeLogAfter returns the results of book.Market.TradeLogAfter. Once the second result is
+	// true, neither result changes.
 	TradeLogAfter() (match uint64, logs bool)
 	// Participant returns the name of a session's participant.
 	Participant(session uint16) string
@@ -37,10 +37,11 @@ type TradeLogSource interface {
 // AllParticipants in SessionConfig.TradeCapture entitles a session to all trades.
 const AllParticipants = "*"
 
-// A TradeReader returns a batch of consecutive entries of a day's trade log, starting with the
-// entry number from. If that day has ended and has no more entries, it returns the first entries of
-// the next day. It returns no entries if there are no new ones yet. kept is false if the requested
-// entries are no longer stored. The slice is valid until the next call.
+// A TradeReader returns a batch of consecutive entries of a day's trade log. The parameter from is
+// the number of the first entry. If that day has ended and has no more entries, it returns the
+// first entries of the next day. It returns no entries if there are no new ones yet. The second
+// result is false if the requested entries are no longer stored. The slice is valid until the next
+// call.
 type TradeReader func(day, from uint64) (logged []book.Event, kept bool)
 
 // maxUnsentReports is the number of submitted but unsent reports at which reading of the trade log
@@ -61,9 +62,9 @@ type capture struct {
 	book.TradeRequest
 	// noted is the last value of Next that was submitted to the book.
 	noted uint64
-	// These fields are used while the snapshot is counted, that is, while Total is negative.
-	// counting is the next position to read, and count is the number of matches so far. countedEnd
-	// is the position after the last match.
+	// These fields are used while Total is negative, which means that countTrades is still counting
+	// the matching reports. The field counting is the next position to read, and count is the
+	// number of matching reports so far. countedEnd is the position after the last of them.
 	counting, count, countedEnd uint64
 }
 
@@ -161,10 +162,10 @@ func (a *Acceptor) tradeRequest(m *Message) book.TradeRequest {
 var describesInstrument = append([]int{tagSecurityIDSource, tagSecurityExchange, tagProduct, tagCFICode},
 	namesInstrument...)
 
-// tradeTimes reads the group NoDates (580), which starts at field index at, into r.From and r.To.
-// The first entry gives the start of the range, and the optional second entry gives its end. An
-// entry without a TransactTime includes its whole date. tradeTimes returns false if the group has
-// more than two entries, or other fields.
+// tradeTimes reads the group NoDates (580), which starts at m.fields[at], into r.From and r.To. The
+// first entry gives the start of the range, and the optional second entry gives its end. An entry
+// without a TransactTime includes its whole date. tradeTimes returns false if the group has more
+// than two entries, or other fields.
 func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 	zones, dates := timeZones(a.dir), 0
 	for i, end := at+1, a.session.Version.fieldAfter(m, at); i < end; i++ {
@@ -234,9 +235,9 @@ func (a *Acceptor) CaptureTrades(read TradeReader) (more bool) {
 	return more
 }
 
-// countTrades counts the matching reports in the next batch of the snapshot. When the whole
-// snapshot is counted, it submits the acknowledgement (AQ), which includes the total. It rejects a
-// request for a time range that cannot be served.
+// countTrades reads the next batch of the trades from before the request, and counts the matching
+// reports. When all are counted, it submits the acknowledgement (AQ), which includes the total. It
+// rejects the request if its time range cannot be served, or if the trades are no longer stored.
 func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 	if c.Options&book.BeforeLog != 0 {
 		a.refuseCapture(c, captureBeforeLog)
@@ -251,7 +252,7 @@ func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
 		if c.Total == 0 {
 			c.Next = c.End
 		} else {
-			c.End = c.countedEnd // end at the last match, so that its report can be marked as the last
+			c.End = c.countedEnd // end after the last matching report, so that it can be marked as the last
 		}
 		a.submitCapture(book.CaptureAnswers, c)
 		return true
@@ -293,8 +294,8 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 		logged = logged[c.Next%2:] // move to the next trade after its sell side
 		more = true
 	}
-	// The snapshot has ended without its last report, because the session's entitlement has changed
-	// since the count. Notify the book, so that it drops the request.
+	// The answer has ended without the report that was counted as its last, because the session's
+	// entitlement has changed since the count. Notify the book, so that it drops the request.
 	if c.Done() && c.noted != c.Next {
 		a.submitCapture(book.CaptureAdvances, c)
 	}
@@ -305,7 +306,7 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 // that side matches the request's filters and the session's entitlement.
 func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (book.TradeReport, bool) {
 	t := logged.LoggedSide(book.Side(position % 2))
-	if t.Cancel && t.Code == book.Correction || // a correction is reported only once, by its new trade
+	if t.Cancel && t.Code == book.Correction || // of a correction's two entries, only the new trade is reported
 		c.Options&(book.WithoutBuys<<t.Side) != 0 || t.Time < c.From || t.Time >= c.To {
 		return t, false
 	}

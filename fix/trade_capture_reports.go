@@ -205,8 +205,8 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	}
 }
 
-// carriedValue finds the carried field that starts with beginning, such as "1=", and returns its
-// value. It returns "" if there is no such field.
+// carriedValue finds the carried field that starts with the given prefix, such as "1=", and returns
+// its value. It returns "" if there is no such field.
 func carriedValue(fields, beginning string) string {
 	for field := range strings.SplitSeq(fields, "\x01") {
 		if value, is := strings.CutPrefix(field, beginning); is {

@@ -41,8 +41,8 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 	}
 }
 
-// meaningless lists fields that FIX requires or allows in some requests in which the exchange
-// ignores them.
+// meaningless lists HandlInst and OrderQty. FIX requires or allows them in some requests, where the
+// exchange ignores them.
 var meaningless = []int{21, 38}
 
 // neverSent lists the fields that docs/fix-fields.md shows for a FIX version, but that the tests do
@@ -53,8 +53,9 @@ var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Na
 	{FIX42.Name, "out", "W", tagTradeCondition}, {FIX42.Name, "out", "W", tagOpenCloseSettlFlag},
 	{FIX42.Name, "out", "X", tagTradeCondition}, {FIX42.Name, "out", "X", tagOpenCloseSettlFlag}}
 
-// check compares the recorded usage with docs/fix-fields.md. The page must list all that was used,
-// and the tests must have used the messages and outbound fields that the page lists.
+// check compares the recorded usage with docs/fix-fields.md. The page must list all that the
+// exchange has sent, and the order fields that it has read. The tests must have used the messages
+// and outbound fields that the page lists, apart from the exceptions below.
 func (u usage) check(t *testing.T) {
 	page := readPage(t)
 	for k := range u {
@@ -65,7 +66,8 @@ func (u usage) check(t *testing.T) {
 			t.Errorf("%s sends %s, which docs/fix-fields.md does not tell of", k.version, k.kind)
 		case k.way == "in" && (slices.Contains(meaningless, k.tag) || !understood.has(k.tag) && !carried.has(k.tag)):
 			// The exchange rejects or ignores these fields, so the page need not list them.
-		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"): // not filters
+		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"):
+			// A mass request may have carried fields that the page does not list for it.
 		case !m.fields[k.tag][k.version] && m.versions[k.version]:
 			t.Errorf("%s has field %d in %s (%s), which docs/fix-fields.md does not tell of", k.version, k.tag, k.kind, k.way)
 		}

@@ -13,9 +13,10 @@ type fault struct {
 
 func faultOf(reason uint8, tag int32) fault { return fault{found: true, reason: reason, tag: tag} }
 
-// validate checks a message against the version's dictionary. It returns the fault of the first
-// invalid field, or else the first missing required tag. If the exchange does not support the
-// MsgType, the fields of the body only need to be defined and to have values.
+// validate checks a message against the version's dictionary. It returns the fault of an undefined
+// MsgType, or else of the first invalid field, or else of the first missing required tag. If the
+// exchange does not support the MsgType, the fields of the body only need to be defined and to have
+// values.
 func (v *Version) validate(m *Message) fault {
 	rule := v.message(m.msgType())
 	if rule == nil && !v.known[string(m.msgType())] {
@@ -171,8 +172,8 @@ func wellFormedFloat(b []byte) bool {
 	return digits > 0 && points <= 1
 }
 
-// groupAt returns the rule of the repeating group that starts with the NumInGroup tag count, in the
-// header or in the body.
+// groupAt returns the rule of a repeating group in the header or in the body. count is the
+// NumInGroup tag of the group.
 func (v *Version) groupAt(rule *messageRule, where place, count int32) *groupRule {
 	if where == inHeader {
 		return groupOf(v.headerGroups, count)
@@ -185,7 +186,7 @@ func (v *Version) groupAt(rule *messageRule, where place, count int32) *groupRul
 func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 	fields, countTag := m.fields, m.fields[i].tag
 	want, _ := parseUint(m.valueAt(i))
-	have, instance := uint64(0), 0 // have counts the instances; instance is the index where the last one begins
+	have, instance := uint64(0), 0 // the number of instances so far, and the index at which the last one begins
 	for i++; i < len(fields) && group != nil; {
 		f := fields[i]
 		tag := int(f.tag)

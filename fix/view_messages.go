@@ -3,7 +3,8 @@ package fix
 import "exchange/book"
 
 // The book copies the content of a book.SessionMessage command into its event without reading it.
-// The fields have a different meaning for each MsgType, and only this file knows these meanings.
+// The fields RefTag, Seconds and RefMsgType have a different meaning for each MsgType. The
+// functions in this file give these meanings their names.
 
 // The Codes of commands and events for messages that the book does not know. Each Code is the
 // message's MsgType.

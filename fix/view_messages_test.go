@@ -7,8 +7,8 @@ import (
 	"exchange/book"
 )
 
-// Each value that a view stores in a command must be readable from the event that a real market
-// produces for that command.
+// Each value that a function of view_messages.go stores in a command must be readable from the
+// event that a real market produces for that command.
 func TestViewsSurviveTheMarket(t *testing.T) {
 	m, name := book.NewMarket(book.Limits{}), book.MakeClientID("FIRM")
 	for _, c := range []book.Command{

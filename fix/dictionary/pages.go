@@ -97,10 +97,10 @@ func (m *message) shortVersions() (in []string) {
 	return in
 }
 
-// versionsOf describes where a field exists and where it is required. mark is "**" if every version
-// that has the field requires it, and "*" if only FIX.4.2 does. text names the versions that have
-// the field, unless all versions of the message do. It also names the versions that require the
-// field, if no mark says so.
+// versionsOf describes where a field exists and where it is required. The result mark is "**" if
+// every version that has the field requires it, and "*" if only FIX.4.2 does. The result text names
+// the versions that have the field, unless all versions of the message do. If only some versions
+// require the field and the mark is empty, the text names these versions too.
 func (m *message) versionsOf(tag int) (mark, text string) {
 	var have, need []string
 	for _, v := range versions {

@@ -80,7 +80,8 @@ func (t *table) tagSource() ([]byte, error) {
 	b.WriteString(")\n\n// inboundTags lists the tags that docs/fix-fields.md documents for inbound messages. reportTags\n" +
 		"// lists those for the answers to orders (MsgType 8, 9 and r).\nconst (\n")
 	fmt.Fprintf(&b, "inboundTags = %s\n", t.saidTags(func(m *message, s saying) bool {
-		// TradeDate of AD is left out, so that a session may still list tag 75 for its orders.
+		// Leave out TradeDate (75) of the message AD, so that a session may still have that tag in
+		// its IgnoreTags or EchoTags.
 		return s.way != "out" && (m.kind != "AD" || s.tag != 75)
 	}))
 	fmt.Fprintf(&b, "reportTags = %s\n)\n", t.saidTags(func(m *message, _ saying) bool {
@@ -89,8 +90,8 @@ func (t *table) tagSource() ([]byte, error) {
 	return format.Source(b.Bytes())
 }
 
-// saidTags returns the tags of the "says" lines that wanted selects, in ascending order, as a Go
-// string literal.
+// saidTags returns the tags of the "says" lines for which the given function returns true, in
+// ascending order, as a Go string literal.
 func (t *table) saidTags(wanted func(*message, saying) bool) string {
 	var tags []int
 	for _, m := range t.messages {

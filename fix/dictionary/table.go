@@ -45,7 +45,7 @@ type message struct {
 	versions   string
 	body       map[byte][]element
 	says       []saying
-	onlySent   bool // the exchange only sends this message, and body has only those fields
+	onlySent   bool // the exchange never receives this message, so the body has only the fields that it sends
 }
 
 // saying is a "says" or "carried" line of table.txt. It documents a field for docs/fix-fields.md.

@@ -53,7 +53,7 @@ func (v *venue) serve(socket net.Conn) {
 	}
 }
 
-// tick runs the acceptor's timers until over is closed.
+// tick runs the acceptor's timers until the channel is closed.
 func (c *connection) tick(over chan struct{}) {
 	t := time.NewTicker(tickEvery)
 	defer t.Stop()

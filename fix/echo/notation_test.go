@@ -88,8 +88,9 @@ func readScript(t *testing.T, text string, version *fix.Version) (steps []step, 
 	return steps, with, ours
 }
 
-// cutNumbers returns the first two words of a step, which are MsgType and MsgSeqNum. each has these
-// words once for every sequence number if MsgSeqNum is a range, and otherwise just once.
+// cutNumbers returns the first two words of a step, which are MsgType and MsgSeqNum. If MsgSeqNum
+// is a range, the second result has these words once for every sequence number of the range.
+// Otherwise it has them just once.
 func cutNumbers(t *testing.T, line int, text string) (head string, each []string) {
 	words := strings.SplitN(text, " ", 3)
 	if len(words) < 2 {

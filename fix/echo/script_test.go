@@ -267,7 +267,7 @@ var (
 )
 
 // same reports whether a received value matches the expected value. Any valid timestamp matches an
-// expected time. BodyLength and CheckSum always match here, because counts checks them.
+// expected time. BodyLength and CheckSum always match here, because script.counts checks them.
 func (s *script) same(tag, value, want string) bool {
 	switch {
 	case want == "*":

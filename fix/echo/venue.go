@@ -27,7 +27,8 @@ type venue struct {
 // now returns the venue's time, in ns since the Unix epoch.
 func (v *venue) now() int64 { return time.Now().UnixNano() + v.ahead.Load() }
 
-// newVenue returns a venue with one session. ours and client are the two CompIDs.
+// newVenue returns a venue with one session. The two strings are the venue's CompID and the
+// client's CompID.
 func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *venue {
 	v := &venue{
 		market: book.NewMarket(book.Limits{Sessions: 1, Participants: 1}), first: 1,

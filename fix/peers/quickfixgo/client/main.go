@@ -44,10 +44,11 @@ type client struct {
 	open    map[string]bool // ClOrdIDs without an answer
 	done    map[string]bool
 	execs   map[string]bool
-	numbers map[int]string // the content received under each sequence number, or the constant filled
+	numbers map[int]string // the content received under each sequence number
 	result  result
 }
 
+// filled is the content that client.numbers has for a session message or a GapFill.
 const filled = "session message or gap fill"
 
 const (
@@ -119,7 +120,7 @@ func (c *client) number(n int, content string) {
 	c.numbers[n] = content
 }
 
-// holes returns the sequence numbers below the highest one that never arrived.
+// holes returns the sequence numbers that never arrived, although a higher one did.
 func (c *client) holes() (list []string) {
 	list = []string{}
 	for n, seen := 1, 0; seen < len(c.numbers); n++ {

@@ -37,7 +37,7 @@ type balancer struct {
 // port maps a port in the manual's configuration to the corresponding port of the test cluster.
 func (b *balancer) port(manual int) int {
 	if manual == webPort {
-		manual += 10 // the demo already uses this offset for its admin ports
+		manual += 10 // without this, the port would collide with the demo's admin ports
 	}
 	return manual - manualBase + b.base
 }
@@ -164,8 +164,8 @@ func (b *balancer) probe() error {
 	return nil
 }
 
-// await sends the request ask on new connections until the reply begins with answer, or until the
-// timeout.
+// await sends a request on new connections, again and again, until the reply begins with the
+// expected answer. It returns an error after waitTimeout.
 func await(address, ask, answer string) error {
 	got := make([]byte, len(answer))
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {

@@ -158,10 +158,10 @@ func run() (err error) {
 	return judge(programs, *gateways > 0)
 }
 
-// waitLeader polls cluster.json until the cluster has a leader whose process id differs from not,
-// and every replica has caught up. The drill must wait for that before the next kill. A cluster
-// that keeps its state only in memory loses its majority for good if a second replica dies before
-// the first has recovered.
+// waitLeader polls cluster.json until the cluster has a leader and every replica has caught up. It
+// ignores a leader whose process id is the last argument. The drill must wait like this before the
+// next kill. A cluster that keeps its state only in memory loses its majority permanently if a
+// second replica dies before the first has recovered.
 func waitLeader(file string, not int) (*description, error) {
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		var d description
@@ -295,8 +295,8 @@ func startClient(path string, addresses []string, d *description, n int, dir str
 	return &program{c, in, bufio.NewReader(out)}, c.Start()
 }
 
-// judge stops the clients, and returns an error if any of their results shows a fault. If once is
-// true, each client must also have logged on exactly once.
+// judge stops the clients, and returns an error if any of their results shows a fault. If the last
+// argument is true, each client must also have logged on exactly once.
 func judge(programs []*program, once bool) error {
 	for _, p := range programs {
 		p.stdin.Close()

@@ -124,7 +124,8 @@ func run(exchange, client, dictionary string, port int) (err error) {
 	return c.Wait()
 }
 
-// leader waits until there is a leader whose id differs from not, and returns that leader's id.
+// leader waits until there is a leader, and returns its id. It ignores the replica whose id is the
+// last argument.
 func leader(port, not int) (int, error) {
 	client := http.Client{Timeout: time.Second}
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
