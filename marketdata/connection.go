@@ -114,7 +114,7 @@ func (c *connection) awaitClose() {
 }
 
 // refuse handles a protocol error of the client. It makes the write goroutine send the error in a
-// debug packet, waits until the connection has ended, and returns why.
+// debug packet, waits until the connection has ended, and returns the same error.
 func (c *connection) refuse(why error) error {
 	c.mu.Lock()
 	c.answer = soupbin.AppendPacket(c.answer, soupbin.Debug, []byte(why.Error()))
@@ -225,8 +225,8 @@ func (c *connection) replays() bool {
 	return c.live > 0 && c.reader.Number()+messages < c.live
 }
 
-// send writes the pending packets, up to about most bytes, and returns the number of bytes written.
-// After an error the connection must end.
+// send writes the pending packets, and returns the number of bytes written. The parameter most is
+// the approximate limit for that number. After an error the connection must end.
 func (c *connection) send(most int) (sent int, err error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
@@ -276,8 +276,9 @@ func (c *connection) sendDirect() bool {
 	return errors.Is(err, feed.ErrNotYet) && len(c.rest) == 0
 }
 
-// fill appends the pending packets to out, and adds no further message once out has most bytes. If
-// last is not nil, the connection must be closed after these packets. The caller holds mu.
+// fill appends the pending packets to out. It adds no further message once the length of out has
+// reached the limit in the parameter most. If it returns an error, the connection must be closed
+// after these packets are sent. The caller holds mu.
 func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 	now := c.server.port.Now()
 	out = append(out, c.answer...)
@@ -291,8 +292,8 @@ func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 		}
 		return c.core.Tick(out, now)
 	}
-	// Arm before reading the store, so that any later message causes a wake-up. Read the ended flag
-	// before the store too, so that all messages are sent before End of Session.
+	// Request a wake-up before reading the store, so that no later message is missed. Also read the
+	// ended flag before the store, so that all messages are sent before End of Session.
 	c.armed.Store(true)
 	c.server.follower.Arm()
 	ended := c.ended || c.server.ended.Load()

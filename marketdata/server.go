@@ -138,8 +138,9 @@ func (s *Server) Close() {
 }
 
 // wakeAll wakes all connections that wait for messages. The store calls it through the server's
-// follower. Before a connection waits, it arms itself, arms the follower, and reads the store once
-// more. So any message that this read misses causes a wake-up.
+// follower. Before a connection waits, it requests a wake-up (it sets its flag armed and calls
+// Follower.Arm), and then reads the store once more. So any message that this read misses causes a
+// wake-up.
 func (s *Server) wakeAll() { s.port.Each((*connection).wakeIfArmed) }
 
 // maxDirectConnections is the highest number of connections for which the store's writer sends new

@@ -16,8 +16,8 @@ const (
 	part = 10
 	// slice is the minimum time for which a computation runs between two pauses.
 	slice = 200 * time.Microsecond
-	// credit is how far a budget may catch up after it was not used. It makes up for sleeps, which
-	// last about this much longer than requested.
+	// credit is the most unused time that a budget saves up for later. It makes up for sleeps,
+	// which last about this much longer than requested.
 	credit = time.Millisecond
 	// perByte is the estimated processor time to encode and send one byte.
 	perByte = 4 * time.Nanosecond
@@ -28,8 +28,8 @@ const (
 	stepsPerClockRead = 64
 )
 
-// budget limits work to a share of the processor time. until is the time up to which the share has
-// been used up. Callers must pause until then.
+// budget limits work to a share of the processor time. The share is used up to the time in the
+// field until, and callers must pause until that time.
 type budget struct {
 	processors int
 	mu         sync.Mutex
@@ -43,8 +43,7 @@ var (
 	newcomers = budget{processors: runtime.GOMAXPROCS(0)}
 )
 
-// spend charges the budget with the processor time work, and returns how long the caller must
-// pause.
+// spend charges the given processor time to the budget, and returns how long the caller must pause.
 func (b *budget) spend(work time.Duration, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -16,7 +16,7 @@ type answers struct {
 // errNoReplica is recorded for an address that neither accepted nor rejected the login.
 var errNoReplica = errors.New("no replica answers")
 
-// note records how a connection ended. place is the index of its address.
+// note records how a connection ended. The parameter place is the index of the replica's address.
 func (a *answers) note(place int, accepted bool, err error) {
 	switch {
 	case accepted:
@@ -34,8 +34,9 @@ func (a *answers) note(place int, accepted bool, err error) {
 	}
 }
 
-// all reports whether every reachable replica has answered with the error says, and at least one
-// replica is reachable. It returns false while any address has not been tried.
+// all reports whether at least one replica is reachable, and all reachable replicas have answered
+// with the given error. It returns false if any address has not been tried yet, or has accepted its
+// latest login.
 func (a *answers) all(says error) (all bool) {
 	for _, said := range a.said {
 		switch {

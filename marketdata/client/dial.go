@@ -11,8 +11,8 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// logIn connects to a replica's port and sends the login packet. It uses TLS if secure is not nil.
-// The connection closes when the caller calls hangUp, or when the context ends.
+// logIn connects to a replica's port and sends the login packet. It uses TLS if a TLS configuration
+// is given. The connection closes when the caller calls hangUp, or when the context ends.
 func logIn(ctx context.Context, address string, secure *tls.Config, login []byte) (conn net.Conn, hangUp func(),
 	err error) {
 	dialer := net.Dialer{Timeout: dialTimeout}
@@ -40,9 +40,10 @@ func logIn(ctx context.Context, address string, secure *tls.Config, login []byte
 // heartbeats while it builds a snapshot.
 const answerTimeout = 15 * time.Second
 
-// readAnswer reads the server's packets after a login, and passes each to take. It returns when
-// take returns true or an error, or when the login is rejected. If the connection ends before that,
-// the returned error wraps cut.
+// readAnswer reads the server's packets after a login, and passes each packet to the function take.
+// It returns when that function returns true or an error, when a packet is invalid, or when the
+// login is rejected. If the connection ends or times out first, the returned error wraps the
+// parameter cut.
 func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
 	take func(soupbin.ClientEvent) (done bool, err error)) error {
 	buffer := make([]byte, receiveBuffer)
@@ -71,8 +72,9 @@ func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
 	}
 }
 
-// backOff sleeps for pause, and returns the next pause: twice as long, but at most atMost (default
-// 1 s). Callers use it after each round through all addresses.
+// backOff sleeps for the given pause, and returns the next pause: twice as long, but no longer than
+// atMost (default 1 s). It returns the context's error if the context ends first. Callers use it
+// after each round through all addresses.
 func backOff(ctx context.Context, pause, atMost time.Duration) (time.Duration, error) {
 	select {
 	case <-time.After(pause):

@@ -20,8 +20,9 @@ import (
 //     unless a particular session was requested. With a Snapshot, it also starts again if no
 //     replica has the next message.
 type Market struct {
-	// Exactly one of Soup and Mold must be set, as the source of the messages. Run overwrites the
-	// source's settings for where to start: From, FromNow, Session and Join.
+	// Exactly one of Soup and Mold must be set, as the source of the messages. Run decides at which
+	// message the source starts, so it overrides the source's From, FromNow and Join. It may also
+	// change a Soup's Session.
 	Soup *Soup
 	Mold *Mold
 	// Snapshot, if not nil, is the source of the initial books. If it is nil, Market builds the

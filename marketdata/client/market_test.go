@@ -135,8 +135,9 @@ func contentOf(b *depth.Builder) (all []string) {
 	return all
 }
 
-// following runs m until it has received the feed number last, and then compares its books with the
-// expected books. It returns the feed numbers with which m called Begun.
+// following runs m until it has received all messages up to the given feed number, and then
+// compares its books with the expected books. It returns the feed numbers with which m called
+// Begun.
 func (v *venue) following(m *Market, last uint64, begin func(*depth.Builder, uint64)) (begun []uint64) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -174,8 +175,8 @@ func (v *venue) following(m *Market, last uint64, begin func(*depth.Builder, uin
 	return begun
 }
 
-// inBackground starts a goroutine that publishes messages in small batches, up to the feed number
-// last.
+// inBackground starts a goroutine that publishes messages in small batches, up to the given feed
+// number.
 func (v *venue) inBackground(last uint64) (done chan struct{}) {
 	done = make(chan struct{})
 	go func() {
@@ -209,7 +210,7 @@ func TestALateJoinerOverSoupBinTCP(t *testing.T) {
 	}
 }
 
-// followingAfter is like following, but waits for the channel publishing to close before it
+// followingAfter is like the method following, but waits for the given channel to close before it
 // compares the books.
 func (v *venue) followingAfter(publishing chan struct{}, m *Market, last uint64) []uint64 {
 	v.t.Helper()

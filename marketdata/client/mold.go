@@ -118,9 +118,11 @@ type merge struct {
 	handler  Handler
 	server   int       // index in servers of the server that gets the requests
 	changed  time.Time // when changeServer last moved to another server
-	stuckAt  uint64    // the next feed number at the last check; it has not changed since stuck
-	stuck    time.Time
-	backlog  uint64 // how many messages the receiver was behind at the time in looked
+	stuckAt  uint64    // the receiver's next feed number at the last check
+	// stuck is the time at which stuckAt last changed.
+	stuck   time.Time
+	backlog uint64 // how many messages the receiver was behind when that was last measured
+	// looked is the time at which backlog was last measured.
 	looked   time.Time
 	silence  silence
 	captured []byte
@@ -130,8 +132,9 @@ type merge struct {
 }
 
 // Run calls the handler for every message of the feed session, from one goroutine at a time. It
-// returns nil when the session ends, the context's error when the context ends, and the handler's
-// error if the handler fails. It can also return ErrLost or ErrNewSession.
+// returns nil when the session ends, and the context's error when the context ends. It returns the
+// error of the handler, of Join or of Capture if one of them fails. It can also return ErrLost,
+// ErrNewSession, or an error about a setting or a socket.
 func (m *Mold) Run(ctx context.Context, handler Handler) error {
 	if len(m.Lines) == 0 {
 		return errors.New("feed client: no line to receive")
@@ -246,8 +249,8 @@ func listenToLine(line, interfaceName string) (*net.UDPConn, error) {
 	return conn, nil
 }
 
-// read handles a socket's datagrams until the socket is closed. line is false for the socket that
-// receives the answers to requests.
+// read handles a socket's datagrams until the socket is closed. The parameter line is true for a
+// line's socket, and false for the socket that receives the answers to requests.
 func (r *merge) read(conn *net.UDPConn, line bool) {
 	buf := make([]byte, largestUDP)
 	for {
@@ -256,7 +259,7 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 			return
 		}
 		if err != nil {
-			continue // an earlier request caused this error, because its server is down
+			continue // for example, an earlier request went to a server that is down
 		}
 		if line && r.mold.Drop != nil && r.mold.Drop(buf[:n]) {
 			continue
@@ -267,8 +270,9 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 	}
 }
 
-// take captures a datagram and passes it to receive. While no session has been chosen, it holds
-// back End of Session packets (see silence.go). The caller must hold r.mu.
+// take writes a datagram to Mold.Capture, and passes it to the method receive. While no session has
+// been chosen, it holds back End of Session packets instead (see silence.go). The caller must hold
+// r.mu.
 func (r *merge) take(datagram []byte, line bool) {
 	if r.ended {
 		return
@@ -286,8 +290,9 @@ func (r *merge) take(datagram []byte, line bool) {
 }
 
 // receive passes a datagram to the receiver, and calls the handler for each message that is then
-// next in order. It ignores an invalid datagram. It also ignores a datagram of another session,
-// unless the current session has been silent for so long that it must have ended.
+// next in order. It ignores an invalid datagram, and normally also a datagram of another session.
+// But if a line brings such a datagram after the current session has been silent for longer than
+// sessionOver, Run ends with ErrNewSession.
 func (r *merge) receive(datagram []byte, line bool) {
 	if err := r.receiver.Receive(datagram, r.now()); err != nil {
 		if errors.Is(err, moldudp64.ErrSession) && line && r.silence.over() {

@@ -14,8 +14,8 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// lossy starts a UDP relay that forwards datagrams to the address to, and drops the fraction loss
-// of them at random. It returns the relay's address.
+// lossy starts a UDP relay that forwards datagrams to the given address, and drops each datagram
+// with the given probability. It returns the relay's address.
 func lossy(t *testing.T, to string, seed uint64, loss float64) netip.AddrPort {
 	t.Helper()
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})

@@ -83,8 +83,8 @@ func (s *site) publish(messages int) {
 	s.store.Publish()
 }
 
-// until keeps publishing single messages until holds returns true. It fails the test after a
-// timeout.
+// until keeps publishing single messages until the given condition is true. It fails the test after
+// a timeout.
 func (s *site) until(what string, holds func() bool) {
 	s.t.Helper()
 	for deadline := time.Now().Add(patience); !holds(); time.Sleep(2 * time.Millisecond) {

@@ -10,18 +10,19 @@ import (
 // three possible causes: the market is quiet, the lines' replicas are down or cut off from the
 // cluster, or the feed has begun a new session. These rules apply:
 //
-//  1. After askAfter without a new message, the client asks a request server for the next message.
-//     It repeats this every askAfter, each time with the next server. While the answers have new
-//     messages and the lines do not, the client keeps reading the feed through requests.
-//  2. A live session sends a heartbeat every second. So if a packet of another session arrives
-//     after sessionOver without a packet of this session, Run returns ErrNewSession. An answer with
-//     new messages counts as a packet of this session.
+//  1. If the lines bring no new message for 1 s (askAfter), the client asks a request server for
+//     the next message. It repeats this every second, each time with the next server. While the
+//     answers have new messages and the lines do not, the client keeps reading the feed through
+//     requests.
+//  2. A live session sends a heartbeat every second. So if this session has been silent for 3 s
+//     (sessionOver), and a line then brings a packet of another session, Run returns ErrNewSession.
+//     An answer with new messages also ends the silence.
 //  3. The lines repeat an old session's End of Session packet for a while, between the packets of
 //     the new session. So if Run may choose any session, it chooses an ended session only if no
 //     other session appears within endedSessionWait.
 type silence struct {
-	// news is when a line last brought a new message, and answered is when an answer to a request
-	// last did. asked is when askInSilence last sent a request.
+	// s.news is when a line last brought a new message. s.answered is when an answer to a request
+	// last brought a new message. s.asked is when askInSilence last sent a request.
 	news, answered, asked time.Time
 	// own is when a line last brought a packet of this session. It is zero until the session is
 	// known to exist.
@@ -38,8 +39,8 @@ const (
 	endedSessionWait = 1500 * time.Millisecond
 )
 
-// begin starts the timers. met is true if the session is already known to exist, for example from a
-// snapshot.
+// begin starts the timers. The parameter met is true if the session is already known to exist, for
+// example from a snapshot.
 func (s *silence) begin(met bool) {
 	s.news = time.Now()
 	if met {
@@ -47,9 +48,9 @@ func (s *silence) begin(met bool) {
 	}
 }
 
-// notePacket records the arrival of a packet of this session. line is true if the packet came on a
-// line, and false for the answer to a request. news is true if it led to the delivery of new
-// messages.
+// notePacket records the arrival of a packet of this session. The parameter line is true if the
+// packet came on a line, and false if it answered a request. The parameter news is true if the
+// packet led to the delivery of new messages.
 func (s *silence) notePacket(line, news bool) {
 	now := time.Now()
 	if line {
@@ -90,8 +91,9 @@ func (r *merge) takeHeldEnd() {
 	}
 }
 
-// askInSilence requests the next message if no line has brought a new message for askAfter. That
-// message may not exist yet, in which case the server does not answer.
+// askInSilence requests the next message if no line has brought a new message for the time
+// askAfter. That message may not exist yet, in which case the server does not answer. It does
+// nothing if a gap is known, because the method ask requests those messages.
 func (r *merge) askInSilence() {
 	s, next := &r.silence, r.receiver.NextNumber()
 	if r.ended || len(r.servers) == 0 || next == 0 || r.receiver.Behind() > 0 {

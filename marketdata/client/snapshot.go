@@ -48,8 +48,8 @@ type Taken struct {
 var ErrSnapshotCut = errors.New("the snapshot is incomplete")
 
 // Take fetches a complete snapshot. If a transfer fails, Take starts again at the next replica. It
-// returns an error when the context ends, when all reachable replicas reject the user, or after
-// GiveUpAfter.
+// returns an error if a setting is invalid, if the context ends, if all reachable replicas reject
+// the user, or if the time GiveUpAfter has passed.
 func (s *Snapshot) Take(ctx context.Context) (*Taken, error) {
 	if len(s.Addresses) == 0 {
 		return nil, errors.New("feed client: no snapshot port to connect to")

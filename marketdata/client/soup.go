@@ -95,8 +95,9 @@ type stream struct {
 	sessionSeen bool
 	// answers has each replica's answer to the latest login there. See answers.go.
 	answers answers
-	// silent is the time of the connection's last message, or of its start. When that time is long
-	// ago, the client checks the other replicas. See stale_check.go.
+	// silent is the time of the connection's last message, or of the connection's start if no
+	// message has arrived. If the silence lasts long, the client checks the other replicas. See
+	// stale_check.go.
 	silent     time.Time
 	staleCheck staleCheck
 }
@@ -105,11 +106,12 @@ type stream struct {
 //
 //   - nil when the session ends;
 //   - the context's error when the context ends;
-//   - the handler's error if the handler fails;
+//   - the error of the handler or of Capture, if one of them fails;
 //   - ErrNewSession if the replicas have begun a new session, and this session's end was not
 //     received;
-//   - ErrNotServed after NotServedAfter;
-//   - another error after GiveUpAfter, or if all reachable replicas reject the user.
+//   - ErrNotServed if the replicas have rejected the next feed number for the time NotServedAfter;
+//   - another error if a setting is invalid, if the time GiveUpAfter has passed, or if all
+//     reachable replicas reject the user.
 //
 // If the connected replica has no new messages while another replica has some, Run changes to that
 // other replica. See stale_check.go.

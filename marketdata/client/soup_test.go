@@ -97,8 +97,8 @@ func (r *replica) kill() {
 	server.Close()
 }
 
-// inOrder returns a handler that fails unless it gets each message once and in order, starting at
-// the feed number from. The handler calls done after the feed number last.
+// inOrder returns a handler that expects the feed numbers in the range [from, last], each once and
+// in order, and fails otherwise. The handler calls the function done at the end of the range.
 func inOrder(from, last uint64, done func()) Handler {
 	next := from
 	return func(number uint64, message []byte) error {

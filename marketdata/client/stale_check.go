@@ -9,9 +9,9 @@ import (
 )
 
 // A replica that is cut off from the cluster may still send heartbeats, so its feed looks like a
-// quiet market. If a Soup gets no message for staleCheckAfter, it therefore asks the other replicas
-// for their next feed number, and repeats that every staleCheckAfter. If another replica is ahead,
-// and still no message arrives within staleGrace, the Soup changes to that replica.
+// quiet market. If a Soup gets no message for 2 s (staleCheckAfter), it therefore asks the other
+// replicas for their next feed number. It repeats that at the same interval. If another replica is
+// ahead, and still no message arrives within 500 ms (staleGrace), the Soup changes to that replica.
 const (
 	staleCheckAfter = 2 * time.Second
 	staleGrace      = 500 * time.Millisecond
@@ -20,12 +20,12 @@ const (
 var errBehind = errors.New("another replica has later messages")
 
 // staleCheck holds the state of the check of the other replicas. Each check runs in a goroutine,
-// which sends its result to found. At most one check runs at a time.
+// which sends its result to the channel found. At most one check runs at a time.
 type staleCheck struct {
 	looked time.Time
 	found  chan place
-	// ahead is the replica that the last check found to be ahead, or zero if there was none. since
-	// is when that result arrived.
+	// ahead is the replica that had later messages at the last check, or zero if no replica had
+	// any. The field since is the time at which that result arrived.
 	ahead place
 	since time.Time
 }
@@ -42,9 +42,9 @@ func (e *staleCheck) leave() (index int) {
 	return index
 }
 
-// behind reports whether the connected replica, at address, lacks messages that another replica
-// has. follow calls it regularly. It never waits: it starts a check in the background when one is
-// due, and uses the result in a later call.
+// behind reports whether the connected replica lacks messages that another replica has. address is
+// that of the connected replica. The method follow calls it regularly. It never waits: it starts a
+// check in the background when one is due, and uses the result in a later call.
 func (r *stream) behind(ctx context.Context, address string) bool {
 	e := &r.staleCheck
 	select {
@@ -67,8 +67,9 @@ func (r *stream) behind(ctx context.Context, address string) bool {
 	return false
 }
 
-// findReplicaAhead searches for another replica that serves the same session and whose next feed
-// number is above number. It sends that replica to found, or the zero place if there is none.
+// findReplicaAhead searches for another replica that serves the same session, and whose next feed
+// number is higher than the given one. It sends that replica to the channel found, or a zero value
+// if there is none.
 func (s *Soup) findReplicaAhead(ctx context.Context, except string, session soupbin.Session, number uint64, found chan<- place) {
 	for i, address := range s.Addresses {
 		if address == except {
@@ -82,8 +83,9 @@ func (s *Soup) findReplicaAhead(ctx context.Context, except string, session soup
 	found <- place{}
 }
 
-// inAnotherSession reports whether the replica at address serves another session than this Run. It
-// is called after the replicas have rejected the next feed number.
+// inAnotherSession reports whether the replica at the address serves a different session than the
+// one that Run follows. It is called after the replicas have rejected the next feed number. It
+// returns false if the replica does not answer, or if Run has had no login accepted yet.
 func (r *stream) inAnotherSession(ctx context.Context, address string) bool {
 	if !r.sessionSeen {
 		return false // the requested session may not have begun yet

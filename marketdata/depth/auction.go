@@ -38,8 +38,9 @@ func (b *Book) Corridor() (Corridor, bool) {
 	return Corridor{Reference: m.Reference, Low: m.Lower, High: m.Upper, Extensions: m.Extensions}, m.Type != 0
 }
 
-// setState applies a Trading Action. It keeps the indicative price across a halt, because the feed
-// sends that price again only when it changes.
+// setState applies a Trading Action. It forgets the price band. It forgets the indicative price
+// only if the instrument closes or trades continuously. That price must survive a halt, because the
+// feed sends it again only when it changes.
 func (b *Book) setState(m *itch.Message) {
 	b.State, b.action, b.collar = m.Code, *m, itch.Message{}
 	if phase, halted := m.Phase(); phase == book.PhaseClosed || !halted && !phase.IsCall() {

@@ -113,9 +113,10 @@ func (b *Builder) at(locate uint16) *Book {
 	return b.books[locate]
 }
 
-// list applies a Stock Directory message. It adds the instrument, or updates the lot size if the
-// instrument is already listed. The symbol of a removed instrument may be listed again with another
-// locate code.
+// list applies a Stock Directory message. It adds the instrument, or updates its lot size and
+// decimals if it is already listed. It returns ErrOtherInstrument if the locate code is 0, or if
+// the locate code or the symbol belongs to another instrument. But a new instrument may reuse the
+// symbol of a removed instrument.
 func (b *Builder) list(m *itch.Message, c *Change) error {
 	symbol := m.Stock.String()
 	k := b.at(m.Locate)

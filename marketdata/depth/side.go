@@ -38,8 +38,8 @@ func (s *side) find(price uint32) (int, bool) {
 	return i, i < len(s.levels) && s.levels[i].Price == price
 }
 
-// enqueue adds the order with the index at to the end of its level's queue, and creates the level
-// if necessary. It returns the level's new total of shares.
+// enqueue adds the order with the given index to the end of its level's queue, and creates the
+// level if necessary. It returns the level's new total of shares.
 func (s *side) enqueue(o *orders, at uint32) uint64 {
 	n := o.node(at)
 	i, there := s.find(n.Price)
@@ -61,8 +61,8 @@ func (s *side) enqueue(o *orders, at uint32) uint64 {
 	return l.Shares
 }
 
-// take removes shares from the order with the index at, and removes the order if it has no shares
-// left. It returns the shares that remain at the order's price level.
+// take removes shares from the order with the given index, and removes the order if it has no
+// shares left. It returns the shares that remain at the order's price level.
 func (s *side) take(o *orders, at uint32, shares uint64) uint64 {
 	n := o.node(at)
 	i, _ := s.find(n.Price)

@@ -6,7 +6,7 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// Trades follows the feed's trade cancels as well as its trades. There are three cases:
+// The type Trades applies the feed's trade cancels as well as its trades. There are three cases:
 //
 //  1. A Broken Trade alone cancels a trade. The trade stays in the list, marked as Broken.
 //  2. A Broken Trade followed by a Trade of the same command is a correction. The new trade is
@@ -47,9 +47,9 @@ type Trades struct {
 	High, Low     uint32
 
 	last [TradesKept]Trade
-	seen uint64 // number of trades ever added to last, including cancelled trades
-	// olderHigh and olderLow are the highest and lowest price of the trades that have dropped out
-	// of last.
+	seen uint64 // number of trades ever added, including cancelled trades
+	// olderHigh and olderLow are the highest and the lowest price of the trades that are too old to
+	// be in the array last.
 	olderHigh, olderLow uint32
 	fills               [TradesKept]fill // auction fills, indexed by match number modulo TradesKept
 	// aliases[i] is a second match number for last[i], or 0. For a correction, it is the match
@@ -64,9 +64,10 @@ type brokenTrade struct {
 	tracking         uint16
 }
 
-// brokenBefore must be called for each message about the book. If the previous message was a Broken
-// Trade of the same command as m, it returns the cancelled match number. Otherwise it returns 0.
-// Messages of one command have the same timestamp and tracking number.
+// brokenBefore must be called for each message about the book. If the book's previous message was a
+// Broken Trade, and the same command caused both that message and m, it returns the cancelled match
+// number. Otherwise it returns 0. Messages of one command have the same timestamp and tracking
+// number.
 func (t *Trades) brokenBefore(m *itch.Message) (match uint64) {
 	if t.broken.match == 0 {
 		return 0
@@ -88,8 +89,8 @@ func (t *Trades) corrects(match uint64) {
 	t.aliases[(t.seen-1)%TradesKept] = match
 }
 
-// orderingMatch returns the match number that gives the position of last[i] in time, for LastPrice.
-// A correction has the position of the original trade.
+// orderingMatch returns the match number by which LastPrice sorts the trade t.last[i] in time. For
+// a correction, that is the match number of the original trade.
 func (t *Trades) orderingMatch(i int) uint64 {
 	if t.last[i].Auction {
 		return t.last[i].Match
@@ -97,7 +98,7 @@ func (t *Trades) orderingMatch(i int) uint64 {
 	return cmp.Or(t.aliases[i], t.last[i].Match)
 }
 
-// auctionIndex returns the index in last of the auction whose current Cross Trade has this match
+// auctionIndex returns the index in t.last of the auction whose current Cross Trade has this match
 // number. It returns -1 if there is no such auction.
 func (t *Trades) auctionIndex(match uint64) int {
 	for i := range t.last {
@@ -108,8 +109,9 @@ func (t *Trades) auctionIndex(match uint64) int {
 	return -1
 }
 
-// reprint restores an auction whose Cross Trade, with the match number broken, was just cancelled.
-// match and shares are those of the new Cross Trade. If shares is 0, the auction stays cancelled.
+// reprint restores an auction whose Cross Trade was just cancelled. The parameter broken is the
+// match number of that Cross Trade, and the other two parameters come from the new Cross Trade. If
+// the new Cross Trade has 0 shares, the auction stays cancelled.
 func (t *Trades) reprint(broken, match, shares uint64) {
 	if i := t.auctionIndex(broken); i >= 0 && shares > 0 {
 		a := &t.last[i]

@@ -21,9 +21,9 @@ type day struct {
 
 const nanosPerDay = int64(24 * time.Hour)
 
-// AppendAt is like Append, and also records the message's date. at is the message's time in
-// nanoseconds since the Unix epoch. Times go backwards only if an operator sets the market's time
-// back.
+// AppendAt is like Append, and also records the message's date. The parameter at is the message's
+// time in nanoseconds since the Unix epoch. Times go backwards only if an operator sets the
+// market's time back.
 func (s *Store) AppendAt(number uint64, at int64, message []byte) {
 	if uint64(at-s.today) >= uint64(nanosPerDay) {
 		s.beginDay(number, at-at%nanosPerDay)
@@ -54,7 +54,8 @@ func (s *Store) Midnight(number uint64) (int64, bool) {
 	return days[i-1].midnight, true
 }
 
-// appendDays encodes the dates of all messages before feed number next, followed by a checksum.
+// appendDays encodes the dates of all messages whose feed numbers are less than the parameter next,
+// followed by a checksum.
 func appendDays(b []byte, days []day, next uint64) []byte {
 	for len(days) > 0 && days[len(days)-1].number >= next {
 		days = days[:len(days)-1]

@@ -1,8 +1,9 @@
 // Package feed stores the messages of the market data feed by feed number. The replica's loop is
 // the store's only writer. Each MoldUDP64 line and each client connection reads the store.
 //
-// The state machine assigns the feed numbers, which begin at 1 and have no gaps. A feed number has
-// the same bytes on every replica, and replicas verify that by comparing Store.HashAt.
+// The state machine assigns the feed numbers, which begin at 1 and have no gaps. The message with a
+// given feed number has the same bytes on every replica, and replicas verify that by comparing
+// Store.HashAt.
 //
 //	store.go     Store: the messages in large chunks; one writer calls Append and Publish
 //	reader.go    Reader: a cursor; a slow reader keeps at most one dropped chunk in memory

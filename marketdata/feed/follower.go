@@ -24,7 +24,7 @@ type Follower struct {
 	C     chan struct{}
 	store *Store
 	armed atomic.Bool
-	// direct, if not nil, is called instead of a send to C.
+	// direct is an optional function that the store calls instead of sending to C.
 	direct func()
 	// express, if not nil, is the fast path that the store's writer tries before a wake-up. See
 	// FollowExpress.
@@ -34,15 +34,15 @@ type Follower struct {
 // Follow registers a follower. It returns an error if the store already has MaxFollowers.
 func (s *Store) Follow() (*Follower, error) { return s.FollowWith(nil) }
 
-// FollowWith is like Follow, but the store calls wake instead of sending to C. This suits a
-// follower that wakes several goroutines. wake runs on the goroutine that calls Wake or Publish,
-// and must not block for long.
+// FollowWith is like Follow, but the store calls the given function instead of sending to C. This
+// suits a follower that wakes several goroutines. The function runs on the goroutine that calls
+// Wake or Publish, and must not block for long.
 func (s *Store) FollowWith(wake func()) (*Follower, error) { return s.follow(wake, nil) }
 
-// FollowExpress is like FollowWith, and adds a fast path. If the follower is armed, Publish first
-// calls express on the writer's own thread. express must not block. If it reports that it has
-// handled all new messages, the follower needs no wake-up. wake may be nil, and the store then
-// sends to C.
+// FollowExpress is like FollowWith, and adds a fast path. If the follower has called Arm, Publish
+// first calls the function express on the writer's own thread. That function must not block. If it
+// returns true, it has handled all new messages, and the follower gets no wake-up. The function
+// wake may be nil, and the store then sends to C.
 func (s *Store) FollowExpress(express func() bool, wake func()) (*Follower, error) {
 	return s.follow(wake, express)
 }
@@ -75,9 +75,9 @@ func (f *Follower) Close() {
 	f.store.followers.Store(&all)
 }
 
-// PassOn makes Publish call raise, instead of Wake, when a follower needs a wake-up. raise must
-// make another goroutine call Wake at once. This saves the writer's thread the cost of waking the
-// followers. Call PassOn before the first Append.
+// PassOn makes Publish call the given function, instead of Wake, when a follower needs a wake-up.
+// The function must make another goroutine call Wake at once. This saves the writer's thread the
+// cost of waking the followers. Call PassOn before the first Append.
 func (s *Store) PassOn(raise func()) { s.raise = raise }
 
 // wake tries the fast path of each armed follower. If any follower still needs a wake-up, it calls

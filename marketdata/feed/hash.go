@@ -37,9 +37,9 @@ func hashMessage(h uint64, message []byte) uint64 {
 	return hashWord(h, n)
 }
 
-// HashAt returns the rolling hash over the messages from 1 to number, which it computes from the
-// nearest stored hash. It returns ErrDropped if number is below First-1, and ErrNotYet if the
-// message is not yet published.
+// HashAt returns the rolling hash over all messages up to and including the given feed number. It
+// computes that from the nearest stored hash. It returns ErrDropped if the feed number is below
+// First-1, and ErrNotYet if the message is not yet published.
 func (s *Store) HashAt(number uint64) (uint64, error) {
 	dir := s.dir.Load()
 	c := dir.find(number)

@@ -88,11 +88,11 @@ type Store struct {
 	dir  atomic.Pointer[directory]
 	days atomic.Pointer[[]day]
 	next atomic.Uint64 // feed number of the first unpublished message
-	// whole is the value of next after the writer last published a complete batch. next can be
+	// whole is the feed number after the writer's last complete batch. The field next can be
 	// higher, because a chunk that becomes full in the middle of a batch is published at once.
 	whole atomic.Uint64
-	// owesWake is true if whole has risen since Publish last woke the followers. Only the writer
-	// uses it.
+	// owesWake is true if a complete batch has become visible since Publish last woke the
+	// followers. Only the writer uses it.
 	owesWake bool
 
 	archive   atomic.Pointer[Archive]
@@ -204,8 +204,9 @@ func (s *Store) makeVisible() {
 // in the middle of a command.
 func (s *Store) Whole() uint64 { return s.whole.Load() }
 
-// Read returns the message with the given feed number. It returns ErrDropped below First, and
-// ErrNotYet from Next on. The bytes are shared, and the caller must not change them.
+// Read returns the message with the given feed number, which must be at least 1. It returns
+// ErrDropped if the feed number is below First, and ErrNotYet if the message is not yet published.
+// The bytes are shared, and the caller must not change them.
 func (s *Store) Read(number uint64) ([]byte, error) {
 	r := s.NewReader(number)
 	return r.Next()

@@ -62,8 +62,8 @@ func (x Export) From(number uint64) Export {
 	return x
 }
 
-// Within returns the export with only as many of its first messages as WriteTo can write in the
-// given number of bytes, not counting the header. The limit must allow at least one message.
+// Within shortens the export to its first messages, so that WriteTo needs at most the given number
+// of bytes for them, not counting the header. The limit must allow at least one message.
 func (x Export) Within(bytes int) Export {
 	for i, c := range x.chunks {
 		from := uint32(max(x.first, c.first) - c.first)
@@ -142,7 +142,8 @@ func (x *Export) WriteTo(w io.Writer) (int64, error) {
 
 // Load appends the messages that Export.WriteTo wrote, checks their rolling hash, and returns the
 // remaining bytes of b. If there is a gap between the store's messages and the new messages, the
-// sender has dropped that part of the feed. Load then discards the store's messages.
+// sender has dropped that part of the feed. Load then discards the store's messages. If the new
+// messages overlap the store's messages, Load returns an error.
 //
 // Only the writer may call Load. After an error the store must not be used.
 func (s *Store) Load(b []byte) (rest []byte, err error) {
@@ -208,9 +209,9 @@ func (s *Store) Clone() *Store {
 	return c
 }
 
-// Replace replaces the store's content with that of other, which must hold the same feed and must
-// not end earlier. Existing readers continue at their feed numbers. Only the writer may call
-// Replace, and other must not be used afterwards.
+// Replace gives the store the content of the other store, which must hold the same feed. It returns
+// an error if the other store's feed is shorter. Existing readers continue at their feed numbers.
+// Only the writer may call Replace, and the other store must not be used afterwards.
 func (s *Store) Replace(other *Store) error {
 	s.Publish()
 	other.Publish()

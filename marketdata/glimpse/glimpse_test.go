@@ -108,7 +108,7 @@ func content(b *depth.Builder) (all []string) {
 	return all
 }
 
-// builtFrom returns the books that result from the store's messages below feed number next.
+// builtFrom returns the books that result from the store's messages below the given feed number.
 func builtFrom(t *testing.T, s *feed.Store, next uint64) []string {
 	t.Helper()
 	b := depth.NewBuilder()
@@ -163,7 +163,7 @@ func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
 		if stretches == 3 {
 			close(asked)
 		}
-		return stretches > 1 // stop the Keeper in the middle of a window of short-lived orders
+		return stretches > 1 // stop the Keeper while it has applied only a part of the feed
 	}}, glimpse.ServerConfig{})
 	<-asked
 	if next := keeper.Status().Next; next <= 1 || next >= store.Next() {

@@ -30,9 +30,9 @@ type seeding struct {
 	err    error
 }
 
-// seed sets k.books, either to empty books for a replay of the archive or to another replica's
-// books. It reports whether it succeeded. It blocks while a request for a seed is in progress and
-// no replay is possible.
+// seed gets new books after the old books were lost, and reports whether it succeeded. It sets
+// k.books either to empty books, on which the archive will be replayed, or to another replica's
+// books. It blocks while a request to another replica is in progress and no replay is possible.
 func (k *Keeper) seed() bool {
 	k.beginSeeding()
 	for !k.beginReplay() {
@@ -56,7 +56,7 @@ func (k *Keeper) seed() bool {
 }
 
 // beginReplay starts again with empty books at feed number 1, and returns true. It returns false if
-// that message is not available, or if the last replay began less than replayAgain ago.
+// that message is not available, or if the last replay began less than a minute ago (replayAgain).
 func (k *Keeper) beginReplay() bool {
 	if time.Since(k.replayed) < replayAgain || k.store.FirstAvailable() > 1 {
 		return false
@@ -80,8 +80,9 @@ func (k *Keeper) beginSeeding() {
 	})
 }
 
-// takeSeed switches to another replica's books if they have arrived. It discards them if the store
-// has dropped the messages that follow them, or if the replay has already got as far.
+// takeSeed switches to another replica's books if the request for them has succeeded. It discards
+// those books if the store has dropped the messages that follow them, or if the Keeper's own books
+// have already reached the same feed number.
 func (k *Keeper) takeSeed() {
 	s := k.seeding
 	if s == nil {

@@ -31,7 +31,8 @@ type ServerConfig struct {
 	WriteTimeout time.Duration
 	// SlowestReader is the lowest rate, in bytes per second, at which a client may read its
 	// snapshot (default 256 KiB). The client gets WriteTimeout as extra time. The limit exists
-	// because other clients get older snapshots while slow clients hold all images.
+	// because slow clients keep old images in use. Once KeeperConfig.MaxImages are in use, new
+	// clients get an old image too.
 	SlowestReader int
 	// Closed, if not nil, is called for each connection that ends, with the reason. The reason is
 	// ErrServed if the whole snapshot was sent. Closed must not block.

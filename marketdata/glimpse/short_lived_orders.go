@@ -33,8 +33,9 @@ const maxWindow = 1 << 18
 const scanAtOnce = 1 << 14
 
 // scan starts a new window at the reader's position, and finds its short-lived orders. The window
-// ends at feed number to, after maxWindow messages, or when giveWay returns true. giveWay may be
-// nil. If a message is not in memory, scan finds no further short-lived orders in this window.
+// ends before the feed number in the parameter to, and has at most maxWindow messages. It ends
+// early if the optional function giveWay returns true. If a message is not in memory, scan finds no
+// further short-lived orders in this window.
 func (f *shortLivedOrders) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	f.end, f.first = min(to, r.Number()+maxWindow), 0
 	f.fates = append(f.fates[:0], make([]uint8, f.end-r.Number())...)

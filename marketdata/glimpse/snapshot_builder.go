@@ -20,13 +20,13 @@ import (
 //  2. When a client asks for a snapshot, it returns the last image if that is recent. Otherwise it
 //     brings the books up to date and makes a new image.
 //  3. If the store has dropped messages that the books need, it gets new books (seed.go).
-//  4. If a message does not fit the books, it reports the fault and makes no further images.
+//  4. If a message contradicts the books, it reports the fault and makes no further images.
 
 // KeeperConfig holds the settings of a Keeper. A zero field selects its default.
 type KeeperConfig struct {
-	// MaxBehind is how many messages the books may lag behind a busy feed while no client asks for
-	// a snapshot (default 1<<17). It must be far less than the number of messages that the store
-	// keeps.
+	// MaxBehind is how many messages the books may lag behind a busy feed before the Keeper catches
+	// up on its own (default 1<<17). GiveWay can make the lag larger. MaxBehind must be far less
+	// than the number of messages that the store keeps.
 	MaxBehind uint64
 	// Fresh is the maximum age at which an image is reused for another client (default 100 ms).
 	Fresh time.Duration
@@ -38,7 +38,7 @@ type KeeperConfig struct {
 	// The Keeper calls it when the store has dropped messages that the books need. If Seed is nil,
 	// the Keeper can only rebuild the books from feed number 1.
 	Seed func(ctx context.Context) (books *depth.Builder, next uint64, err error)
-	// Fault, if not nil, is called once if a feed message does not fit the books.
+	// Fault, if not nil, is called once if a feed message is invalid or contradicts the books.
 	Fault func(error)
 	// GiveWay, if not nil, reports whether more urgent work needs the processors at the moment. The
 	// Keeper then lets the books fall behind, unless a client asks for a snapshot.
@@ -79,8 +79,9 @@ type Keeper struct {
 	// Only the Keeper's goroutine uses the fields of this group.
 	books  *depth.Builder // nil if the books are lost and must be rebuilt; see seed.go
 	reader feed.Reader
-	// shortLivedOrders knows the short-lived orders that apply skips. So the books are complete
-	// only when the reader has reached the end of the scanned window.
+	// shortLived lists the orders that are both added and deleted within a window of the next
+	// messages. The method apply skips their messages. So the books are complete only when the
+	// reader has reached the end of that window.
 	shortLived shortLivedOrders
 	// replayed is the time at which the last replay of the archive began.
 	replayed time.Time
@@ -149,8 +150,9 @@ func (k *Keeper) Status() KeeperStatus {
 }
 
 // Image returns a snapshot of the books, which may be slightly old (see KeeperConfig.Fresh). The
-// caller must release the image. If there are no valid books, Image returns ErrNoBooks or the error
-// of the message that did not fit the books.
+// caller must release the image. The error is ErrNoBooks if there are no books yet, and ErrClosed
+// after Close. It can also be the context's error, or the error about a message that contradicted
+// the books.
 func (k *Keeper) Image(ctx context.Context) (*Image, error) {
 	reply := make(chan answer, 1)
 	select {
@@ -243,8 +245,9 @@ func (k *Keeper) drop() {
 	}
 }
 
-// catchUp applies all messages that are published at the time of the call. If some of them were
-// dropped, it tries to get new books. It stops early if giveWay is not nil and returns true.
+// catchUp applies all messages that are published at the time of the call. If the store has dropped
+// some of them, it tries to get new books (see seed.go). It stops early after a fault or Close, or
+// if the optional function giveWay returns true.
 func (k *Keeper) catchUp(giveWay func() bool) {
 	for to := k.store.Next(); k.fault == nil && k.ctx.Err() == nil; {
 		if k.books == nil && !k.seed() {
@@ -277,8 +280,8 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 	}
 }
 
-// apply applies a limited number of messages below feed number to. It skips the messages of
-// short-lived orders.
+// apply applies up to messagesPerYield messages, and stops before the given feed number. It skips
+// the messages of short-lived orders, and does not count them.
 func (k *Keeper) apply(to uint64) error {
 	var change depth.Change
 	for applied := 0; applied < messagesPerYield && k.reader.Number() < to; {

@@ -21,9 +21,9 @@ type InstrumentInfo struct {
 	Tick, Lot int64
 	// Decimals defines the price and quantity units. By default they are 1/10,000 and whole shares.
 	Decimals book.Decimals
-	// Locate is the instrument's locate code in the feed. Unlike the instrument's number in the
-	// book, it stays the same when the tick or lot size changes. If Locate is 0, the feed uses the
-	// number in the book.
+	// Locate is the instrument's locate code in the feed. If it is 0, the feed uses the
+	// instrument's number from package book (Event.Instrument). Unlike that number, the locate code
+	// stays the same when the tick or lot size changes.
 	Locate uint16
 }
 
@@ -133,8 +133,8 @@ func Attribute(message []byte, mpid [4]byte) []byte {
 	return append(message, mpid[:]...)
 }
 
-// shown returns the quantity that the feed publishes for an event. That is the displayed part for
-// an iceberg order, and otherwise the whole quantity, all.
+// shown returns the quantity that the feed publishes for an event. For an iceberg order, that is
+// the displayed part. For any other order, it is the whole quantity, which the caller passes in.
 func shown(e *book.Event, all int64) int64 {
 	if e.Shown != 0 {
 		return e.Shown

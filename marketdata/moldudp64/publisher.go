@@ -73,8 +73,8 @@ type Publisher struct {
 	ended    atomic.Bool
 	quiet    atomic.Bool // true while Suspend has stopped the heartbeats
 
-	// sending guards sender, reader and buf. The line's goroutine or the store's writer holds it
-	// while it reads the store and sends.
+	// sending guards the fields sender, reader and buf. The line's goroutine or the store's writer
+	// holds this mutex while it reads the store and sends.
 	sending sync.Mutex
 	sender  *sender
 	reader  feed.Reader
@@ -84,8 +84,9 @@ type Publisher struct {
 	once    sync.Once
 	wg      sync.WaitGroup
 
-	// quietUntil is the end of the pause after a packet that had no receiver, as a time since
-	// start. It is 0 if the last packet may have had a receiver. sending guards it.
+	// quietUntil is the end of the pause after a packet that had no receiver, measured from the
+	// Publisher's start. It is 0 if the last packet may have had a receiver. The mutex p.sending
+	// guards it.
 	quietUntil time.Duration
 
 	packets, sendErrors atomic.Uint64
@@ -102,7 +103,7 @@ type PublisherStatus struct {
 	Packets, SendErrors uint64
 	// Skipped is the number of messages that the store dropped before the line could send them.
 	Skipped uint64
-	// Unheard is the number of messages that were sent or left out while no receiver had its port
+	// Unheard is the number of messages that were sent or skipped while no receiver had its port
 	// open.
 	Unheard uint64
 	// Next is the feed number of the next message to send.
@@ -305,8 +306,8 @@ func (p *Publisher) sendDirect() bool {
 }
 
 // noteSent updates the counters after a packet was sent. If the packet had no receiver, it starts a
-// pause, and skips the messages below feed number next. Those messages must have been published
-// before the packet was sent. The caller holds sending.
+// pause, and skips all messages below the given feed number. Those messages must have been
+// published before the packet was sent. The caller holds p.sending.
 func (p *Publisher) noteSent(next uint64) {
 	p.packets.Add(1)
 	now := time.Since(p.start)
@@ -323,7 +324,7 @@ func (p *Publisher) noteSent(next uint64) {
 }
 
 // pause returns how much longer the line must pause because its last packet had no receiver. The
-// caller holds sending.
+// caller holds p.sending.
 func (p *Publisher) pause() time.Duration {
 	if p.quietUntil == 0 {
 		return 0
@@ -331,8 +332,9 @@ func (p *Publisher) pause() time.Duration {
 	return max(0, p.quietUntil-time.Since(p.start))
 }
 
-// drain sends all messages below feed number next, and returns 0. If the line has no receiver,
-// drain stops, and returns how long to wait before the next attempt.
+// drain sends all messages below the given feed number, and returns 0. It skips messages that the
+// store has dropped. If the line has no receiver, drain stops, and returns how long to wait before
+// the next attempt.
 func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	for sent := 1; ; sent++ {
 		p.sending.Lock()
@@ -358,8 +360,9 @@ func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	}
 }
 
-// send sends a packet to all destinations. If the packet has no receiver, the line skips the
-// messages below feed number next, which must already be published. The caller holds sending.
+// send sends a packet to all destinations. If the packet has no receiver, the line skips all
+// messages below the given feed number, which must already be published. The caller holds
+// p.sending.
 func (p *Publisher) send(packet []byte, next uint64) {
 	p.sendErrors.Add(uint64(p.sender.send(packet)))
 	p.noteSent(next)

@@ -62,7 +62,7 @@ func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 
 // Answer appends the answer to a request: one packet with as many of the requested messages as fit.
 // It appends nothing if the request is malformed, if the session is unknown, if the first message
-// is not available, or if the source has exceeded its rate limit.
+// is not available, or if a limit in RequestConfig refuses the source address.
 func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []byte {
 	q, err := ParseRequest(request)
 	store := (*r.stores.Load())[q.Session]
@@ -153,7 +153,7 @@ func (s *RequestServer) serve() {
 			return
 		}
 		if err != nil {
-			continue // an earlier answer went to a port that is now closed
+			continue // for example, an earlier answer went to a port that is now closed
 		}
 		s.asked.Add(1)
 		if answer := s.requests.Answer(out, in[:n], from.Addr(), int64(time.Since(start))); len(answer) > 0 {

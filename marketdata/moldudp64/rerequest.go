@@ -35,15 +35,16 @@ type requestState struct {
 	askedTo uint64
 	// fits is the estimated number of messages in a full answer, or 0 if not yet known.
 	fits uint64
-	// All gaps below the feed number ripe are at least RequestAfter old. mark is the value that
-	// Receiver.seen had at the time markedAt. It becomes the new ripe after RequestAfter.
+	// These fields track how old the gaps are. All gaps below the feed number in a.ripe are at
+	// least RequestAfter old. To maintain that, Request copies Receiver.seen to a.mark at the time
+	// a.markedAt, and moves that value to a.ripe once RequestAfter has passed.
 	ripe, mark uint64
 	markedAt   int64
 }
 
 // answered updates the request that begins at the packet's first feed number, if there is such a
-// request. It does not matter whether the packet is an answer or comes from a line. far is true if
-// the receiver is far behind.
+// request. It does not matter whether the packet is an answer or comes from a line. The parameter
+// far is true if the receiver is far behind (see farBehind).
 func (a *requestState) answered(p *Packet, far bool) {
 	i := slices.IndexFunc(a.flights, func(f flight) bool { return f.number == p.Number })
 	if i < 0 {
@@ -128,17 +129,17 @@ func (r *Receiver) ask(f *flight, now int64) Request {
 	return Request{Session: r.session, Number: f.from, Count: uint16(f.to - f.from)}
 }
 
-// missingFrom returns the first missing feed number in [from, to). It returns to if no message is
-// missing.
+// missingFrom returns the first missing feed number in the range [from, to). It returns the end of
+// the range if no message is missing.
 func (r *Receiver) missingFrom(from, to uint64) uint64 {
 	for from = max(from, r.next); from < to && r.held(from); from++ {
 	}
 	return min(from, to)
 }
 
-// holeFrom returns the end of the next request for the gap that begins at feed number from. The
-// request ends where the gap ends, at feed number to, or at the size limit of one request,
-// whichever comes first.
+// holeFrom returns the feed number before which the next request ends. That request is for the gap
+// at the start of the range [from, to). It ends where the gap ends, where the range ends, or at the
+// size limit of one request, whichever comes first.
 func (r *Receiver) holeFrom(from, to uint64) uint64 {
 	most := uint64(MaxCount)
 	if r.far() && r.asking.fits > 0 {

@@ -26,8 +26,9 @@ func TestAReceiverCatchesUpAtAHighRate(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost    func(at int64, random *rand.Rand) bool
 		answers int // how many of every 10 answers arrive
-		right   int64
-		behind  uint64 // maximum lag in messages, checked from the time in the field right
+		// right is the time from which the test checks the receiver's lag.
+		right  int64
+		behind uint64 // the highest lag allowed, in messages
 	}{
 		"a second of everything": {func(at int64, _ *rand.Rand) bool { return at >= second && at < 2*second }, 10, 4 * second, 20_000},
 		"a tenth all the time":   {func(_ int64, r *rand.Rand) bool { return r.IntN(10) == 0 }, 10, second / 2, 20_000},

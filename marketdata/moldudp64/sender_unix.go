@@ -24,8 +24,8 @@ type sender struct {
 type destination struct {
 	fd      int
 	address unix.Sockaddr // nil if the socket is connected
-	// unheard is true if the port was closed when the last packet was sent, and before the first
-	// packet. It is always false for a socket that is not connected.
+	// unheard is true if the destination's port was closed when the last packet was sent. For a
+	// connected socket it starts as true. For any other socket it is always false.
 	unheard bool
 }
 
@@ -102,7 +102,8 @@ func (s *sender) send(packet []byte) (failed int) {
 }
 
 // express is like send, but never blocks. If the send to the first destination fails, it tries no
-// other destination and returns false, so that the caller can send the packet again later.
+// other destination and returns false, so that the caller can send the packet again later. It also
+// returns false if there is no destination.
 func (s *sender) express(packet []byte) (sent bool, failed int) {
 	for i := range s.to {
 		switch err := s.to[i].send(packet, unix.MSG_DONTWAIT); {

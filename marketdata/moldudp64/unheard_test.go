@@ -13,8 +13,8 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// continuous reads packets until it has the message with feed number until. The packets must begin
-// at or before feed number from, and must have no gap.
+// continuous reads packets until it has all messages in the range [from, until]. The packets may
+// begin before that range, and must have no gap.
 func continuous(t *testing.T, conn *net.UDPConn, from, until uint64) {
 	t.Helper()
 	buf, next := make([]byte, 2048), uint64(0)

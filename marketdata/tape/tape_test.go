@@ -59,8 +59,8 @@ const lines = `12:00:00.000000000 #1 start of messages
 12:00:00.000000009 #20 ABC closed
 `
 
-// played applies the given number of messages from the start of day. It returns the books and the
-// lines of text for those messages.
+// played applies the given number of messages from the start of the slice day. It returns the books
+// and the lines of text for those messages.
 func played(t *testing.T, messages int) (*depth.Builder, string) {
 	t.Helper()
 	b := depth.NewBuilder()

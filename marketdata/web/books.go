@@ -22,8 +22,8 @@ type bookOf struct {
 	level   int
 }
 
-// bookRest makes the pause after building a book as long as the build took, which leaves half of
-// the time to other work.
+// bookRest is the value of Shared.Rest for books. After a book is built, the pause is as long as
+// the build took, which leaves half of the time to other work.
 const bookRest = 1
 
 var errNoProduct = errors.New("no such product: /products lists all")

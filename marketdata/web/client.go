@@ -45,8 +45,8 @@ type client struct {
 	mu     sync.Mutex
 	queue  [][]byte
 	queued int // bytes in queue, plus those that the writer has taken but not yet written
-	// given is the part of queued that belongs to a snapshot or a replay. It does not count towards
-	// the queue's limit, because it does not show that the client is slow.
+	// given counts those of the queued bytes that belong to a snapshot or a replay. They do not
+	// count towards the queue's limit, because they do not show that the client is slow.
 	given   int
 	missing bool // true if the writer must ask the market for a snapshot or a replay
 	closing bool // true once the last frame is queued or a write has failed
@@ -61,8 +61,9 @@ type client struct {
 	// hasPrivate is true while the client is subscribed to the private channel.
 	hasPrivate atomic.Bool
 
-	// Only the reader uses these fields. full is nil once the client is admitted. While the client
-	// is on standby, full says which limit was reached (see places.go).
+	// Only the reader uses these fields. The field full is nil once the client is admitted. Before
+	// that, the client is on standby because a connection limit was reached, and the error names
+	// that limit (see places.go).
 	slot *connlimit.Slot
 	full error
 }
@@ -97,7 +98,8 @@ func (w *market) serveWebSocket(conn *websocket.Conn) {
 	<-c.written
 }
 
-// survive calls serve. If serve panics, it ends this connection instead of the whole replica.
+// survive calls the given function. If that panics, only this connection ends, and the replica
+// continues.
 func (c *client) survive(serve func()) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -158,7 +160,7 @@ func (c *client) read() {
 			if private {
 				subscribed = true
 				_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
-			} else if !subscribed { // the server's time for the request does not count against the client
+			} else if !subscribed { // extend the deadline by the time that the server needed
 				until = until.Add(time.Since(asked))
 				_ = c.conn.SetReadDeadline(until)
 			}
@@ -210,8 +212,8 @@ func (c *client) message() (kind int, message []byte, err error) {
 	return kind, message, err
 }
 
-// ended queues the last frames after reading has stopped with err. They tell the client the reason,
-// if the client broke a rule or was not admitted.
+// ended queues the last frames after an error has stopped the reader. If the client broke a rule or
+// was not admitted, the frames tell it the reason.
 func (c *client) ended(err error, subscribed bool) {
 	var timeout net.Error
 	switch {
@@ -237,8 +239,9 @@ func (c *client) allowMessage(now time.Time) bool {
 	return c.messages.Take(int64(now.Sub(c.opened)), 1, c.feed.cfg.Messages, c.feed.cfg.MessageBurst)
 }
 
-// send queues frames for the client. If the queue is full, send drops the queued frames, and ends
-// the connection with the error "slow consumer".
+// send queues frames for the client. If they would make the queue exceed its limit, send drops the
+// queued frames, and ends the connection with the error "slow consumer". Frames of any size are
+// accepted if the queue is empty, or holds only a snapshot or a replay.
 func (c *client) send(frames []byte) {
 	if len(frames) == 0 {
 		return
@@ -293,8 +296,8 @@ func (c *client) finish(frame []byte) {
 	signal(c.wake)
 }
 
-// signal wakes the goroutine that waits on wake, without blocking. The channel must have a capacity
-// of 1.
+// signal wakes the goroutine that waits on the channel, without blocking. The channel must have a
+// capacity of 1.
 func signal(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -376,7 +379,8 @@ const (
 	queueOver
 )
 
-// take removes and returns all queued frames. It reuses the slice before as the new, empty queue.
+// take removes and returns all queued frames. It reuses the memory of the given slice for the new,
+// empty queue.
 func (c *client) take(before [][]byte) (taken [][]byte, state queueState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -54,8 +54,8 @@ func (w *market) readToEnd() {
 	}
 }
 
-// tellEnd queues the end of the session for each client that has no pending snapshot or replay. It
-// reports whether that covered all clients.
+// tellEnd queues the message that the session is over for each client that has no pending snapshot
+// or replay. It returns false if any client still has a pending snapshot or replay.
 func (w *market) tellEnd() (all bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -86,7 +86,7 @@ func (w *market) close(message, advice string) {
 	w.failAll(message, advice)
 }
 
-// stopFollowing makes run return, and waits for that.
+// stopFollowing stops the goroutine in market.run, and waits for it to end.
 func (w *market) stopFollowing() {
 	w.ending.Do(func() { close(w.stop) })
 	if w.started.Load() {

@@ -90,7 +90,7 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	}
 	r.has("/products", `"id":"EUR%2DUSD-USD"`, `"id":"ES_%2227MAR26%22-USD"`, `"symbol":"ES-\"27MAR26\""`)
 	r.has("/products/ABC-USD", "!symbol", "!decimals", `"reference_price":"10.50"`)
-	r.has("/products/GBP%2FUSD-USD", `"id":"GBP%2FUSD-USD"`, "!symbol", "!reference") // this id must stay compatible
+	r.has("/products/GBP%2FUSD-USD", `"id":"GBP%2FUSD-USD"`, "!symbol", "!reference") // clients rely on this id
 	r.has("/currencies/BTC", `"max_precision":"0.00001"`)
 	r.has("/products/BTC-USD/book?level=2", `[["650000.01","1.49975",1]]`,
 		fmt.Sprintf(`"checksum":%d`, crc32.ChecksumIEEE([]byte("65000001149975"))))
@@ -126,8 +126,8 @@ func TestPricesStayTrueAcrossChanges(t *testing.T) {
 	r.news()
 	r.has("/products/NEW-USD/candles", `,650000.00,650000.00,650000.00,650000.00,0.00003]`)
 
-	// The feed alone must have all this information, and so must a snapshot of the books built from
-	// it.
+	// A reader of the feed alone must get all this information. So must a reader of a snapshot of
+	// the books that were built from the feed.
 	books, restored, lines := depth.NewBuilder(), depth.NewBuilder(), ""
 	for i, message := range v.messages {
 		change, err := books.ApplyBytes(message)

@@ -19,8 +19,8 @@ import (
 // fallen very far behind.
 //
 //  1. The first request creates the ws.Market, which starts at the feed's first message.
-//  2. While there are WebSocket clients, run follows the feed. A REST request itself applies all
-//     messages that were published before it arrived.
+//  2. While there are WebSocket clients, the method run follows the feed. A REST request itself
+//     applies all messages that were published before it arrived.
 //  3. After each batch of messages, the new frames go into the queues of all subscribers. Each
 //     frame is encoded only once.
 //
@@ -35,7 +35,7 @@ type market struct {
 
 	mu       sync.Mutex
 	market   *ws.Market
-	config   ws.Config // the configuration of the field market, reused for rewinds
+	config   ws.Config // what the ws.Market was created with; rewinds reuse it (see rewind.go)
 	reader   feed.Reader
 	reading  bulk.Work
 	broken   error
@@ -54,15 +54,16 @@ type market struct {
 	rewinding  []*client
 	rewindTurn sync.Mutex
 
-	wake    chan struct{} // wakes run when a client connects
+	wake    chan struct{} // wakes market.run when a client connects
 	stop    chan struct{}
 	stopped chan struct{}
-	started atomic.Bool // true once run has been called
+	started atomic.Bool // true once market.run has been called
 }
 
-// product lists the subscribers of one product. streams groups the clients by their set of the
-// channels full, matches, level2 and ticker, so each client appears there at most once. timed has
-// the subscribers of the other channels, most of which are sent at intervals.
+// product lists the subscribers of one product. The field streams groups the clients by which of
+// the channels full, matches, level2 and ticker they have, so each client appears there at most
+// once. The field timed has the subscribers of all other channels, most of which are sent at
+// intervals.
 type product struct {
 	streams map[ws.Set][]*client
 	timed   [ws.AllChannels][]*client
@@ -93,9 +94,9 @@ func newMarket(from Source, cfg Settings) *market {
 // errNotOpen means that the feed has no message yet.
 var errNotOpen = errors.New("the market has not started on this replica yet: try again in a moment")
 
-// begin creates the ws.Market if it does not exist yet. It fails if the feed is empty or lacks its
-// first message. If the store has no dates, begin derives them from the log's time at the last
-// message.
+// begin creates the ws.Market if it does not exist yet. It fails if the service has ended, or if
+// the feed is empty or lacks its first message. If the store has no dates, begin computes the date
+// of the first message backwards from the time that Source.Decided returns.
 func (w *market) begin() error {
 	if w.market != nil || w.broken != nil {
 		return w.broken
@@ -143,8 +144,9 @@ func (w *market) failAll(message, reason string) {
 	}
 }
 
-// pump applies up to sliceMessages feed messages, and queues the resulting frames. It calls step
-// before each message, and reports whether more messages may be available. The caller holds mu.
+// pump applies up to sliceMessages feed messages, and queues the resulting frames. It calls the
+// function step before each message, and reports whether more messages may be available. The caller
+// holds mu.
 func (w *market) pump(step func()) (more bool, err error) {
 	defer w.survive(&err)
 	if err := w.begin(); err != nil {
@@ -178,8 +180,9 @@ func (w *market) survive(err *error) {
 	}
 }
 
-// read applies the next feed message. At the end of the feed's last complete batch, it first
-// settles the pending command. more is false if there was nothing to do.
+// read applies the next feed message. But if the ws.Market has reached the end of a batch and still
+// holds an unfinished command, read completes that command instead (ws.Market.Settle). It returns
+// false if there was nothing to do.
 func (w *market) read() (more bool, err error) {
 	next := w.market.Next()
 	if next == w.Feed.Whole() && w.market.Done() < next {
@@ -232,8 +235,8 @@ func (w *market) distribute() {
 	}
 }
 
-// queuedProducts is the highest number of products for which a status message is queued at every
-// change.
+// queuedProducts is the highest number of products for which the status message is still small
+// enough to be queued at every change. See sendStatus.
 const queuedProducts = 256
 
 // sendStatus sends the status message to its subscribers after a change. With many products, the
@@ -356,7 +359,7 @@ var always = func() chan struct{} {
 
 // turn applies one batch of messages if there are WebSocket clients, or if the market is far behind
 // the feed. It reports whether there are clients, whether more messages are available, and whether
-// level2_batch may have subscribers.
+// level2_batch may have subscribers. All three are false if the service had already ended.
 func (w *market) turn() (following, more, batching bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -368,13 +371,15 @@ func (w *market) turn() (following, more, batching bool) {
 	return following, more && err == nil, w.batching
 }
 
-// longFeed is the length of the feed, in messages, from which the market follows it even without
-// clients. Otherwise the first client would wait too long while the market catches up.
+// longFeed is the number of messages from which a feed counts as long. The market reads a long feed
+// even without clients, because the first client would otherwise wait too long while the market
+// catches up. See farBehind.
 const longFeed = 1 << 24
 
-// farBehind reports whether the market should read the feed even without clients. That is the case
-// if the store is half full or the feed is long, and more than half of the messages in memory are
-// unread. The store could otherwise drop messages that the market needs.
+// farBehind reports whether the market should read the feed even without clients. Two conditions
+// must both hold. First, the store is at least half full, or the feed has reached longFeed
+// messages. Second, more than half of the messages in memory are still unread. The store could
+// otherwise drop messages that the market needs.
 func (w *market) farBehind() bool {
 	first, next := w.Feed.First(), w.Feed.Next()
 	if w.Feed.Fill() < 0.5 && next < longFeed {
@@ -441,8 +446,8 @@ func (w *market) sendBatch(p *ws.Product, q *product) {
 	sendToAll(q.timed[ws.Level2Batch], w.market.AppendBatch(nil, p))
 }
 
-// toAll sends one frame for each product to its subscribers of channel c. It calls frame only for
-// products that have such subscribers.
+// toAll sends one frame for each product to its subscribers of channel c. The given function makes
+// the frame, and is called only for products that have such subscribers.
 func (w *market) toAll(c ws.Channel, frame func(*ws.Product, *product) []byte) {
 	for p, q := range w.products {
 		if len(q.timed[c]) > 0 {

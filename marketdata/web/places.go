@@ -10,9 +10,10 @@ import (
 
 // The setting web.max_connections limits the number of admitted WebSocket clients. Readers of
 // public data must not lock a participant out of its private channel, but only a client's first
-// message shows whether it has an API key. So a client that arrives at the limit is put on standby
-// until its first message. If that message authenticates the client, it replaces another client.
-// Otherwise it is refused.
+// message shows whether it has an API key. So a client that arrives at the limit is put on standby:
+// it stays connected, without being admitted, until its first message. If that message
+// authenticates the client, it replaces another client. Otherwise it is refused. A server without a
+// private channel refuses the client at once.
 
 // standbyTime is how long a client on standby may take to send its first message.
 const standbyTime = time.Second
@@ -48,8 +49,9 @@ func (w *market) add(c *client) error {
 	return nil
 }
 
-// place admits a client, which disconnects another client if a limit is reached. holder is empty
-// for an anonymous client. The caller holds mu.
+// place admits a client, which disconnects another client if a limit is reached. The parameter
+// holder says who the client has authenticated as, and is empty for an anonymous client. The caller
+// holds mu.
 func (w *market) place(c *client, holder string) {
 	c.slot = w.places.EnterAs(holder, addressOf(c.raw.RemoteAddr()), c.giveWay)
 	c.full = nil

@@ -39,16 +39,16 @@ type Port struct {
 	inner    *fasthttp.Server
 	public   *fasthttp.Server
 	health   *fasthttp.Server
-	// silent counts the connections whose side is not known yet. inside and asking count those of
-	// the inner and the public side. WebSocket connections are counted elsewhere after their
-	// upgrade.
+	// These tables count connections: p.silent those whose side is not known yet, p.inside those of
+	// the inner side, and p.asking those of the public side. WebSocket connections are counted
+	// elsewhere after their upgrade.
 	silent, inside, asking connlimit.Table
 	unread                 *unread
 }
 
 const (
-	// MaxBody is the maximum size of a request's body on the public side, in bytes. An order has
-	// about 200 bytes.
+	// MaxBody is the maximum size of a request's body on the public side, in bytes, unless
+	// TakeBodies was called. An order has about 200 bytes.
 	MaxBody = 1 << 10
 	// BodyTooLarge is the error message for a body that is longer than MaxBody.
 	BodyTooLarge = "request body too large: at most 1024 bytes"
@@ -160,8 +160,9 @@ func (p *Port) Bound(public, inner int) {
 	p.silent.Most = p.asking.Most
 }
 
-// Identify records that a request has authenticated as holder. A full side prefers to close
-// anonymous connections, by the rules in package connlimit.
+// Identify records that a request has authenticated. The parameter holder says as whom. When a side
+// of the port is full, it prefers to close anonymous connections, by the rules in package
+// connlimit.
 func Identify(c *fasthttp.RequestCtx, holder string) {
 	if conn, ok := c.Conn().(*portConn); ok {
 		conn.slot.Identify(holder)
@@ -283,9 +284,9 @@ func (c *portConn) refuse(why string) {
 		"Content-Length: %d\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s", len(body), body)
 }
 
-// Close closes the connection. If lingers is set, it first reads and discards the client's input
-// for a short time. Closing a socket with unread input would reset the connection, and the client
-// could lose the last answer.
+// Close closes the connection. If the flag c.lingers is set, it first reads and discards the
+// client's input for a short time. Closing a socket with unread input would reset the connection,
+// and the client could lose the last answer.
 func (c *portConn) Close() error {
 	half, ok := innermost(c.Conn).(interface{ CloseWrite() error })
 	if ok && c.lingers.Swap(false) && half.CloseWrite() == nil {

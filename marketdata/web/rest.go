@@ -69,7 +69,7 @@ func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 func (s *Server) Handle(c *fasthttp.RequestCtx) {
 	otherMethod := !c.IsGet() && !c.IsHead()
 	if otherMethod && !slices.Contains([]string{"", "ws", "time", "products", "currencies"}, segments(c)[0]) {
-		refuse(c, fasthttp.StatusNotFound, notOffered) // not 405, after which clients would retry
+		refuse(c, fasthttp.StatusNotFound, notOffered) // clients would retry after a 405
 		return
 	} else if otherMethod {
 		RefuseMethod(c, "GET, HEAD", "only GET and HEAD are answered here")
@@ -225,8 +225,9 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 // has the id of the newest trade in the answer, and cb-after that of the oldest. The parameter
 // after=ID asks for older trades, and before=ID asks for newer trades.
 //
-// The client always learns if trades are missing. The last page before the dropped trades has the
-// header Trades-Missing, and a request for a page of only dropped trades gets an error.
+// Only a product's newest trades are in memory (ws.TradesKept), and the client always learns if
+// older trades are missing. The oldest available page has the header Trades-Missing, and a request
+// for a still older page gets status 400.
 func (s *Server) trades(c *fasthttp.RequestCtx, p *ws.Product) {
 	limit, ok := number(c, "limit", ws.TradesKept, 1, ws.TradesKept)
 	older, okOlder := number(c, "after", 0, 0, math.MaxInt64)
@@ -269,8 +270,9 @@ func (s *Server) candles(c *fasthttp.RequestCtx, p *ws.Product) {
 	}
 }
 
-// number parses an integer query parameter in the range from lo to hi. It returns absent if the
-// parameter is missing. If the value is invalid, it answers with status 400 and returns false.
+// number parses an integer query parameter in the range from lo to hi. If the query lacks the
+// parameter, the result is the value of the argument absent. If the parameter is invalid, number
+// answers with status 400 and returns false.
 func number(c *fasthttp.RequestCtx, name string, absent, lo, hi int64) (int64, bool) {
 	text := c.QueryArgs().Peek(name)
 	if len(text) == 0 {
@@ -285,8 +287,9 @@ func number(c *fasthttp.RequestCtx, name string, absent, lo, hi int64) (int64, b
 }
 
 // moment parses a query parameter with a time, and returns seconds since the Unix epoch. It accepts
-// RFC 3339, a date, or a number of seconds. If the value is invalid, it answers with status 400 and
-// returns false.
+// RFC 3339 (with or without a zone), a date, or a number of seconds. If the query lacks the
+// parameter, the result is the value of the argument absent. If the parameter is invalid, moment
+// answers with status 400 and returns false.
 func moment(c *fasthttp.RequestCtx, name string, absent int64) (int64, bool) {
 	text := string(c.QueryArgs().Peek(name))
 	if text == "" {

@@ -10,14 +10,14 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// rewind serves a resume whose events the shared market no longer keeps. The events follow from the
-// feed, so the client's writer rebuilds them in a private ws.Market, starting at the feed's first
-// message. When the private market has caught up with the shared market, the client becomes a
-// normal subscriber.
+// rewind serves a client that resumes at events which the shared ws.Market no longer has in memory.
+// Events can be computed again from the feed. So the client's writer applies the feed, from its
+// first message, to a private ws.Market. When the private market has caught up with the shared
+// market, the client becomes a normal subscriber.
 type rewind struct {
 	market *ws.Market
 	reader feed.Reader
-	unsent bool // true if events remain to be sent; the market must not read on until then
+	unsent bool // true if events remain to be sent; the rewind applies no further message until then
 	err    error
 }
 
@@ -26,8 +26,8 @@ const (
 	// order books.
 	maxRewinds = 4
 	// rewindMessages is the number of feed messages that a rewind reads in one step. rewindRecords
-	// is enough for the events of those messages and of a command that began before them, because a
-	// message causes at most four events.
+	// is the number of events that its private market holds. That is enough for the messages of one
+	// step and of a command that began before them, because a message causes at most four events.
 	rewindMessages = 4096
 	rewindRecords  = 4 * (rewindMessages + ws.CommandMessages)
 )
@@ -54,9 +54,10 @@ func (w *market) newRewind(c *client) (*rewind, error) {
 	return &rewind{market: ws.NewMarket(cfg), reader: w.Feed.NewArchiveReader(1)}, nil
 }
 
-// advanceRewind reads the next feed messages for the client's first entry, if that entry has a
-// rewind. It reads without holding mu. It then sleeps as long as it has read, so that all rewinds
-// together use at most half a processor.
+// advanceRewind reads the next feed messages for the client's first pending subscription, if that
+// has a rewind whose events have all been sent. It reads without holding mu. Unless the rewind has
+// caught up, it then sleeps for as long as the reading took. So all rewinds together use at most
+// half a processor.
 func (w *market) advanceRewind(c *client) {
 	w.mu.Lock()
 	if len(c.entering) == 0 || c.entering[0].rewind == nil || c.entering[0].rewind.unsent {
@@ -75,8 +76,8 @@ func (w *market) advanceRewind(c *client) {
 	}
 }
 
-// read applies up to rewindMessages messages below the feed number until, which must be the start
-// of a command.
+// read applies up to rewindMessages messages, and stops before the given feed number. That feed
+// number must be the first of a command.
 func (r *rewind) read(store *feed.Store, until uint64) {
 	for end := min(until, r.market.Next()+rewindMessages); r.err == nil && r.market.Next() < end; {
 		r.err = applyNext(r.market, store, &r.reader)

@@ -14,8 +14,8 @@ import (
 type Shared[A any] struct {
 	// Make computes the answer.
 	Make func() (A, error)
-	// Rest sets the pause after each computation, as a multiple of the time that Make took. There
-	// is no pause after an error.
+	// Rest sets the pause after each computation, as a multiple of the time that Make took. The
+	// pause is at most 2 s. There is no pause after an error, or if Make took less than 1 ms.
 	Rest int
 
 	mu      sync.Mutex

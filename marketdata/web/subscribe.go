@@ -12,15 +12,16 @@ import (
 
 // A subscription starts in these steps:
 //
-//  1. subscribe checks the whole request, and makes one entry for each product. It answers with the
-//     list of the client's subscriptions.
+//  1. market.subscribe checks the whole request, and makes one entry (a pending subscription) for
+//     each product. It answers with the list of the client's subscriptions.
 //  2. If the client resumes at a sequence number that this replica has not reached, the entry waits
 //     in market.waiting. Otherwise it goes into client.entering.
-//  3. The client's writer calls more, which queues the entry's snapshot or replay part by part.
-//  4. After the last part, join adds the client to the product's subscribers, under the same hold
-//     of the mutex. So no event is lost or repeated.
+//  3. The client's writer calls market.more, which queues the entry's snapshot or replay part by
+//     part.
+//  4. After the last part, market.join adds the client to the product's subscribers before the
+//     mutex is released. So no event is lost or repeated.
 //
-// An entry for full or matches that needs no book snapshot and no replay joins in step 1.
+// Some entries for the channels full and matches go live in step 1. See client.beginsAtOnce.
 
 // refusal is the error that a client gets for a refused request.
 type refusal struct{ message, reason string }
@@ -135,9 +136,10 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 }
 
 // beginsAtOnce reports whether an entry must go live together with the answer to its subscription.
-// That is necessary if the entry has events, but no snapshot or replay that marks where they begin.
-// A client that gets the answer and then requests the book over REST must receive every event after
-// that book.
+// That is necessary if the entry has the channel full or matches, but no snapshot or replay that
+// marks where the events begin. A client that gets the answer and then requests the book over REST
+// must receive every event after that book. But an entry never overtakes an earlier pending entry
+// for the same product.
 func (c *client) beginsAtOnce(e *entry) bool {
 	return !e.resume && e.channels&withEvents != 0 && !e.channels.Has(ws.Level2) && !e.channels.Has(ws.Level2Batch) &&
 		!slices.ContainsFunc(c.entering, func(earlier entry) bool { return earlier.product == e.product })
@@ -192,8 +194,8 @@ func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal
 }
 
 // prepare checks that an entry can resume after its sequence number, and creates its cursor or
-// rewind if it needs one. waits is true if this replica has not yet reached that sequence number.
-// Channels that only show the latest value need no preparation.
+// rewind if it needs one. It returns true if the entry must wait, because this replica has not yet
+// reached that sequence number. Channels that only show the latest value need no preparation.
 func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	var err error
 	switch {

@@ -37,7 +37,8 @@ const (
 func newUnread(most int64) *unread { return &unread{most: most, of: map[netip.Addr]int64{}} }
 
 // add reserves memory for an answer to the given address. It returns an error if that would exceed
-// a limit.
+// the limit for the address or the total limit. A limit applies only if other unread answers
+// already count towards it, so a single answer may exceed it.
 func (u *unread) add(to netip.Addr, size int64) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// openAnswers opens a port that gives the same answer to every request. most is its limit in bytes
-// for unread answers.
+// openAnswers opens a port that gives the same answer to every request. The parameter most is the
+// port's limit in bytes for unread answers.
 func openAnswers(t *testing.T, answer []byte, most int64) *Port {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {

@@ -88,7 +88,7 @@ func (v *venue) trade(n int) {
 	}
 }
 
-// replica starts a replica with its own port. change, if not nil, adjusts its settings.
+// replica starts a replica with its own port. The given function, if not nil, adjusts its settings.
 func (v *venue) replica(change func(*Settings)) *replica {
 	r := &replica{venue: v, store: feed.NewStore(1 << 30)}
 	cfg := DefaultSettings()

@@ -15,8 +15,8 @@ func (m *Market) AppendBook(dst []byte, p *Product, level int) []byte {
 }
 
 // CopyBook is AppendBook in two steps. CopyBook copies what it needs from the market, and returns a
-// function that finishes the JSON without reading the market. For level 3, that function calls step
-// for each order, so that the caller can pace the work.
+// function that finishes the JSON without reading the market. For level 3, the returned function
+// calls its argument once for each order, so that the caller can pace the work.
 func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) []byte {
 	o := openObject(dst)
 	o.number("sequence", p.sequence)
@@ -59,9 +59,10 @@ func appendOrders(dst []byte, orders []depth.Order, f format, step func()) []byt
 	})
 }
 
-// AppendTrades appends up to limit trades as a JSON array, newest first, without cancelled trades.
-// It includes only trade ids above newer and, unless older is 0, below older. It also returns the
-// ids of the first and last trade in the array, which are 0 if the array is empty.
+// AppendTrades appends trades as a JSON array, newest first, without cancelled trades. The
+// parameter limit is the maximum number of trades. Only trades with newer < id < older are
+// included, where older == 0 means no upper bound. AppendTrades also returns the ids of the first
+// and last trade in the array, which are 0 if the array is empty.
 func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer uint64) (out []byte, first, last uint64) {
 	dst = append(dst, '[')
 	n := 0
@@ -93,8 +94,8 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 	return append(dst, ']'), first, last
 }
 
-// TradesKeptFrom returns the id of the product's oldest kept trade if older trades may have been
-// dropped, and 0 if all its trades are kept.
+// TradesKeptFrom returns the id of the product's oldest trade in memory if older trades may have
+// been dropped. It returns 0 if the product still has all its trades.
 func (p *Product) TradesKeptFrom() uint64 {
 	kept, oldest := 0, uint64(0)
 	for t := range p.history.newestTrades {

@@ -78,7 +78,7 @@ func TestCutAtEveryMessage(t *testing.T) {
 	if len(sent) < 400 || end.seen != p.Sequence() {
 		t.Fatalf("%d messages up to %d of %d", len(sent), end.seen, p.Sequence())
 	}
-	// resume continues the client until it has received the given number of messages. It reports
+	// resume lets the client resume and receive up to the given number of messages. It reports
 	// whether the client has reached the end.
 	resume := func(w *watcher, messages int) (all bool) {
 		if w.seen == p.Sequence() {

@@ -11,9 +11,9 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// A Broken Trade message in the feed has only a match number. It does not give the size of a fill
-// within an auction, or the candle without the cancelled trade. So a trade is cancelled in two
-// steps:
+// A Broken Trade message in the feed has only a match number. From that, a reader cannot know the
+// size of a fill within an auction, or what the candle would be without the cancelled trade. So a
+// trade is cancelled in two steps:
 //
 //  1. Figures sees the book's event and has a log of the trades. It computes the result of the
 //     cancel, and adds it to the session's TradeCancels before the message is published.
@@ -52,8 +52,9 @@ func (f *Figures) Cancels() *TradeCancels {
 	return f.cancels
 }
 
-// Succeed makes f replace older, which holds the figures of the same session. A Market that has
-// older's TradeCancels sees the cancels of f from then on.
+// Succeed makes f the successor of another Figures of the same session. f takes over that Figures'
+// TradeCancels, and replaces its content with f's own cancels. So a Market that uses this
+// TradeCancels sees the cancels of f from then on.
 func (f *Figures) Succeed(older *Figures) {
 	older.Cancels().set(f.cancels.all())
 	f.cancels = older.cancels
@@ -103,8 +104,8 @@ func (f *Figures) cancel(locate uint16, e *book.Event, info *itch.InstrumentInfo
 }
 
 // cancelOf returns the result of the trade cancel with the given match number. If Config.Cancels
-// lacks it, cancelOf computes it from the product's recent trades, which do not include the single
-// fills of an auction.
+// lacks that result, cancelOf computes it from the product's recent trades. That does not work for
+// one fill of an auction, because the recent trades have only whole auctions.
 func (m *Market) cancelOf(p *Product, match uint64) tradeCancel {
 	all := m.cfg.Cancels.all()
 	if i := slices.IndexFunc(all, func(c tradeCancel) bool { return c.match == match }); i >= 0 {
@@ -120,9 +121,9 @@ func (m *Market) cancelOf(p *Product, match uint64) tradeCancel {
 	return c
 }
 
-// computeCancel fills in c.trade and c.minute. It finds the cancelled trade in trades, which must
-// come oldest first, and recomputes the candle of its minute. If trades lacks a part of that
-// minute, it corrects only the candle's volume.
+// computeCancel fills in c.trade and c.minute. It finds the cancelled trade among the given trades,
+// which must come oldest first, and recomputes the candle of its minute. If the given trades do not
+// cover that whole minute, it corrects only the candle's volume.
 func (h *history) computeCancel(c *tradeCancel, trades iter.Seq[Trade]) {
 	var minute Candle
 	found := false
@@ -151,9 +152,10 @@ func (h *history) computeCancel(c *tradeCancel, trades iter.Seq[Trade]) {
 	}
 }
 
-// without returns the candle after a trade of the given size is cancelled. remade is the candle as
-// recomputed from the known trades. It is used only if its volume shows that it has all remaining
-// trades. Otherwise only the volume is reduced.
+// without returns the candle after a trade of the given size is cancelled. The parameter remade is
+// the same candle, recomputed from the trades that are still known. If its volume shows that it
+// includes all remaining trades, it is the result. Otherwise the result is c with a smaller volume
+// and the same prices.
 func (c Candle) without(size uint64, remade Candle) Candle {
 	c.Volume -= min(size, c.Volume)
 	if remade.Start == c.Start && remade.Volume == c.Volume {
@@ -186,8 +188,8 @@ func (h *history) cancel(c *tradeCancel) {
 	}
 }
 
-// flushMinute moves the open minute's candle into the series before the minute has ended. Later
-// trades of that minute are merged into the same candle of the series.
+// flushMinute moves the current minute's candle from h.open to h.candles before the minute has
+// ended. Later trades of that minute are still merged into the same candle.
 func (h *history) flushMinute() {
 	h.closeMinute()
 	h.open = Candle{}

@@ -24,7 +24,7 @@ var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 // Trade is one execution, or a whole auction.
 type Trade struct {
 	ID       uint64
-	Sequence uint64 // sequence number of its match event, or 0 for a trade of an earlier session
+	Sequence uint64 // sequence number of its match event; 0 in a Figures, and for earlier sessions
 	Price    uint32 // in the feed's units, like Size
 	Size     uint64
 	Maker    byte  // side of the resting order: 'B' or 'S'
@@ -32,15 +32,15 @@ type Trade struct {
 	// Auction is true if the trade is a whole auction. ID is then the match number of the Cross
 	// Trade, and Maker is 'B'.
 	Auction bool
-	// first is 0 unless the trade is a correction. It is then the id of the original trade, whose
-	// position decides whether the correction sets the last price.
+	// first is 0 unless the trade is a correction. It is then the id of the original trade. The
+	// correction sets the last price only if no remaining trade is newer than that original trade.
 	first uint64
 }
 
 func (t *Trade) place() uint64 { return cmp.Or(t.first, t.ID) }
 
-// makerWord returns the stored form of Maker and first. Maker is in the low byte, which is the only
-// part that older releases read.
+// makerWord packs the fields Maker and first into one integer for storage. Maker is in the low
+// byte, which is the only part that older releases read.
 func (t *Trade) makerWord() int64 { return int64(t.first<<8) | int64(t.Maker) }
 
 // minute returns the start of the trade's minute, in seconds since the Unix epoch.
@@ -90,9 +90,9 @@ func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle 
 		if c.Start < start || len(dst) == full {
 			break
 		}
-		// The candle of the newest trade must close at the last price. That is not the newest
-		// trade's price if it corrects an older trade. Later candles exist only if the market's
-		// time was set back, and stay unchanged.
+		// The candle of the newest trade must close at the product's last price. If the newest
+		// trade corrects an older trade, its own price may not be the last price. Later candles
+		// exist only if the market's time was set back, and stay unchanged.
 		if last != 0 && c.Start <= newest.minute() {
 			c.Close, c.Low, c.High = last, min(c.Low, last), max(c.High, last)
 			last = 0

@@ -80,7 +80,8 @@ func (m *Market) openEvent(dst []byte, messageType string, p *Product, time int6
 }
 
 // AppendLastMatch appends the first frame of the channel matches, with the product's last match
-// that is not cancelled. It appends nothing if that event is no longer kept.
+// that is not cancelled. It appends nothing if the session has no such match, or if the ring of
+// recent events no longer holds it.
 func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	r := m.ring.at(p.lastMatch)
 	if r == nil {

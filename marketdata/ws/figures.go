@@ -19,7 +19,7 @@ import (
 // sessions through Config.Earlier.
 type Figures struct {
 	earlier *EarlierFigures
-	present []*history // this session's trades only, indexed by locate code; nil if there are none
+	present []*history // this session's histories by locate code; nil for an instrument without trades
 	// generation rises with each Clone. A history with a different generation may be shared with a
 	// clone, and must be copied before it is changed.
 	generation uint64
@@ -35,7 +35,7 @@ type EarlierFigures struct {
 }
 
 // Pack compresses the trades and candles of the session that Figures.NextSession has ended, and
-// frees their old memory. If Pack is not called, the first use of the figures does this work.
+// frees their old memory. If Pack is not called, the first read of e does this work.
 func (e *EarlierFigures) Pack() { e.all() }
 
 func (e *EarlierFigures) all() []*packedHistory {
@@ -106,9 +106,10 @@ func (f *Figures) own(locate uint16) *history {
 	return h
 }
 
-// publishedSide returns the resting side that clients see for the trade events[i]. The feed does
-// not reveal the side of a hidden order. For such an order, publishedSide must return the side that
-// Market.makerOf infers from the command's other messages. h has the instrument's earlier trades.
+// publishedSide returns the side of the resting order that clients see for the trade events[i]. The
+// feed does not reveal the side of a hidden order, so Market.makerOf infers it from the command's
+// other messages. For such an order, publishedSide must return the same side as makerOf. h has the
+// instrument's earlier trades.
 func publishedSide(events []book.Event, i int, h *history) byte {
 	trade := &events[i]
 	if trade.Feed != itch.Trade {

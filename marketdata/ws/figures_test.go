@@ -50,8 +50,8 @@ func addTrade(f *Figures, t Trade) {
 		LastPrice: int64(t.Price), LastQty: int64(t.Size), Time: t.Time}}, 0, itch.InstrumentInfo{Tick: 1, Lot: 1})
 }
 
-// candleOf computes one candle directly from the trades at or after the second from, without using
-// a history.
+// candleOf computes one candle directly from the trades, without using a history. It includes the
+// trades at or after the given time, which is in seconds since the Unix epoch.
 func candleOf(trades []Trade, from int64) Candle {
 	c := Candle{Low: math.MaxUint32}
 	for _, t := range trades {
@@ -160,7 +160,7 @@ func TestCountingATradeAllocatesNothing(t *testing.T) {
 			f.Add(events, 0, info)
 		}
 	}
-	if n := testing.AllocsPerRun(1, count); n != 0 { // its warm-up run fills the ring
+	if n := testing.AllocsPerRun(1, count); n != 0 { // AllocsPerRun's warm-up call fills the ring of trades
 		t.Errorf("%v allocations", n)
 	}
 }

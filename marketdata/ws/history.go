@@ -9,12 +9,12 @@ import (
 // history holds an instrument's recent trades, and its candles for each granularity. The candles
 // are in three layers, which queries merge, newest first:
 //
-//  1. open is the candle for the minute of the last trade.
-//  2. candles has the rest of the current session.
-//  3. earlier has the earlier sessions.
+//  1. The field open is the candle for the minute of the last trade (the open minute).
+//  2. The field candles has the rest of the current session.
+//  3. The field earlier has the earlier sessions.
 //
-// Within a minute, a trade changes only open and the ring of trades. If the market's time was set
-// back, the layers can overlap in time, and can have candles in the future.
+// Within a minute, a trade changes only the open minute's candle and the ring of trades. If the
+// market's time was set back, the layers can overlap in time, and can have candles in the future.
 type history struct {
 	open    Candle                // candle of the last trade's minute; not yet added to candles
 	trades  []Trade               // ring of TradesKept trades; a cancelled trade stays, with Size 0
@@ -27,8 +27,8 @@ type history struct {
 	generation uint64
 }
 
-// totals caches the sums for 24 hours and 30 days, without the open minute. They are valid for the
-// minute that ends at until.
+// totals caches the sums for 24 hours and 30 days, without the candle history.open. The sums are
+// valid for one minute, whose end is in the field until.
 type totals struct {
 	until int64 // seconds since the Unix epoch, or 0 if the sums must be recomputed
 	day   Candle
@@ -80,9 +80,9 @@ func (h *history) closeMinute() {
 	h.totals.until = 0
 }
 
-// add merges a one-minute candle into the series. When the series has grown to a quarter more than
-// keep, add drops the oldest candles. It drops only whole candles, so the remaining candles stay
-// correct.
+// add merges a one-minute candle into the series. The parameter keep is the number of candles to
+// retain. When the series has grown 25 % beyond that, add drops the oldest candles. It drops only
+// whole candles, so the remaining candles stay correct.
 func (s *series) add(minute *Candle, granularity int64, keep int) {
 	start := minute.Start / granularity * granularity
 	at, there := len(*s)-1, true
@@ -137,9 +137,10 @@ func (h *history) lastTrade() (last Trade) {
 	return last
 }
 
-// placeOf returns the value of Trade.first for the correction that follows the cancel c.
+// placeOf returns the id of the original trade, for a correction that follows the cancel c. The
+// result becomes the correction's Trade.first.
 func (h *history) placeOf(c *tradeCancel) uint64 {
-	if c.trade.Auction && c.match+1 == c.trade.ID { // a correction of an auction's last fill replaces its price
+	if c.trade.Auction && c.match+1 == c.trade.ID { // correcting an auction's last fill changes the last price
 		return c.trade.ID
 	}
 	for t := range h.ringTrades {
@@ -166,9 +167,9 @@ func (h *history) newestTrades(yield func(Trade) bool) {
 	}
 }
 
-// newestCandles yields the kept candles of Granularities[i], newest first. It merges candles of the
-// same period from different layers. open is the open minute's candle, or the zero Candle to leave
-// that minute out.
+// newestCandles yields the stored candles of Granularities[i], newest first. It merges candles of
+// the same period from the current session and from earlier sessions. Pass h.open as the second
+// argument to include the minute of the last trade, or the zero Candle to leave that candle out.
 func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 	return func(yield func(Candle) bool) {
 		newer, left := Candle{}, candlesKept(i)
@@ -204,8 +205,8 @@ type presentCandles struct {
 	closed series
 }
 
-// takeFrom removes the candles that begin at or after start, and passes them to take, newest first.
-// It stops and returns false if take returns false.
+// takeFrom removes the candles that begin at or after the given start, and passes them to the given
+// function, newest first. If the function returns false, takeFrom stops and returns false.
 func (p *presentCandles) takeFrom(start int64, take func(Candle) bool) (more bool) {
 	for more = true; more; {
 		last := len(p.closed) - 1
@@ -241,8 +242,9 @@ func (h *history) month(now int64) uint64 {
 	return volume
 }
 
-// dayBegins returns the first second of the 24 hours up to now, and monthBegins that of the 30
-// days. now is in nanoseconds since the Unix epoch.
+// dayBegins returns the start of the period that the 24-hour statistics cover, and monthBegins that
+// of the 30-day volume. Both take the current time in nanoseconds, and return seconds since the
+// Unix epoch.
 func dayBegins(now int64) int64   { return (now/nanosPerMinute+1)*60 - secondsPerDay }
 func monthBegins(now int64) int64 { return (now/nanosPerDay + 1 - daysOfMonth) * secondsPerDay }
 

@@ -31,11 +31,11 @@ func openMessage(dst []byte, messageType string) object {
 
 func (o *object) closeMessage() []byte { return closeText(o.close(), o.frame) }
 
-// key begins a field. The caller appends the value to the result, and passes that to end.
+// key begins a field. The caller appends the value to the result, and passes that to o.end.
 func (o *object) key(key string) []byte { return append(append(append(o.buf, '"'), key...), '"', ':') }
 func (o *object) end(dst []byte)        { o.buf = append(dst, ',') }
 
-// textKey and endText are like key and end, but put the value in quotes.
+// textKey and endText are like o.key and o.end, but put the value in quotes.
 func (o *object) textKey(key string) []byte { return append(o.key(key), '"') }
 func (o *object) endText(dst []byte)        { o.buf = append(dst, '"', ',') }
 

@@ -34,8 +34,9 @@ func distinct(l []priceLevel) []priceLevel {
 	return slices.Compact(l)
 }
 
-// update is the content of one l2update message. touched lists the changed levels, and book has
-// their new sizes. before is the sequence number of the previous update.
+// update is the content of one l2update message. The field touched lists the changed levels, and
+// the field book has their new sizes. The field before is the sequence number of the previous
+// update.
 type update struct {
 	time             int64
 	sequence, before uint64

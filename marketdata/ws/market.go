@@ -97,8 +97,8 @@ type Names struct {
 type Market struct {
 	cfg     Config
 	builder *depth.Builder
-	// products is indexed by locate code, and all is in the order of listing. Both include removed
-	// products.
+	// The slice products is indexed by locate code, and the slice all is in the order of listing.
+	// Both include removed products.
 	products []*Product
 	all      []*Product
 	byID     map[string]*Product
@@ -118,8 +118,8 @@ type Market struct {
 	// does not mean that a new day has begun.
 	dated bool
 	day   int64
-	// While Settle processes a complete command, changes has the effects of its messages on the
-	// books, and involved has the products that it affects.
+	// While Settle processes a complete command, m.changes has the effects of its messages on the
+	// books, and m.involved has the products that it affects.
 	changes  []depth.Change
 	involved []*Product
 
@@ -179,7 +179,7 @@ var ErrShort = errors.New("message shorter than its header")
 
 // Apply takes the next feed message, whose bytes must not change afterwards. The messages of a
 // command take effect together, when the first message of the next command arrives or when Settle
-// is called. If a message is invalid or does not fit the books, Apply or Settle returns an error,
+// is called. If a message is invalid or contradicts the books, Apply or Settle returns an error,
 // and the market must not be used afterwards.
 func (m *Market) Apply(message []byte) error {
 	if len(message) < header {
@@ -259,13 +259,13 @@ func (m *Market) list(b *depth.Book) {
 	}
 	p.tick = m.cfg.instrument(b.Symbol).Tick
 	p.format = formatOf(b.Decimals, p.tick)
-	if p.ID == "" || b.Removed() { // a relisted book counts as removed until its Trading Action
+	if p.ID == "" || b.Removed() { // a relisted instrument counts as removed until its Trading Action
 		m.name(p)
 	}
 }
 
-// name sets a product's id, currencies and FIX symbol. If another listed product already has the
-// id, the base becomes the feed symbol, with its dashes escaped.
+// name sets a product's id, currencies and FIX symbol. If another listed product already has that
+// id, the id's first half becomes the feed symbol, with its dashes escaped.
 func (m *Market) name(p *Product) {
 	if m.byID[p.ID] == p {
 		delete(m.byID, p.ID)
@@ -382,9 +382,9 @@ func (m *Market) Want(p *Product, c Channel, wanted bool) {
 	}
 }
 
-// Take calls each with the new frames of every product and enabled channel, except Level2Batch. New
-// frames are those made since the last Take or TakeMixed. The caller may keep the bytes, which the
-// market never changes.
+// Take calls the given function with the new frames of every product and enabled channel, except
+// Level2Batch. New frames are those made since the last Take or TakeMixed. The caller may keep the
+// bytes, which the market never changes.
 func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 	m.TakeMixed(func(p *Product, _ func(Set) []byte) {
 		for c := range streams {
@@ -398,10 +398,11 @@ func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 	})
 }
 
-// TakeMixed calls each for every product that has changed since the last Take or TakeMixed. The
-// function mixed returns the product's new frames for a set of streams. They are ordered by
-// command, and within a command by channel. So a client that has received a frame also has all
-// frames of earlier commands. The caller may keep the bytes, which the market never changes.
+// TakeMixed calls the given function for every product that has changed since the last Take or
+// TakeMixed. That function's argument mixed returns the product's new frames for any set of the
+// channels in Streams. The frames are ordered by command, and within a command by channel. So a
+// client that has received a frame also has all frames of earlier commands. The caller may keep the
+// bytes, which the market never changes.
 func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 	for _, p := range m.dirty {
 		p.dirty = false

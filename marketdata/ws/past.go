@@ -15,9 +15,10 @@ type past struct {
 	sequence   uint64        // the prev_sequence of the next update
 }
 
-// beginOf finds the command that caused the product's event with sequence number after. It returns
-// the ring position of that command's first event. If after is 0, it finds the product's first
-// command.
+// beginOf finds the command that caused the product's event with the given sequence number, or the
+// product's first command if that sequence number is 0. It returns the ring position of the
+// product's first event in that command. The error wraps ErrTooOld if the ring has overwritten that
+// event.
 func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	for n := p.last; ; {
 		r := m.ring.at(n)
@@ -32,9 +33,9 @@ func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	}
 }
 
-// bookBefore goes back to the start of the command that caused the event with sequence number
-// after. It returns the ring position of that command's first event, and the price levels before
-// the command.
+// bookBefore finds the command that caused the event with the given sequence number. It returns the
+// ring position of the product's first event in that command, and the price levels before the
+// command.
 func (m *Market) bookBefore(p *Product, after uint64) (uint64, *past, error) {
 	begin, err := m.beginOf(p, after)
 	if err != nil {
@@ -56,8 +57,8 @@ func (p *Product) bookNow() *past {
 	return &past{bids: p.book.AppendBids(nil, bids), asks: p.book.AppendAsks(nil, asks), sequence: p.sequence}
 }
 
-// level returns the price level that an event changed, and the change in shares. shown is false if
-// the event changed no visible level.
+// level returns the price level that an event changed, and the change in shares. It returns false
+// if the event changed no visible level.
 func (r *record) level() (l priceLevel, shares int64, shown bool) {
 	switch r.kind {
 	case opened:
@@ -71,7 +72,8 @@ func (r *record) level() (l priceLevel, shares int64, shown bool) {
 		r.kind == matched && r.orderKind == byReference
 }
 
-// apply applies an event to the levels if times is 1, and undoes the event if times is -1.
+// apply applies an event to the levels if the parameter times is 1, and undoes the event if it is
+// -1.
 func (b *past) apply(r *record, times int64) {
 	l, shares, shown := r.level()
 	if !shown {

@@ -31,8 +31,8 @@ const (
 	streams = TickerBatch
 )
 
-// AllChannels is the number of channels. Channels counts only the channels before Auction, because
-// an exported constant must never change its value.
+// AllChannels is the number of channels. Channels is the number of channels without Auction. It
+// cannot include Auction, because an exported constant must never change its value.
 const (
 	AllChannels = int(channels)
 	Channels    = int(Auction)
@@ -76,17 +76,18 @@ type Product struct {
 	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the instrument is a pair.
 	ID, Base, Quote string
 
-	// delivered and paid are the currencies whose balances the product's trades change. They differ
-	// from Base and Quote if the ID only looks like a pair, as BRK-B does.
+	// These are the currencies whose balances the product's trades change: the seller delivers the
+	// first, and the buyer pays the second. They differ from Base and Quote if the ID only looks
+	// like a pair, as BRK-B does.
 	delivered, paid string
 
-	symbol string // FIX symbol, or empty if the product's JSON needs no extra fields for symbols and decimals
+	symbol string // FIX symbol; if it is empty, AppendProduct leaves out the symbols and decimals
 	book   *depth.Book
 	tick   int64 // in the feed's price units, or 0 if unknown
 	format format
 
-	// sequence is the sequence number of the product's last event. level2 is its value at the end
-	// of the last complete command, and so the sequence number of the last level2 update.
+	// sequence is the sequence number of the product's last event. The field level2 is the sequence
+	// number at the end of the last complete command, and so that of the last level2 update.
 	sequence, level2 uint64
 	last, lastMatch  uint64 // ring positions of the product's last event and last match
 	wanted           [streams]bool
@@ -102,8 +103,9 @@ type Product struct {
 	// snapshotOf.
 	snapshot   []byte
 	snapshotOf uint64
-	// traded is true if the current command has made or cancelled a trade. trade is the last trade
-	// that is not cancelled. Its Sequence is that of the last event that made or cancelled a trade.
+	// traded is true if the current command has made or cancelled a trade. The field trade is the
+	// last trade that is not cancelled. Its Sequence is that of the last event that made or
+	// cancelled a trade.
 	traded bool
 	trade  Trade
 }

@@ -20,13 +20,14 @@ type record struct {
 	prev     uint64
 	sequence uint64
 	time     int64 // nanoseconds since the Unix epoch
-	// order is the numeric part of the order id. In a match, order is the resting order and taker
-	// is the incoming order. In a tradeCancelled, and in the match that corrects it, order is the
-	// match number of the cancelled trade.
+	// order is the numeric part of the order id. In a match, it identifies the resting order, and
+	// the field taker identifies the incoming order. In a tradeCancelled event, and in the match
+	// that corrects that trade, it is the match number of the cancelled trade instead.
 	order, taker uint64
 	trade        uint64
 	// size is the size of the order or the match. For an order that is done, it is the remaining
-	// size. In a changed or tradeCancelled event, size is the new size and before is the old size.
+	// size. In a change of an order and in a trade cancel, it is the new size, and the field before
+	// has the old size.
 	size, before uint64
 	price        uint32
 	locate       uint16

@@ -52,12 +52,14 @@ func (m *Market) Resume(p *Product, channel Channel, after uint64) (Cursor, erro
 	return m.Replay(p, SetOf(channel), after)
 }
 
-// Replay returns a cursor for the events after the given sequence number. Read returns the frames
-// of the channels in set in the same order as TakeMixed. The error wraps ErrTooOld or ErrNotYet.
+// Replay returns a cursor for the events after the given sequence number. With that cursor, Read
+// returns the frames of the given channels in the same order as TakeMixed. The error wraps
+// ErrTooOld or ErrNotYet.
 //
-// The client may lack the level2 update of the command that caused its last event. So Level2 starts
-// with that update, and gives after as its prev_sequence. If after is the product's newest sequence
-// number, the cursor does not repeat the update, and the caller must get it from CatchUp.
+// The client may lack the level2 update of the command that caused its last event. So the replay of
+// Level2 starts with that update, whose prev_sequence is then the given sequence number. But if
+// that is the product's newest sequence number, the cursor does not repeat the update, and the
+// caller must get it from CatchUp.
 func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	n, err := m.positionAfter(p, after)
 	c := Cursor{p: p, set: set, next: n, after: after}

@@ -63,7 +63,8 @@ func (l *tradeLog) beginPiece(t *Trade) {
 	l.pieces = append(l.pieces, logPiece{minute: t.minute(), first: t.ID})
 }
 
-// minuteOf returns the minute of the last trade whose id is at most id, or 0 if it is unknown.
+// minuteOf returns the minute of the last trade whose id is at most the given id, or 0 if it is
+// unknown.
 func (l *tradeLog) minuteOf(id uint64) int64 {
 	i := l.pieceOf(id)
 	if i < 0 {
@@ -72,8 +73,9 @@ func (l *tradeLog) minuteOf(id uint64) int64 {
 	return l.pieces[i].minute
 }
 
-// pieceOf returns the index of the piece with the last trade whose id is at most id, or -1 if there
-// is none. It searches by id, because the minutes are not sorted if the market's time was set back.
+// pieceOf returns the index of the piece with the last trade whose id is at most the given id, or
+// -1 if there is none. It searches by id, because the minutes are not sorted if the market's time
+// was set back.
 func (l *tradeLog) pieceOf(id uint64) int {
 	return sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].first > id }) - 1
 }
@@ -86,8 +88,8 @@ func (l *tradeLog) rowsOf(piece int) rows {
 }
 
 // trades yields an instrument's logged trades, oldest first. It starts at the beginning of the
-// minute that contains the trade id, and stops before the trade id below. Each trade's Time is the
-// start of its minute.
+// minute in which the trade with the given id took place. It yields only trades whose ids are less
+// than the parameter below. Each trade's Time is the start of its minute.
 func (l *tradeLog) trades(locate uint16, id, below uint64) iter.Seq[Trade] {
 	return func(yield func(Trade) bool) {
 		more := true

@@ -196,7 +196,8 @@ func (m *Market) broken(p *Product, i int) {
 
 // makerOf infers the side of the hidden resting order in the trade m.changes[i], which the feed
 // does not reveal. It uses the incoming order's other matches, or the side on which the incoming
-// order rests. publishedSide must return the same side.
+// order rests. If there is neither, it returns the message's side, which is always 'B'.
+// publishedSide must return the same side.
 func (m *Market) makerOf(t *taker, p *Product, i int) byte {
 	if t.open && t.p == p {
 		return t.maker
@@ -276,7 +277,8 @@ func (m *Market) reduced(p *Product, c *depth.Change) {
 	p.touch(c.Side, c.Price)
 }
 
-// done makes the event for a resting order that has left the book. left is its unfilled size.
+// done makes the event for a resting order that has left the book. The parameter left is the
+// order's unfilled size.
 func (m *Market) done(p *Product, ref uint64, side byte, price uint32, left uint64, why recordKind) {
 	m.event(p, record{kind: why, order: ref, size: left, price: price, side: side})
 }

@@ -182,9 +182,9 @@ func (p *Port[C]) Write(conn net.Conn, b []byte) error {
 	return nil
 }
 
-// Read reads from a client until the connection ends or next returns an error. The function next
-// must handle the first packet of its input and return the packet's length, or return 0 if the
-// packet is incomplete.
+// Read reads from a client and passes the bytes to the function next, until the connection ends or
+// that function returns an error. The function must handle the first packet of its input and return
+// the packet's length, or return 0 if the packet is incomplete.
 func Read(conn net.Conn, next func(in []byte) (int, error)) error {
 	buf := make([]byte, soupbin.HeaderLen+soupbin.ServerMaxPayload)
 	for have := 0; ; {
