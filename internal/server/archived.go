@@ -49,7 +49,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 		MaxBytes: func() int64 {
 			most := int64(r.cfg.Journal.ArchiveBytes)
 			if free, _, err := disk.Space(dir); err == nil {
-				most = min(most, int64(free)) // leave room for the journal on the disk
+				most = min(most, int64(free)) // the archive must not take the disk space that the journal needs
 			}
 			return most
 		},

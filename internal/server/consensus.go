@@ -71,8 +71,8 @@ func (r *Replica) logVolatile(why string) {
 		why).Msg("if this process is killed, entries that are not on disk yet are lost here")
 }
 
-// damaged logs damage in the journal. from is the replica whose entries repaired the damage, or 0
-// if it was not repaired.
+// damaged logs damage in the journal. The parameter from is the id of the replica whose entries
+// repaired the damage, or 0 if the damage was not repaired.
 func (r *Replica) damaged(why error, from int) {
 	if from != 0 {
 		r.log.Warn().Int("from",

@@ -33,7 +33,7 @@ type tradingDays struct {
 	days     int
 }
 
-// openTradingDays starts one replica with the default sizes, under the cluster version rules.
+// openTradingDays starts one replica with the default sizes, under the given cluster version.
 func openTradingDays(t testing.TB, rules byte) *tradingDays {
 	cfg := config.Default()
 	cfg.Durability = replica.DurabilityNone
@@ -158,8 +158,8 @@ func (d *tradingDays) expect(request, want string) {
 }
 
 // figuresSpanDays trades on 35 days. On day n it trades n shares at 10.00 plus n cents, an hour
-// before the next day begins. One replica is down on most of these days, and another replica is
-// new.
+// before the next day begins. Besides the first replica, it checks a replica that is down on most
+// of these days, and a newly added replica.
 func figuresSpanDays(t testing.TB) {
 	d := openTradingDays(t, book.KnownBehaviour())
 	away := bareReplica(d.cfg)

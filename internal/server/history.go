@@ -11,9 +11,10 @@ func (r *Replica) continuedAt() int64 {
 	return r.history.UnixNano()
 }
 
-// continueHistory switches the replica to the history that began at the given time, if that is not
-// the current one. The feed session and the OUCH sessions then get new ids, so that clients cannot
-// confuse them with those of the lost history. It is called before the loop starts.
+// continueHistory switches the replica to the history that began at the given time. It does nothing
+// if that is already the current history. In a new history, the feed session and the OUCH sessions
+// get new ids, so that clients cannot confuse them with the sessions of the lost history.
+// continueHistory is called before the loop starts.
 func (r *Replica) continueHistory(history time.Time) {
 	if history.Equal(r.history) {
 		return

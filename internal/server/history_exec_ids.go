@@ -19,9 +19,9 @@ import (
 //
 //  1. The first leader of a history proposes a special command, the history mark
 //     (state.MarkCommand), before any client's command.
-//  2. Every replica stores the mark and its index in the report store, under no real session. So
-//     each snapshot, backup and state transfer has the marks, and a resent report gets its original
-//     suffix.
+//  2. Every replica stores the mark and its index in the report store, as a report that belongs to
+//     no real session. So each snapshot, backup and state transfer has the marks, and a resent
+//     report gets its original suffix.
 //  3. The gateways get the list of marks, and find the history of each report by its command index.
 //
 // Under older cluster versions, the mark changes neither the market nor any stored format. An older
@@ -75,10 +75,14 @@ func (r *Replica) followsTakeOver() bool {
 	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
 }
 
-// awaitsVersionsForMark reports whether the leader must still wait to learn which cluster versions
-// the other replicas support. The first call sends the question. Only book.TurnsBehaviour and later
-// versions treat the mark of a restore like that of a takeover. So after a backup of an older
-// program is restored, the leader tries to raise the version before it proposes the mark.
+// awaitsVersionsForMark reports whether the leader must delay the history mark, because it is still
+// asking the other replicas which cluster versions they support. It sends that question when it
+// first returns true.
+//
+// From book.TurnsBehaviour on, the mark of a restore makes the market skip the ids that the lost
+// history may have used. In earlier versions, only the mark of a takeover does that. So after the
+// restore of a backup with an earlier version, the leader tries to raise the version before it
+// proposes the mark.
 func (r *Replica) awaitsVersionsForMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
@@ -97,9 +101,9 @@ func (r *Replica) mayRaiseForMark() bool {
 	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
 }
 
-// missingHistoryMark returns the commands that begin the current history, or nil if the log already
-// has its mark. If the mark needs a newer cluster version, the command that raises the version
-// comes first. It is called when a leadership begins.
+// missingHistoryMark returns the commands that begin the current history, or nil if no mark is
+// needed (lacksHistoryMark). If the mark needs a newer cluster version, the command that raises the
+// version comes first. missingHistoryMark is called when a leadership begins.
 func (r *Replica) missingHistoryMark() []book.Command {
 	if !r.lacksHistoryMark() {
 		return nil
@@ -124,8 +128,8 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	return []book.Command{mark}
 }
 
-// raiseTo returns the command that raises the cluster version to rules. It returns nil if the
-// market already has that version or a newer one.
+// raiseTo returns the command that raises the cluster version to the given version. It returns nil
+// if the market already has that version or a newer one.
 func (r *Replica) raiseTo(rules int) []book.Command {
 	if r.market.Behaviour() >= rules {
 		return nil
@@ -134,10 +138,10 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}}
 }
 
-// markLikeTakeOver returns the commands that begin a history while a member may still run the
-// previous program. In that program, only the mark of a takeover skips the ids that the lost
-// history may have used. So that mark is used here too. It has three unwanted effects, which the
-// commands after it correct:
+// markLikeTakeOver returns the commands that begin a history while a member may still run a release
+// without book.TurnsBehaviour. In such a release, only the mark of a takeover skips the ids that
+// the lost history may have used. So the mark of a takeover is used for a restore too. It has three
+// unwanted effects, which the commands after it correct:
 //
 //   - It counts as a Logout, so some sessions keep orders that a disconnect would cancel.
 //   - It halts the market.

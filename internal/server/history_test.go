@@ -10,8 +10,9 @@ import (
 	"exchange/internal/state"
 )
 
-// These are the start times of two histories. An older program began the first one. The second one
-// has the tag that replica.HistoryIsTagged looks for.
+// These are the start times of two histories. The first history was begun by an older release. The
+// second was begun by a release that marks histories, which replica.HistoryIsTagged recognizes from
+// the time's last digits.
 var (
 	untaggedHistory = time.Date(2026, 12, 28, 9, 31, 12, 345_678_901, time.UTC)
 	taggedHistory   = time.Date(2026, 12, 28, 9, 31, 12, 345_000_001, time.UTC)

@@ -15,9 +15,9 @@ type host struct {
 	// monotonic returns a time that never decreases, in ns. wall returns the time of day in ns
 	// since the Unix epoch, and may jump.
 	monotonic, wall func() int64
-	// ahead returns the offset that the replica's peers.Clock keeps, and steady returns the clock
-	// to which that offset is added. So wall is steady plus ahead. Both are nil if the replica has
-	// no peers.Clock.
+	// The replica's peers.Clock stores the time of day as an offset from a clock that never jumps.
+	// The function steady reads that clock, and the function ahead returns the offset, so wall() is
+	// steady() + ahead(). Both are nil if the replica has no peers.Clock.
 	steady, ahead func() int64
 	// pause sleeps. A gateway calls it while it waits for room in a full queue.
 	pause func(time.Duration)
@@ -25,12 +25,13 @@ type host struct {
 	check func() bool
 	// limits are the limits of the state machine, such as the sizes of its tables.
 	limits book.Limits
-	// newest makes a leader raise the cluster version to the newest one before it takes orders.
+	// If newest is true, a leader raises the cluster version to the newest one before it takes
+	// orders.
 	newest bool
 	// secret is the seed for the random end times of call phases. It is never 0.
 	secret uint64
-	// ids configures the store of older client order ids. Only simulations and tests set ids.Go,
-	// and a session then is not paused while its ids are looked up.
+	// ids configures the store of older client order ids. Only simulations and tests set ids.Go. If
+	// it is set, the gateway does not pause a session while the session's ids are looked up.
 	ids oldids.Options
 	// applied, if not nil, is called after each command that the replica applies.
 	applied func(c *book.Command, events []book.Event)
@@ -39,9 +40,9 @@ type host struct {
 	planted func(c *book.Command)
 }
 
-// timeOfRecords returns the time that is used to find the age of the daily records. It is the
-// earlier of this host's clock and the time that the cluster keeps, so that one wrong clock cannot
-// remove records too early. Any goroutine may call it.
+// timeOfRecords returns the current time for calculating the age of the daily records. It is the
+// earlier of two times: this host's own clock, and the time on which the cluster has agreed. So one
+// wrong clock cannot remove records too early. Any goroutine may call timeOfRecords.
 func (r *Replica) timeOfRecords() time.Time {
 	return time.Unix(0, min(peers.HostTime(r.cfg).UnixNano(), r.host.wall()))
 }

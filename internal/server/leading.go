@@ -12,8 +12,9 @@ import (
 
 // This file has what the loop calls on the leader:
 //
-//  1. Lead is called when this replica has become the leader and its state is current. It begins to
-//     propose once it knows the time of a majority of the clocks (beginToLead).
+//  1. Lead is called when this replica has become the leader and its state is current. The replica
+//     begins to propose once it has read enough of the voters' clocks to choose a time
+//     (beginToLead).
 //  2. Propose builds each log entry. It takes the leader's own commands first (package leader),
 //     then clients' commands, and gives them the entry's timestamp. A command that may take long to
 //     execute ends the entry.
@@ -34,9 +35,10 @@ func (r *Replica) forLeader() leader.Replica {
 	}
 }
 
-// appendChores appends the commands that other parts of the replica need the leader to propose:
-// those for disconnected sessions, and those that move client order ids to disk. A replica with a
-// command stream sends the former through its stream instead (tendGateway).
+// appendChores appends the commands that other parts of the replica need the leader to propose: the
+// commands for disconnected sessions, and the commands that move client order ids to disk. A
+// replica with a command stream sends the commands for disconnected sessions through its stream
+// instead (tendGateway).
 func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 	if !r.wantsStream() {
 		queue = r.entry.Absences(now, queue)
@@ -69,9 +71,9 @@ type awaitedLead struct {
 const readingsTimeout = int64(10 * time.Second)
 
 // beginToLead lets the leader begin to propose, unless it still waits for the other replicas'
-// clocks or cluster versions. In that case Turn calls it again. Even the first command must have a
-// timestamp that a majority of the clocks supports, because only an operator can set the market's
-// time back.
+// clocks or cluster versions. In that case Turn calls beginToLead again. Even the first command
+// needs a timestamp that has been checked against the other clocks, because only an operator can
+// set the market's time back.
 func (r *Replica) beginToLead() {
 	if r.clock != nil {
 		r.clock.Review(r.marketTime(), r.host.monotonic()-r.lead.since > readingsTimeout)
@@ -104,8 +106,8 @@ func (r *Replica) followSetTime() {
 	}
 }
 
-// timeOfLog returns the timestamp of the last command that this replica has proposed as the leader,
-// or applied as a follower, in ns since the Unix epoch.
+// timeOfLog returns the timestamp of the last command that this replica has proposed or applied, in
+// ns since the Unix epoch.
 func (r *Replica) timeOfLog() int64 {
 	if r.leader.Active() {
 		return r.lastTime
@@ -124,9 +126,9 @@ func (r *Replica) Follow(string) (keep bool) {
 	return true
 }
 
-// Propose builds the next log entry from the waiting commands, and appends at most room bytes to
-// dst. It gives the commands the leader's time, which is the only time that replicas use to execute
-// them.
+// Propose builds the next log entry from the waiting commands, and appends the entry to dst. The
+// parameter room is the entry's largest size in bytes. Propose timestamps the commands with the
+// leader's time, which is the only time that replicas use to execute them.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	if r.lead.due {
 		return dst
@@ -195,9 +197,9 @@ func (r *Replica) endsTurn(c *book.Command) bool {
 	return true
 }
 
-// isLong reports whether a command may have to visit many orders. An entry has at most one such
-// command, which keeps the loop's turns short. A mass request that is already rejected, or that can
-// find no orders, is not long.
+// isLong reports whether a command may have to visit many orders. Such a command ends its entry,
+// which keeps the loop's turns short. A mass request is not long if the gateway has already
+// rejected it, or if it can find no orders.
 func (r *Replica) isLong(c *book.Command) bool {
 	switch c.Kind {
 	case book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
@@ -213,8 +215,8 @@ func (r *Replica) isLong(c *book.Command) bool {
 }
 
 // mayFindOrders reports whether a mass cancel or mass status request may find any orders of its
-// firm. The market may not have applied the firm's newest orders yet, but there are only few of
-// those.
+// firm. It returns true if it cannot tell, and always before book.TurnsBehaviour. It does not see
+// the firm's orders that are still in flight, but there are only a few of those.
 func (r *Replica) mayFindOrders(c *book.Command) bool {
 	m := r.market
 	if c.Session == 0 || int(c.Session) > m.NumSessions() || m.Behaviour() < book.TurnsBehaviour ||

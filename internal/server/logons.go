@@ -73,10 +73,10 @@ func (r *Replica) readmit(file *config.Config) {
 	r.operators.follow(r.market)
 }
 
-// operatorLogins has the operators who may log in at the port admin. These are the operators in
-// this replica's newest state, and the operators in its configuration file that the state has never
-// had. So a replica without a state admits all operators of its file. If all passwords are lost,
-// adding a new operator to the file restores access.
+// operatorLogins has the operators who may log in at the admin port. These are the operators in
+// this replica's newest state, plus each operator in its configuration file whose name has never
+// been in the state. So a replica without a state admits all operators of its file. If all
+// passwords are lost, adding a new operator to the file restores access.
 type operatorLogins struct {
 	*gateway.Operators
 
@@ -85,7 +85,7 @@ type operatorLogins struct {
 }
 
 // setFile stores the operators of the configuration file. They take effect with the next call of
-// follow.
+// the method follow.
 func (o *operatorLogins) setFile(all []logon.Operator) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

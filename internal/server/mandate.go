@@ -21,8 +21,9 @@ type mandate struct {
 }
 
 // serve executes an operation. A change of members does not go through the leader's queue, so the
-// login cannot be checked there. For such a change, serve checks the login first, and blocks all
-// changes of operators until the operation has ended.
+// login cannot be checked there. If a logged-in operator requests such a change, serve checks the
+// login first. It also blocks all changes of reference data, and so of operators, until the
+// operation has ended.
 func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 	if o.ChangesMembers() && m.login.Name != "" {
 		defer m.r.leader.BlockEditors()()
@@ -36,7 +37,7 @@ func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 func (m *mandate) holds() bool { return m.begun || !m.r.leader.Revokes(m.login) }
 
 // begin checks the login on the loop, and marks the request as begun. It returns leader.ErrRevoked
-// if the login is no longer valid.
+// if the login is no longer valid, and admin.ErrStopping if the loop is not running.
 func (m *mandate) begin() error {
 	holds := false
 	running := m.r.do(func() {

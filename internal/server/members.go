@@ -26,7 +26,7 @@ type members struct {
 
 	mu   sync.Mutex
 	list replica.Membership  // the last list that membersChanged received
-	file []membership.Member // nil if the file uses join and so lists no members
+	file []membership.Member // the members in the file; nil if the file has the setting join instead
 }
 
 // version returns the version of the list of members in effect, which is 0 until the members first
@@ -110,9 +110,9 @@ func (r *Replica) publishMembers() (differences []string) {
 	return s.Differences
 }
 
-// reloadMembers takes the members from the configuration file after a SIGHUP. If the file has new
-// addresses for a member that does not answer, the leader moves that member to them. Every other
-// change of members needs an operator's command.
+// reloadMembers takes the members from the configuration file after a SIGHUP, unless the file has
+// the setting join. If the file has new addresses for a member that does not answer, the leader
+// moves that member to them. Every other change of members needs an operator's command.
 func (r *Replica) reloadMembers(fresh *config.Config) {
 	if fresh.Join != "" {
 		return
@@ -130,8 +130,9 @@ func (r *Replica) reloadMembers(fresh *config.Config) {
 	}
 }
 
-// eachOther returns a sequence of of(m) for each other member m. Each iteration uses the list of
-// members that is in effect at that time.
+// eachOther returns a sequence with one value for each member except this replica. The given
+// function creates the value from the member. Each iteration uses the list of members that is in
+// effect at that time.
 func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for _, m := range cfg.Others() {

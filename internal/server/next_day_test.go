@@ -47,7 +47,8 @@ func newScheduled(t *testing.T, cfg *config.Config) *scheduled {
 	return s
 }
 
-// at sets the clock. when has a day of December 2026 and a time in New York, as in "01 12:00".
+// at sets the clock. The argument has a day of December 2026 and a time in New York, as in "01
+// 12:00".
 func (s *scheduled) at(when string) {
 	local, err := time.Parse("2006-01-02 15:04 -07", "2026-12-"+when+" -05")
 	if err != nil {
@@ -56,8 +57,9 @@ func (s *scheduled) at(when string) {
 	s.wall = local.UnixNano()
 }
 
-// lead starts a replica with the configuration own and the previous leader's state, and makes it
-// the leader. others are the configurations of the other replicas.
+// lead starts a replica with the previous leader's state, and makes it the leader. The first
+// argument is its configuration, and the remaining arguments are the configurations of the other
+// replicas.
 func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	r := bareReplica(own, func(h *host) {
 		h.wall, h.secret = func() int64 { return s.wall }, 1

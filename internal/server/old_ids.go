@@ -24,8 +24,8 @@ import (
 // (book/session_id_seal.go). This file has the replica's part in that:
 //
 //  1. When the market's table of ids is full enough, the leader proposes SealIDs (appendIDSteps).
-//     The market then seals the table, which means that it takes no new ids, and continues with a
-//     spare table (prepareTable).
+//     The market then seals the table, which means that the table takes no more ids. The market
+//     continues with a spare table (prepareTable).
 //  2. The replicas write the sealed table to their disks, one after the other
 //     (orderSealedTableWrites).
 //  3. When the leader has written the table, it proposes ForgetIDs, which drops the table from
@@ -45,16 +45,18 @@ const (
 // olderIDs has the replica's state for the client order ids on disk (package oldids).
 type olderIDs struct {
 	store *oldids.Store
-	// queue has the commands of this replica's clients that wait for a lookup on disk. again has
-	// the command for which the leader repeats a lookup (Replica.repeatLookup). Only the loop uses
-	// them.
+	// The field queue has the commands of this replica's clients that wait for a lookup on disk.
+	// The field again has the one command for which the leader repeats a lookup
+	// (Replica.repeatLookup). Only the loop uses these two queues.
 	queue, again *oldids.Queue
 	// free is the free space on the journal's disk in bytes. It is updated once a second.
 	free atomic.Int64
-	// spares has empty id tables for the market. making is true while one more is being created.
+	// spares has empty id tables for the market. The flag making is true while one more table is
+	// being created.
 	spares chan *book.IDTable
 	making atomic.Bool
-	// before is the number of replicas that write a sealed table to disk before this replica does.
+	// The field before counts the replicas that write a sealed table to disk earlier than this
+	// replica.
 	before atomic.Int32
 	// warned is true if the current leadership has already logged that ids cannot be moved to disk.
 	warned bool
@@ -130,7 +132,7 @@ func (s closeAfterWrite) WriteTo(w io.Writer) (int64, error) {
 }
 
 // watchIDFiles measures the free disk space and removes the id files that are no longer needed. It
-// does so once a second until the replica stops.
+// does so once a second until the replica stops. Without a journal, it returns at once.
 func (r *Replica) watchIDFiles() {
 	dir := r.cfg.JournalDir()
 	for ; dir != "" && !r.loop.Stopping(); time.Sleep(time.Second) {
@@ -153,8 +155,9 @@ func (r *Replica) idsDue() int {
 }
 
 // takeRequest returns the next command of a client, preceded by the Recalls that it needs. It
-// returns nil if no command is ready. room is the space that is left in the entry, in bytes, and
-// must be enough for one command.
+// returns nil if no command is ready. The parameter room is the space that is left in the entry, in
+// bytes, and must be enough for one command. A command that has waited for a lookup is returned
+// only if its Recalls are sure to fit too.
 func (r *Replica) takeRequest(room int) []book.Command {
 	q := r.ids.queue
 	if room >= book.MaxRecalledLen+book.MaxAddedLen() {
@@ -190,8 +193,8 @@ func (r *Replica) prepareTable() {
 	if soonSealed := due > 0 && m.NeedsSpare() && m.NewIDs() > due/2; !soonSealed && !m.NewDayNeedsSpare() {
 		return
 	}
-	// Read making before the channel. A new table is sent before making becomes false, so this
-	// order never starts to create a second table needlessly.
+	// Read o.making before the channel. A new table is sent to the channel before o.making becomes
+	// false, so this order never creates a second table needlessly.
 	making := o.making.Load()
 	select {
 	case t := <-o.spares:

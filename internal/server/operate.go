@@ -48,7 +48,7 @@ func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err err
 // to the next leader.
 const switchoverPollEvery = 15 * time.Millisecond
 
-// HandOver asks consensus to pass the leadership to the replica with the id to. If to is 0,
+// HandOver asks consensus to pass the leadership to the replica with the given id. If the id is 0,
 // consensus chooses a follower. HandOver waits until this replica has stepped down, or until the
 // handover has failed. Orders that arrive meanwhile wait in the inbox. If this replica serves
 // clients only as the leader, it does not answer those orders, and the clients send them again to
@@ -79,8 +79,9 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }
 
 // ConfirmClocks reads the voters' clocks, and sets the leader's time to the time on which a
-// majority agrees. It fails if that time is before earliest. Both earliest and the returned time
-// are in ns since the Unix epoch.
+// majority agrees. It fails if this replica is not the leader, if no majority agrees, or if the
+// agreed time is before the parameter earliest. That parameter and the returned time are in ns
+// since the Unix epoch.
 func (o operated) ConfirmClocks(earliest int64) (now int64, err error) {
 	r := o.r
 	if r.peers != nil {

@@ -47,8 +47,8 @@ const (
 	differencesEvery = 30 * time.Second
 	// reloadTimeout is how long a reload waits for the file's changes to take effect.
 	reloadTimeout = 2 * time.Second
-	// differencesNamed is the length of lists, such as the list of differences, in the server log
-	// and the status.
+	// differencesNamed is how many items the server log and the status show of a long list, such as
+	// the list of differences.
 	differencesNamed = 10
 )
 
@@ -58,8 +58,8 @@ type ownFile struct {
 	file atomic.Pointer[reference.File]
 	// watched is true if watchFile runs. It is set before the loop starts.
 	watched bool
-	// followed is true once the file's changes have been made since the replica started. A leader
-	// also sets it after a failed attempt, so that the market can open.
+	// The flag followed is true once the changes from the file have been made since the replica
+	// started. A leader also sets the flag after a failed attempt, so that the market can open.
 	followed atomic.Bool
 	// superseded is true once the state has all changes from the file. From then on, only the state
 	// decides which sessions and accounts may log on.
@@ -92,8 +92,9 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 	}
 }
 
-// done is called when file has been followed. It returns a copy without File.Before, and stores
-// that copy unless a reload has replaced the file meanwhile.
+// done is called when the changes from the given file have been made. It returns a copy of the file
+// without File.Before, which has the content from before a SIGHUP. It also stores that copy, unless
+// a reload has replaced the file meanwhile.
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -102,14 +103,15 @@ func (f *ownFile) done(file *reference.File) *reference.File {
 	return next
 }
 
-// watchFile keeps comparing the configuration file with the state until ended is closed.
+// watchFile keeps comparing the configuration file with the state until the channel ended is
+// closed.
 func (r *Replica) watchFile(ended <-chan struct{}) {
 	f := &r.file
 	f.client = replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	var compared *reference.File
 	var revision uint64
-	// at is when the last comparison began. rested is the earliest time at which a change of the
-	// state may cause the next comparison.
+	// The variable at is the time when the last comparison began. The variable rested is the
+	// earliest time at which a change of the state may cause the next comparison.
 	var at, rested time.Time
 	for pause, logged := fileEvery, false; ; {
 		select {
@@ -223,7 +225,8 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 
 // differencesOf describes the differences between the state and the file, except for those that the
 // leader has just resolved. Before book.ReferenceBehaviour, the state does not have all settings of
-// a session. So only a session's participant is compared then.
+// a session. Under those versions, the participant is the only setting of a session that is
+// compared.
 func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change,
 	answer *admin.Changes) (all []string) {
 	followed := map[reference.Key]bool{}

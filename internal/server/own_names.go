@@ -20,10 +20,10 @@ const (
 	ownNamesRetry   = 200 * time.Millisecond
 )
 
-// AwaitOwnNames waits until the host names in this replica's listen addresses resolve. A name
-// service may learn about a host only after the host has started. If some names do not resolve at
-// first, waits is called once with those names. If the name servers fail, the addresses from the
-// replica's last start are used.
+// AwaitOwnNames waits until the host names in this replica's listen addresses resolve, and returns
+// an error after ownNamesTimeout. A name service may learn about a host only after the host has
+// started. If some names do not resolve at first, the callback waits is called once with those
+// names. If the name servers fail, the addresses from the replica's last start are used.
 func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
 	file := names.File(c.Dir, c.ID)
 	names.Recall(file)

@@ -35,10 +35,10 @@ func TestOutputWaitsUntilItIsReleased(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, decide := openSources(t, 2)
-		open, held := all[0], all[1] // open releases each entry at once
+		open, held := all[0], all[1] // the first source releases each entry at once
 		first := uint64(len(held.entries))
-		// These have the positions of the two stores after each entry, beginning with the entry
-		// first.
+		// feedAt and reportsAt have the positions of the feed store and the report store after each
+		// entry. Element 0 belongs to the entry whose index is in the variable first.
 		feedAt, reportsAt := []uint64{open.r.outbox.Feed.Next()}, []uint64{lastReport(open.r)}
 		at := holding(held)
 		at.applied = first

@@ -46,8 +46,9 @@ func amend(m *book.Market, payload []byte, p replica.Poison) (amended []byte, er
 	return amended, err
 }
 
-// commandsUpTo decodes all commands of an entry. It returns an error unless the entry has a command
-// with the number least, counted from 1.
+// commandsUpTo decodes all commands of an entry. The parameter least is the position of a command
+// that the entry must have, counted from 1. commandsUpTo returns an error if the entry has no such
+// command, or cannot be decoded.
 func commandsUpTo(payload []byte, least int) (all []book.Command, err error) {
 	if all, err = state.AppendCommands(nil, payload); err != nil {
 		return nil, fmt.Errorf("the entry cannot be read: %w", err)

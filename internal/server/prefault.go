@@ -9,8 +9,8 @@ type prefaulter struct {
 	index uint64      // the market's command index when work was last sent
 }
 
-// start starts the goroutine, which runs until ended is closed. It must be called before the loop
-// starts.
+// start starts the goroutine, which runs until the channel ended is closed. It must be called
+// before the loop starts.
 func (p *prefaulter) start(ended <-chan struct{}) {
 	p.work = make(chan func(), 1)
 	go func() {
@@ -25,8 +25,9 @@ func (p *prefaulter) start(ended <-chan struct{}) {
 	}()
 }
 
-// follow gives the goroutine the next pages to map, if the market has applied commands since the
-// last time. It runs on the loop, and never blocks.
+// follow gives the goroutine the next pages to map. It does nothing if the market has applied no
+// command since the goroutine last got work, or if that work is still queued. follow runs on the
+// loop, and never blocks.
 func (p *prefaulter) follow(m *book.Market) {
 	if m.Index() != p.index && len(p.work) < cap(p.work) {
 		p.index = m.Index()

@@ -11,16 +11,16 @@ import (
 // Some reads must see every write that any replica has acknowledged. httpapi/read_index.go
 // describes how that works. This file has the steps that run on the loop.
 
-// condition is something for which a goroutine waits in awaitOnLoop. The loop calls holds in each
-// turn, and closes met when holds returns true.
+// condition is something for which a goroutine waits in awaitOnLoop. The loop calls the function
+// holds in each turn, and closes the channel met when that function returns true.
 type condition struct {
 	holds func() bool
 	until int64 // the deadline, in monotonic ns
 	met   chan struct{}
 }
 
-// awaitOnLoop waits until holds returns true, and reports whether that happened before the timeout.
-// holds runs on the loop.
+// awaitOnLoop waits until the given function returns true, and reports whether that happened before
+// the timeout. The function runs on the loop, once in each turn.
 func (r *Replica) awaitOnLoop(timeout time.Duration, holds func() bool) bool {
 	c, met := condition{holds, r.host.monotonic() + int64(timeout), make(chan struct{})}, false
 	running := r.do(func() {
@@ -54,7 +54,7 @@ func (r *Replica) followConditions() {
 }
 
 // ownReadIndex asks a majority to confirm that this replica is still the leader. It then returns
-// the index of the last committed entry, and whether the login of is revoked. It returns nil if
+// the index of the last committed entry, and whether the given login is revoked. It returns nil if
 // this replica does not lead, or if the confirmation does not come in time.
 func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) *replicaapi.ReadIndex {
 	var round uint64

@@ -36,7 +36,7 @@ type keptRecords struct {
 	keeper    *records.Keeper // nil if the replica keeps no daily records
 	histories atomic.Pointer[[]records.History]
 	jumps     atomic.Pointer[[]ledger.Jump]
-	// wanted gets a value to start the next attempt to fill gaps immediately.
+	// A send on the channel wanted starts the next attempt to fill gaps immediately.
 	wanted chan struct{}
 }
 
@@ -79,8 +79,8 @@ func (r *Replica) watchRecords() (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	trimmed, filled := make(chan struct{}), make(chan struct{})
-	// every calls do repeatedly while the replica has a state. It waits between two calls for the
-	// pause that do returns, or until wanted receives a value.
+	// The function every calls its argument do repeatedly while the replica has a state. Each call
+	// returns the pause before the next call. A value on the channel wanted ends the pause early.
 	every := func(ended, wanted chan struct{}, do func() time.Duration) {
 		defer close(ended)
 		for pause := time.Second; ; {

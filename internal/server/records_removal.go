@@ -15,8 +15,8 @@ import (
 )
 
 // A new member fetches the daily records of earlier days in the background, which takes time. To
-// avoid losing records, a member may be removed only when the other members have all of its daily
-// records.
+// avoid losing records, a running member may be removed only when the other members have all of its
+// daily records.
 
 // holdingsKey is the query parameter of replicaapi.RecordsPath that asks a replica which daily
 // records it has. The answer is a records.Holdings.
@@ -37,9 +37,10 @@ func (r *Replica) answerHoldings() (io.WriterTo, error) {
 	return bytes.NewReader(text), err
 }
 
-// mayLeave implements membership.Host.MayLeave. It returns an error if only the member id has some
-// of the daily records. A member that does not answer may always be removed, because its host may
-// be lost. The warning then names the records that the other members lack.
+// mayLeave implements membership.Host.MayLeave. It returns an error if the member with the given id
+// has daily records that no other member has. A member that does not answer may always be removed,
+// because its host may be lost. mayLeave then returns a warning if the other members' records have
+// gaps.
 func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	defer client.CloseIdleConnections()

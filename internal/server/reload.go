@@ -10,9 +10,10 @@ import (
 	"exchange/internal/logon"
 )
 
-// A reload applies the settings that can change while the replica runs: passwords, certificates and
-// their keys, other settings that decide who may log on, and the reference data. Changes of all
-// other settings are only reported, and need a restart.
+// A reload applies the settings that can change while the replica runs: the log level, passwords,
+// certificates and their keys, other settings that decide who may log on, the reference data, and
+// new addresses of members that are down. Changes of all other settings are only reported, and need
+// a restart.
 
 // reloads has the configuration that is in effect after the reloads so far.
 type reloads struct {
@@ -104,9 +105,9 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	return slices.Compact(changed), config.Differing(&next, fresh), nil
 }
 
-// admitted returns those of the started sessions or accounts that the fresh file still lists, with
-// the credentials from that file. Before book.ReferenceBehaviour, only these may log on after a
-// reload.
+// admitted returns the sessions or accounts that were in the configuration file when the replica
+// started, and are still in the reloaded file. The result has the credentials from the reloaded
+// file. Before book.ReferenceBehaviour, only these sessions and accounts may log on after a reload.
 func admitted[S any](started, fresh []S, name func(S) string, take func(s *S, of S)) (all []S) {
 	byName := map[string]S{}
 	for _, f := range fresh {

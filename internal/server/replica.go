@@ -58,10 +58,12 @@ type Replica struct {
 	// that run without a loop.
 	streams *replica.Streams
 
-	// Only the loop uses the fields from market to phases.
+	// The loop owns the fields from market to phases. Other goroutines should use only the methods
+	// that are documented as safe for them, such as Leader.Edit and LastHour.Samples.
 	market *book.Market
-	// placeholder is a tiny empty market. It is in r.market while the first state is loaded, from
-	// disk or from another replica, into the memory of the original market.
+	// placeholder is a tiny empty market. The first state, from disk or from another replica, is
+	// loaded into the memory of the market that assemble has created. Meanwhile r.market points to
+	// the placeholder.
 	placeholder *book.Market
 	memory      state.Memory
 	outbox      state.Outbox
@@ -77,7 +79,7 @@ type Replica struct {
 	lastTime   int64 // timestamp of the last command that this replica proposed
 	taken      [1]book.Command
 	executor   state.Executor
-	then       func(*book.Command, []book.Event) // r.followed, bound once
+	then       func(*book.Command, []book.Event) // r.followed, stored so that Apply allocates no closure
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
 	orderTimes metrics.OrderTimes
@@ -319,7 +321,7 @@ func (r *Replica) fail(err error) { r.loop.Fail(err) }
 
 // read runs f on the loop. It then waits until all entries that f could see are released, so that
 // the caller reveals nothing that the durability policy still holds back. It returns false if the
-// replica has stopped.
+// loop has not started yet, or has stopped.
 func (r *Replica) read(f func()) bool {
 	seen, out := uint64(0), true
 	running := r.do(func() {
@@ -340,8 +342,8 @@ func (r *Replica) read(f func()) bool {
 // at the same interval.
 const releasePollEvery = 200 * time.Microsecond
 
-// do runs f on the loop, and waits until f has returned. It returns false if the replica has
-// stopped.
+// do runs f on the loop, and waits until f has returned. It returns false if the loop has not
+// started yet, or has stopped.
 func (r *Replica) do(f func()) bool { return r.loop.Do(f) }
 
 func (r *Replica) close() {
@@ -430,8 +432,8 @@ func (r *Replica) Answer(now int64) (soon bool) {
 }
 
 // Turn is called near the end of a turn of the loop. It sends the reports and feed messages that
-// are released, and does the periodic work that is due. It reports whether clients have sent
-// anything.
+// are released, and does the periodic work that is due. It reports whether new commands have
+// reached the inbox. The result is always false if the loop serves no connections itself.
 func (r *Replica) Turn(now int64) (worked bool) {
 	if r.lead.due {
 		r.beginToLead()

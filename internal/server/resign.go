@@ -11,8 +11,8 @@ import (
 var errNoHandOver = errors.New("the leader stays the same: no other replica has all entries")
 
 // Resign hands the leadership to another replica, if this replica is the leader. Call it before the
-// replica stops, so that clients find a new leader at once. It waits for at most timeout, and
-// returns an error if the replica may still be the leader then.
+// replica stops, so that clients find a new leader at once. It returns an error if the replica may
+// still be the leader, because there is no successor or the timeout has passed.
 func (r *Replica) Resign(timeout time.Duration) error {
 	ended := make(chan error, 1)
 	go func() { // use a goroutine, so that a stalled loop cannot delay Resign beyond its timeout
@@ -44,8 +44,9 @@ func (r *Replica) Resign(timeout time.Duration) error {
 // successorTimeout is the longest time that awaitSuccessor waits.
 const successorTimeout = 250 * time.Millisecond
 
-// awaitSuccessor waits until the next leader has committed its first entry. If this replica stopped
-// before that, the other replicas would think that their leader had died.
+// awaitSuccessor waits until the next leader has committed its first entry, or until the timeout.
+// If this replica stopped before that entry, the other replicas would think that their leader had
+// died.
 func (r *Replica) awaitSuccessor(resigned consensus.Status, timeout time.Duration) {
 	committed := resigned.FUO
 	for until := time.Now().Add(timeout); committed == resigned.FUO && time.Now().Before(until); {

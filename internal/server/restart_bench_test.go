@@ -13,8 +13,8 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// benchSize returns the number in the environment variable name, or usual if the variable has no
-// number.
+// benchSize returns the number in the named environment variable. If the variable has no number, it
+// returns the given default.
 func benchSize(name string, usual int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
 		return n

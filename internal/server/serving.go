@@ -22,13 +22,13 @@ import (
 //
 // A leader may change from the direct way to a stream, and keeps its connections when it does.
 //
-// Invariant: within one leadership, no direct command is proposed after the command that opens a
-// stream. So all direct commands are committed when a stream opens, and every Logon after that
-// names the gateway that received it.
+// Invariant: within one leadership, the leader proposes no command directly from its inbox after it
+// has proposed the command that opens a stream. So all such direct commands are committed when a
+// stream opens, and every Logon after that names the gateway that received it.
 type serving struct {
 	streamed   bool           // this replica's stream is open
 	queue      []book.Command // the gateway's own commands, which are sent before those of the inbox
-	awaited    []awaited      // in the order of their entries
+	awaited    []awaited      // actions that wait for a release, in the order of their entries
 	conditions []condition    // what the callers of awaitOnLoop wait for
 	record     []byte         // buffer for the stream record that is being sent
 	longSent   int            // long commands sent since the stream was last empty
@@ -38,13 +38,14 @@ type serving struct {
 // awaited is an action of the gateway that waits until the entry with the given index is released.
 type awaited struct {
 	index uint64
-	// barrier is the value to pass to gateway.Entry.Reached. If it is 0, the action is to open the
-	// ports for order entry.
+	// A barrier is a Tick that the gateway sends through the log, to learn when all earlier entries
+	// are released. This field has the barrier's send time, for gateway.Entry.Reached. If it is 0,
+	// there is no barrier, and the action is to open the ports for order entry.
 	barrier int64
 }
 
-// Streaming implements replica.Streamer. inEffect says whether the cluster version allows command
-// streams, and own says whether this replica needs a stream.
+// Streaming implements replica.Streamer. The result inEffect says whether the cluster version
+// allows command streams, and the result own says whether this replica needs a stream.
 func (r *Replica) Streaming() (inEffect, own bool) {
 	inEffect = r.market.Behaviour() >= book.GatewayBehaviour
 	return inEffect, inEffect && (r.cfg.Gateway.ServesAll() || r.leader.Ready() && r.intake.amongGateways)
@@ -131,8 +132,9 @@ func (r *Replica) stopServing(reason string) {
 	r.web.Refuse()
 }
 
-// awaitRelease schedules an action for the moment when the last applied entry is released. The type
-// awaited explains barrier.
+// awaitRelease schedules an action for the moment when the last applied entry is released. The
+// action is to report the given barrier to the gateway, or to open the ports for order entry if
+// barrier is 0.
 func (r *Replica) awaitRelease(barrier int64) {
 	r.serving.awaited = append(r.serving.awaited, awaited{r.loop.Progress().Applied.Index, barrier})
 }
@@ -156,10 +158,12 @@ func (r *Replica) followReleases() {
 	}
 }
 
-// tendGateway does the periodic work of a gateway that has a stream: it queues the commands for
-// disconnected sessions. For a leader without a stream, Leader.Tend does that. Every gateway
-// measures the sessions' grace periods itself, so a change of leader does not restart them. Every
-// gateway also follows the market's time, with or without a stream.
+// tendGateway does the periodic work of a gateway that is serving clients. It passes the market's
+// time to the gateway. If the replica has a stream, tendGateway also queues the commands for
+// disconnected sessions. For a leader without a stream, Leader.Tend queues them.
+//
+// Every gateway measures the sessions' grace periods itself, so a change of leader does not restart
+// them.
 func (r *Replica) tendGateway(now int64) {
 	if s := &r.serving; s.streamed && r.entry.Serving() {
 		r.leader.FollowSchedule()

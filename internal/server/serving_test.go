@@ -391,8 +391,8 @@ func TestReplicasWhoseFilesDiffer(t *testing.T) {
 }
 
 // withOldIDs returns a cluster in which the client order id "used" has moved from memory to disk.
-// The id belongs to session A, which is connected to replica 3. before is called after the id was
-// used, and before it moves.
+// The id belongs to session A, which is connected to replica 3. The given function is called after
+// the id was used, and before the id moves.
 func withOldIDs(t *testing.T, before func(*virtualCluster)) (*virtualCluster, *fixPeer) {
 	c := newVirtualCluster(t, allServe, func(v *VirtualConfig) { v.Config.Journal.IDsInMemory = 16 })
 	a, b := c.logOn(3, "A", 1), c.logOn(1, "B", 1)

@@ -75,8 +75,8 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	}
 }
 
-// A replay can be told how many bytes of entries follow. It must then release and hold the same
-// entries as a replay that is not told.
+// Staged.Replay takes the number of bytes of entries that will follow, and Staged.Apply does not.
+// Both must release the same entries, and hold back the same entries.
 func TestAReplayHoldsTheLastEntries(t *testing.T) {
 	all, decide := openSources(t, 1)
 	s := all[0]

@@ -14,8 +14,8 @@ import (
 // loads it. The sender calls Piece and State. The receiver loads the state into a staged copy
 // (Stage), and then replaces its own state with that copy (Install).
 
-// State returns the current state, for a snapshot or for another replica. It leaves out the reports
-// and feed messages that the receiver already has, which has describes.
+// State returns the current state, for a snapshot or for another replica. The argument describes
+// the reports and feed messages that the receiver already has, and State leaves them out.
 func (r *Replica) State(has string) (replica.State, error) {
 	source := r.source()
 	if r.cfg.JournalDir() != "" {
@@ -28,8 +28,8 @@ func (r *Replica) State(has string) (replica.State, error) {
 	return copied, nil
 }
 
-// Piece returns the next part of the report store and the feed store. The part begins after the
-// messages that the receiver already has, which has describes.
+// Piece returns the next part of the report store and the feed store. The argument describes the
+// messages that the receiver already has, and the part begins after them.
 func (r *Replica) Piece(has string) (io.WriterTo, error) { return r.source().Piece(has) }
 
 func (r *Replica) source() state.Source {

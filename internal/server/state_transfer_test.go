@@ -97,9 +97,9 @@ func carry(t *testing.T, w io.WriterTo) io.Reader {
 	return &b
 }
 
-// take copies the source's state into in, in the same steps as consensus/replica: the pieces of the
-// stores, the state, and the entries since then. It calls meanwhile between the steps. It returns
-// the number of pieces and the number of bytes copied.
+// take copies the source's state into the given staged state, in the same steps as
+// consensus/replica: the pieces of the stores, the state, and the entries since then. It calls the
+// given function between the steps. It returns the number of pieces and the number of bytes copied.
 func (s *source) take(t *testing.T, in *staged, meanwhile func()) (pieces, carried int) {
 	t.Helper()
 	for more := true; more; pieces++ {

@@ -19,8 +19,9 @@ const (
 	// needEvery is how often the replica checks whether statements have become necessary, as long
 	// as the market has neither funds nor web sessions.
 	needEvery = 5 * time.Second
-	// The rows that are not on disk yet may use 1/draftShare of the memory of the market's tables,
-	// but at least leastDraft bytes. So a replica with low limits stays small.
+	// Statement rows that are not on disk yet are kept in memory. Their limit is the size of the
+	// market's tables divided by draftShare, but at least leastDraft bytes. So a replica with low
+	// limits stays small.
 	draftShare, leastDraft = 8, 8 << 20
 )
 

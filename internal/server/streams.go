@@ -36,12 +36,13 @@ const (
 // takenRecords is the leader's state while it takes records from the streams.
 type takenRecords struct {
 	commands []book.Command // the commands of the last record that was decoded
-	// advanced has one bit for each gateway that has a record in the current entry. after has the
-	// position of that gateway's stream after its last such record.
+	// The mask advanced has one bit for each gateway that has a record in the current entry. The
+	// array after has, for each such gateway, the position in its stream after the last of those
+	// records.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
-	// gateway is the sender of the record whose ids are being looked up again, or 0 if there is no
-	// such record.
+	// gateway is the id of the replica whose record waits for a repeated lookup of ids
+	// (repeatLookup), or 0 if no record waits.
 	gateway int
 	// amongGateways is true if any stream has been open during this leadership. The leader's own
 	// clients must then use a stream too (serving.go).
@@ -54,9 +55,10 @@ func (t *takenRecords) reserved() int { return advanceLen * bits.OnesCount32(t.a
 // longestRequest returns the largest encoded size of a command together with its Recalls.
 func longestRequest() int { return book.MaxRecalledLen + 2*book.MaxAddedLen() }
 
-// A stream is first in, first out, whereas firms take turns in the inbox. So that one firm cannot
-// delay the others, only a limited window of bytes may be in the stream. Further commands stay in
-// the inbox until the leader is about to need them.
+// Firms take turns in the inbox, but a stream is first in, first out. So a firm that filled the
+// stream would delay all other firms. To prevent that, the stream holds only a limited number of
+// bytes, called the window. Further commands stay in the inbox until the leader is about to need
+// them.
 const (
 	// usualRecordLen is an upper estimate of the record size of an ordinary order, in bytes.
 	usualRecordLen = 128
@@ -136,7 +138,8 @@ type request struct {
 }
 
 // takeClients puts the next client request into q, which must be empty. It returns false if no
-// request is ready, or if the request might not fit into room bytes.
+// request is ready, or if the request might not fit into the entry. The parameter room is the
+// entry's free space in bytes.
 func (r *Replica) takeClients(room int, q *request) bool {
 	inEffect, own := r.Streaming()
 	if inEffect && r.leader.Ready() && r.streams != nil && r.takeRecord(room, q) {
@@ -149,7 +152,8 @@ func (r *Replica) takeClients(room int, q *request) bool {
 }
 
 // takeRecord puts the next record from any stream into q. It returns false if no record is ready,
-// or if the record might not fit into room bytes.
+// or if the record might not fit into the entry. The parameter room is the entry's free space in
+// bytes.
 func (r *Replica) takeRecord(room int, q *request) bool {
 	for room >= longestRequest()+advanceLen {
 		record, ok := r.streams.Peek()
@@ -279,8 +283,8 @@ func (r *Replica) repeatLookup(record *replica.Record, request []book.Command) [
 	return commands
 }
 
-// silentEpoch returns the epoch of a session's connection if that connection is at another replica
-// that does not respond. Otherwise it returns 0.
+// silentEpoch returns the Epoch of a session, which identifies its current connection, if that
+// connection is at another replica that does not respond. Otherwise it returns 0.
 func (r *Replica) silentEpoch(session uint16) uint32 {
 	if int(session) > r.market.NumSessions() {
 		return 0

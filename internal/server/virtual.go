@@ -56,8 +56,8 @@ type VirtualConfig struct {
 	Stored *replica.Membership
 	// Limits are the limits of the state machine, such as the sizes of its tables.
 	Limits book.Limits
-	// Newest makes a leader raise the cluster version to the newest one at once. Otherwise the
-	// first version stays in effect.
+	// If Newest is true, a leader raises the cluster version to the newest one at once. Otherwise
+	// the oldest version stays in effect.
 	Newest bool
 	// EntriesPerTurn limits how many entries are applied in one turn, to simulate a slow state
 	// machine. With 0, the limit is that of a real replica.
@@ -215,13 +215,13 @@ func (v *Virtual) Hold(held bool) { v.loop.Hold(held) }
 // WantsState reports whether the replica waits for the state of another replica.
 func (v *Virtual) WantsState() bool { return v.wants }
 
-// Has describes the reports and feed messages that the replica already has. Pass the result to
-// State of the replica that sends the state.
+// Has describes the reports and feed messages that the replica already has. Pass the result to the
+// method State of the replica that sends the state.
 func (v *Virtual) Has() string { return v.r.Stage().Has() }
 
-// State writes the replica's state to w, in the format of a state transfer. It leaves out what the
-// receiver already has, which has describes. The replica keeps the entries after this state for
-// Entries.
+// State writes the replica's state to w, in the format of a state transfer. The first argument is
+// the result of the receiver's Has, and State leaves out the messages that it describes. The
+// replica keeps the entries after this state, so that Entries can return them.
 func (v *Virtual) State(has string, w io.Writer) error { return v.answer(stateRequest+"?has="+has, w) }
 
 // Entries returns the committed entries after the given index, in the format of a state transfer.
@@ -232,7 +232,8 @@ func (v *Virtual) Entries(index uint64) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// IDFile opens the replica's file of older client order ids that has the given mark.
+// IDFile opens one of the replica's files of older client order ids. The parameter mark identifies
+// the sealed id table that the file contains.
 func (v *Virtual) IDFile(mark uint64) (io.ReadCloser, error) { return v.r.ids.store.Open(mark) }
 
 func (v *Virtual) answer(request string, w io.Writer) error {
@@ -248,9 +249,9 @@ const (
 	entriesRequest = replicaapi.EntriesPath + "?after="
 )
 
-// TakeState installs a state that another replica's State has written. It calls entries to get the
-// entries after that state. If it returns an error, the state was not usable, and the replica still
-// waits for one.
+// TakeState installs a state that another replica's State has written. It calls the given function
+// to get the entries after that state. It returns an error if the replica needs no state, or if
+// this state is not usable. In the second case, the replica still waits for a state.
 func (v *Virtual) TakeState(state []byte, entries func(index uint64) ([]byte, error)) error {
 	if !v.wants {
 		return errors.New("this replica does not need a state")
@@ -316,8 +317,8 @@ func (o simulatedReplica) Propose(f func(*book.Market) ([]book.Command, error)) 
 	return o.r.leader.Propose(f)
 }
 
-// NewRequest returns a request id that follows from the state. It uses no random number, so that a
-// simulation is repeatable.
+// NewRequest returns a request id that is calculated from the market's command index and the length
+// of the leader's queue. It uses no random number, so that a simulation is repeatable.
 func (o simulatedReplica) NewRequest() uint64 {
 	return o.r.market.Index()<<32 | uint64(o.r.leader.Queued()+1)<<16
 }

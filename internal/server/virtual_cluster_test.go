@@ -109,7 +109,8 @@ func (c *virtualCluster) run(d time.Duration) {
 	}
 }
 
-// await runs the cluster until holds returns true, and returns how much virtual time that took.
+// await runs the cluster until the given function returns true, and returns how much virtual time
+// that took.
 func (c *virtualCluster) await(what string, holds func() bool) time.Duration {
 	c.t.Helper()
 	began := c.net.Now()
@@ -218,7 +219,8 @@ type fixPeer struct {
 	next int
 }
 
-// dialFIX connects to the replica at, and sends a Logon with the given sequence number.
+// dialFIX connects to the replica with the given id, and sends a Logon with the given sequence
+// number.
 func (c *virtualCluster) dialFIX(at int, name string, number int, fields ...string) *fixPeer {
 	c.t.Helper()
 	p := &fixPeer{connection: c.connect(at, book.FIX), c: c, name: name, next: number}
@@ -303,7 +305,8 @@ type ouchPeer struct {
 	c *virtualCluster
 }
 
-// dialOUCH connects to the replica at, and sends a login that requests the given sequence number.
+// dialOUCH connects to the replica with the given id, and sends a login that requests the given
+// sequence number.
 func (c *virtualCluster) dialOUCH(at int, number uint64) *ouchPeer {
 	c.t.Helper()
 	p, soup := &ouchPeer{c.connect(at, book.OUCH), c}, soupbin.MakeClient(soupbin.Session{}, number)

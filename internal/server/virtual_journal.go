@@ -8,7 +8,8 @@ import (
 // A Virtual has no disk. A simulation that stops all replicas therefore keeps the journal itself.
 // It later replays that journal, and begins a new log from the resulting state.
 
-// journaled is a Replica that passes each payload to executes before it applies the payload.
+// journaled is a Replica that calls the function executes with each entry's payload, before it
+// applies the entry.
 type journaled struct {
 	*Replica
 	executes func(index uint64, payload []byte)

@@ -19,8 +19,8 @@ import (
 // answer, and compares that with the bounds in docs/limits.md. book/worst_case_test.go does a
 // similar search within one entry.
 
-// burst is a series of requests. kind is an index into burstKinds, and times is the number of
-// requests.
+// burst is a series of requests. The field kind is an index into burstKinds, and the field times is
+// the number of requests.
 type burst struct{ kind, times int }
 
 // burstKinds lists the kinds of request. The function fields returns the FIX fields of request i of
@@ -77,12 +77,12 @@ type contest struct {
 	plan    firmsPlan
 	clients map[string]*fixPeer
 	sent    int
-	// applied counts the work since the start. asked is the value of applied when OTHER sent its
-	// current order.
+	// The field applied counts the work since the start. The field asked has that count from the
+	// moment when OTHER sent its current order.
 	applied, asked delay
 	symbol         string
-	// most has the longest delay by instrument. fault describes the bound that was exceeded, or is
-	// empty.
+	// The map most has the longest delay by instrument. The field fault describes the bound that
+	// was exceeded, or is empty.
 	most  map[string]delay
 	fault string
 }
@@ -202,9 +202,8 @@ func (s *contest) play() {
 	}
 }
 
-// searchWorstFirm tries the given number of plans. It begins with the plans in first, and then
-// mutates the plans that have delayed OTHER the most. It returns an error if a plan exceeds a
-// bound.
+// searchWorstFirm tries the given number of plans. It begins with the given plans, and then mutates
+// the plans that have delayed OTHER the most. It returns an error if a plan exceeds a bound.
 func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
 	r := rand.New(rand.NewPCG(1, 78))
 	randomBurst := func() burst {

@@ -107,8 +107,8 @@ func (a *access) scrapes(c *fasthttp.RequestCtx) bool {
 		replicaapi.CheckDirect(c) == nil
 }
 
-// host checks the request's Host header, to prevent DNS rebinding. It accepts an IP address,
-// localhost, this machine's host name, and the host names of the members.
+// host checks the request's Host header, to prevent DNS rebinding. It accepts an empty header, an
+// IP address, localhost, this machine's host name, and the host names of the members.
 func (a *access) host(c *fasthttp.RequestCtx) error {
 	name := string(c.Host())
 	if host, _, err := net.SplitHostPort(name); err == nil {
@@ -130,7 +130,7 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 	return fmt.Errorf("%q is not a name of this host in [[members]]; use its address", name)
 }
 
-// member reports whether the host name of any member currently resolves to the address from.
+// member reports whether the host name of any member currently resolves to the given address.
 func (a *access) member(from netip.Addr) bool {
 	members := a.hosts()
 	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
@@ -158,7 +158,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		return
 	}
 	who, err := h.operator(c)
-	if err == nil && c.UserValue(loginKey) == nil { // a browser sends no password to a rebound name
+	if err == nil && c.UserValue(loginKey) == nil { // a request with a password needs no check against DNS rebinding
 		err = h.access.host(c)
 	}
 	if err == nil {

@@ -21,8 +21,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// asked builds a request from the IP address from, which a test can pass to a handler. login has
-// the form "name:password".
+// asked builds a request that a test can pass to a handler. The parameter from is the client's IP
+// address. The optional login has the form "name:password".
 func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx {
 	var q fasthttp.Request
 	q.Header.SetMethod(method)

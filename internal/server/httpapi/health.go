@@ -25,8 +25,8 @@ const (
 const stuckAfter = 10 * time.Second
 
 // answerHealth answers /healthz and /readyz. It returns false if the request is for another route.
-// If roles is false, the answer's text reveals neither the replica's role nor the reason for a
-// failure.
+// If the parameter roles is false, the answer of /readyz reveals neither the replica's role nor the
+// reason for a failure.
 func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 	var problem, fine string
 	role, byRole := string(c.QueryArgs().Peek("role")), c.QueryArgs().Has("role")
@@ -76,8 +76,8 @@ func (r *Replica) stuck(now int64) string {
 }
 
 // takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.
-// A replica that serves in every role can do so even during a change of leader. unready is the
-// problem that ready has returned.
+// A replica that serves in every role can do so even during a change of leader. The argument is the
+// problem that Replica.ready has found, or "".
 func (r *Replica) takesConnections(unready string) (problem string) {
 	if r.Entry.Serving() {
 		return r.stuck(replica.Now())
@@ -86,8 +86,8 @@ func (r *Replica) takesConnections(unready string) (problem string) {
 }
 
 // ready returns a problem if this replica cannot serve, or if asLeader is set and it is not the
-// leader. Otherwise fine has the replica's role and its last applied entry. The texts contain no
-// addresses of other replicas, because anybody may ask.
+// leader. Otherwise the second result names the replica's role and its last applied entry. The
+// texts contain no addresses of other replicas, because anybody may ask.
 func (r *Replica) ready(asLeader bool) (problem, fine string) {
 	s, on := r.Status(), r.loop.Status()
 	switch {

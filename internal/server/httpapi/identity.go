@@ -43,8 +43,9 @@ func (h *Server) forCluster(port string, next fasthttp.RequestHandler) fasthttp.
 	}
 }
 
-// refuseOther refuses the request with status 409 if meant is the id of another cluster. It reports
-// whether it has refused the request.
+// refuseOther refuses the request with status 409 if it is meant for another cluster. The last
+// argument is the cluster id that the request names, and may be empty. refuseOther reports whether
+// it has refused the request.
 func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool) {
 	if len(meant) == 0 {
 		return false
@@ -57,9 +58,10 @@ func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool
 	return true
 }
 
-// mayProve reports whether a request has arrived in the way that members' requests do. If the
-// members use certificates, the request must have the certificate of a replica of this cluster.
-// Otherwise it must arrive at the port http.
+// mayProve reports whether a request may use a proof of membership (rule 2). It must have arrived
+// in the way that members' requests do, and not through a proxy. If the members use certificates,
+// the request must have the certificate of a replica of this cluster. Otherwise it must arrive at
+// the port http, and access.http_administration must not be 'none'.
 func (h *Server) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.Config
 	if replicaapi.CheckDirect(c) != nil {

@@ -49,8 +49,8 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 		Head: records.Head{Cluster: r.Config.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.Config.ID, Members: members,
 			Limits: r.Config.BookLimits(), Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
 		JournalDir: r.Config.JournalDir(), Journal: r.loop.ReadJournal,
-		// The sender spares the leader this work only if a follower exists that the reader can use
-		// instead.
+		// If Leads returns true, the sender refers the reader to a follower, unless the reader has
+		// asked for the leader. So return true only if a follower exists that the reader can use.
 		Leads: func() bool {
 			return len(members) > 1 && r.loop.Status().Role == "leader" && len(r.Status().Confirmed) > 0
 		},

@@ -54,9 +54,9 @@ func loginOf(c *fasthttp.RequestCtx) leader.Login {
 	return leader.Login{Name: string(c.QueryArgs().Peek("operator")), Credentials: credentials}
 }
 
-// requestWithOperator returns the request's path and query, with the parameter operator set to the
-// name of the login. A request to set a poisoned command aside goes into the audit log, so it must
-// have the operator's true name.
+// requestWithOperator returns the request's path and query. If an operator has logged in, it sets
+// the query parameter "operator" to that operator's name. A request to set a poisoned command aside
+// goes into the audit log, so it must have the operator's true name.
 func requestWithOperator(c *fasthttp.RequestCtx) string {
 	login := loginOf(c)
 	if login.Name == "" {
@@ -87,9 +87,15 @@ func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 	return h.confirmLogin(login, mustGetThrough(c))
 }
 
-// confirmLogin asks the leader whether the login is still valid. If urgent is set, a missing answer
-// is not an error. A replica without a majority does not ask. It has only its last state, and the
-// operator was allowed to read that state.
+// confirmLogin asks the leader whether the login is still valid. It returns leader.ErrRevoked if
+// the login is not, and errUnconfirmed if no answer comes in time. It returns nil without a
+// confirmation in these cases:
+//
+//   - The login is empty, because the caller is a replica.
+//   - The request is urgent, and no answer has come in time.
+//   - The leader runs an older release, which cannot confirm logins.
+//   - This replica has no contact with a majority. It then has only its last state, which the
+//     operator was allowed to read.
 func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 	until := time.Now().Add(loginTimeout)
 	if urgent {

@@ -59,8 +59,8 @@ type pageOperation struct {
 	Forbidden bool
 }
 
-// answerOperatorPage serves the operator's page and its data to the logged-in operator who. It
-// returns false if the request is for another route.
+// answerOperatorPage serves the operator's page and its data. The last argument is the name of the
+// logged-in operator. It returns false if the request is for another route.
 func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 	if page.AnswerOperator(c) {
 		return true

@@ -15,8 +15,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// PageReplica is the answer of /page/replica, which the public page shows about a replica. A client
-// that is not on a member's host gets only the ID.
+// PageReplica is the answer of /page/replica, which the public page shows about a replica. Most
+// clients get only the ID. The other fields are for clients that may use the replica's own routes
+// on the port http, and the port http_public never has them.
 type PageReplica struct {
 	ID           int    `json:"id"`
 	Role         string `json:"role,omitempty"` // as in /v1/status, or "waiting" before it joins

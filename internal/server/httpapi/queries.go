@@ -32,7 +32,7 @@ type queries struct {
 	books web.Shared[*booksText]
 	// states and pieces are semaphores that limit the transfers to other replicas.
 	states, pieces chan struct{}
-	stateAgain     time.Time // earliest time for the next call of state; guarded by one
+	stateAgain     time.Time // earliest time for the next copy of the state; guarded by queries.one
 	// logs is a semaphore that limits the readers of the log.
 	logs chan struct{}
 }
@@ -73,9 +73,10 @@ func newQueries(r *Replica) *queries {
 	return q
 }
 
-// read calls f to read the market while the loop applies no entries. Just before that, first runs
-// on the loop, and so sees the same state as f. f must call stop often, and return false if it
-// gives up because stop returned true. read then tries again after a pause.
+// read calls f to read the market while the loop applies no entries. Just before each call of f,
+// the function first runs on the loop, and so sees the same state as f. f must call its argument
+// stop often. If stop returns true, f must give up and return false. read then tries again after a
+// pause, and returns an error once queryTimeout has passed.
 func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bool) (err error) {
 	q.one.Lock()
 	defer q.one.Unlock()
@@ -93,8 +94,8 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 	}
 }
 
-// tryRead makes one attempt for read. whole is true if f has finished. lasting is true if another
-// attempt would fail too.
+// tryRead makes one attempt for queries.read. The result whole is true if f has finished. The
+// result lasting is true if another attempt would fail too.
 func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool) bool) (whole, lasting bool,
 	err error) {
 	var market *book.Market
@@ -203,8 +204,8 @@ func (q *queries) places(path string) chan struct{} {
 	return q.pieces
 }
 
-// take acquires the semaphore places without waiting. It returns false if all places are in use. A
-// nil semaphore has no limit.
+// take acquires a place in a semaphore without waiting. It returns false if all places are in use.
+// A nil semaphore has no limit.
 func take(places chan struct{}) bool {
 	if places == nil {
 		return true

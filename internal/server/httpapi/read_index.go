@@ -33,7 +33,7 @@ var (
 )
 
 // readIndex gets the read index from the leader, which may be this replica. The answer also says
-// whether the login of is revoked.
+// whether the given login is revoked.
 func (h *Server) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	id := h.r.leaderID()
 	member, known := h.r.Config.Member(id)

@@ -59,7 +59,7 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	return false
 }
 
-// allows reports whether the caller of an admitted request has the rights of the role needed. A
+// allows reports whether the caller of an authenticated request has the rights of the given role. A
 // replica has all rights.
 func (h *Server) allows(c *fasthttp.RequestCtx, needed logon.Role) bool {
 	login, _ := c.UserValue(loginKey).(leader.Login)

@@ -13,8 +13,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// market answers health checks, orders over REST, and requests for market data. If roles is true,
-// the answer to a health check may name the replica's role.
+// market answers health checks, orders over REST, and requests for market data. If the parameter
+// roles is true, the answer to a health check may name the replica's role.
 func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
 	if !h.answerHealth(c, roles) && h.awaitOpening(c) && !h.r.Orders.Handle(c) {
 		h.r.Feed.Handle(c)

@@ -8,9 +8,10 @@ import "exchange/book"
 // different files reject the same orders, and a journal replays with the same results after the
 // settings have changed.
 
-// watchBounds proposes new bounds if the tables of all voters allow other bounds than those in
-// effect. It raises a bound only after every voter has reported its table sizes. version is the
-// cluster version that will be in effect after the queued commands.
+// watchBounds proposes new bounds if the voters' table sizes call for higher or lower bounds than
+// those in effect. It raises a bound only after every voter has reported its table sizes. The
+// argument is the cluster version that will be in effect after the queued commands. Before
+// book.BoundsBehaviour, watchBounds proposes nothing.
 func (l *Leader) watchBounds(version int) {
 	inEffect, committed := l.r.Market().Bounds()
 	if !committed {
@@ -33,8 +34,9 @@ func (l *Leader) watchBounds(version int) {
 const foundingRules = 9
 
 // foundingBounds returns the commands that set the first cluster version and the first bounds of a
-// new market. The leader cannot wait for all replicas to report their table sizes, because a
-// replica may be down. If the first bounds are too high, watchBounds lowers them later.
+// new market. It returns nil if the market has already started or has bounds, and in a simulation.
+// The leader cannot wait for all replicas to report their table sizes, because a replica may be
+// down. If the first bounds are too high, watchBounds lowers them later.
 func (l *Leader) foundingBounds() []book.Command {
 	if _, committed := l.r.Market().Bounds(); committed || l.r.Market().Phase() != 0 || l.r.Peers() == nil {
 		return nil

@@ -17,15 +17,15 @@ const (
 )
 
 // Editor implements admin.Editor, the exclusive right to change the reference data. It is valid
-// until it is closed or the leadership ends. Only the loop uses its fields first, records and
-// events.
+// until it is closed or the leadership ends. The fields first, records and events belong to the
+// loop.
 type Editor struct {
 	l *Leader
-	// do runs a function on the loop, and returns false if the replica has stopped.
+	// do runs a function on the loop, and returns false if the loop is not running.
 	do      func(func()) bool
 	request func() uint64
-	// first is the request id of the first proposed record. The other records have the following
-	// ids.
+	// The field first has the request id of the first proposed record. The ids of the other records
+	// count up from there.
 	first   uint64
 	records []book.Record
 	events  []book.Event
@@ -34,8 +34,9 @@ type Editor struct {
 // unapplied returns the records that have been proposed but not yet applied.
 func (e *Editor) unapplied() []book.Record { return e.records[len(e.events):] }
 
-// Edit waits until no other Editor is open, and returns a new one. It must not be called on the
-// loop. do runs a function on the loop, and request returns a new request id.
+// Edit waits until no other Editor is open, and returns a new one. It returns ErrNotLeader if this
+// replica is not a leader that takes requests. It must not be called on the loop. The first
+// argument must run a function on the loop, and the second must return a new request id.
 func (l *Leader) Edit(do func(func()) bool, request func() uint64) (*Editor, error) {
 	l.editing.Lock()
 	e, leads := &Editor{l: l, do: do, request: request}, false
@@ -67,8 +68,8 @@ func (notLeader) Is(target error) bool { return target == admin.ErrUndecided }
 // Close releases the Editor, so that the next call of Edit can return.
 func (e *Editor) Close() { e.l.editing.Unlock() }
 
-// Look runs f with the market on the loop. It returns admin.ErrUndecided instead if the leadership
-// has ended.
+// Look runs f with the market on the loop. Instead of running f, it returns admin.ErrUndecided if
+// the leadership has ended, and admin.ErrStopping if the loop is not running.
 func (e *Editor) Look(f func(*book.Market)) (err error) {
 	err = admin.ErrStopping
 	e.do(func() {

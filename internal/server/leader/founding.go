@@ -61,7 +61,7 @@ func (l *Leader) awaitsFirstRules(now int64) bool {
 }
 
 // warnOfBuyingPower logs, once per leadership, that the cluster version in effect cannot require
-// buying power. until describes the consequence.
+// buying power. The argument says what happens until the version is raised.
 func (l *Leader) warnOfBuyingPower(until string) {
 	if l.founding.warned || l.r.Peers() == nil {
 		return

@@ -68,9 +68,10 @@ type Replica struct {
 	// CancelOnDisconnect returns the command that cancels a disconnected session's orders, and the
 	// grace period before that command is due.
 	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
-	// TakeOverCancel offers the gateway such a cancel command, which became due at the monotonic
-	// time due. It returns true if the gateway takes the command over, because it is still checking
-	// a logon that arrived before that time.
+	// TakeOverCancel offers the gateway a command from CancelOnDisconnect, together with the
+	// monotonic time at which that command became due. It returns true if the gateway is still
+	// checking a logon of the session that arrived before that time. The gateway then sends the
+	// command itself if the logon fails.
 	TakeOverCancel func(c *book.Command, due int64) bool
 	// SetTimeZones gives the gateways the time zones in which they interpret dates.
 	SetTimeZones func([]*time.Location)
@@ -98,10 +99,10 @@ type leadership struct {
 	active bool           // this replica leads, and its state is current
 	ready  bool           // the market's start is complete, and clients' commands are accepted
 	queue  []book.Command // commands to propose before any client's command
-	// asked is the command index that the market will have when the queued steps are applied. Tend
-	// waits for that index, because it would otherwise queue the same steps again.
+	// The field asked is the command index that the market will have when the queued commands are
+	// applied. Tend waits for that index, because it would otherwise queue the same commands again.
 	asked uint64
-	// refused has the symbols that the market has refused to list.
+	// The list refused has the symbols that the market has refused to list.
 	refused []book.ClientID
 	// editor is the newest Editor of this leadership, or nil.
 	editor *Editor
@@ -123,8 +124,8 @@ type leadership struct {
 // New returns an idle Leader.
 func New(r Replica) *Leader { return &Leader{r: r, started: r.Monotonic()} }
 
-// Begin starts a leadership, and drops all state of an earlier one. The commands in first are
-// proposed before all others.
+// Begin starts a leadership, and drops all state of an earlier one. The given commands are proposed
+// before all others.
 func (l *Leader) Begin(first ...book.Command) {
 	l.leadership = leadership{active: true, queue: append(l.queue[:0], first...)}
 	l.outage.happened = l.followsOutage()
@@ -248,7 +249,7 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 		l.pieces.tickApplied()
 		if book.SetsTime(c) && l.active {
 			l.FollowSchedule()
-			l.outage.cancels = nil // their due times are obsolete; the gateways time the grace periods
+			l.outage.cancels = nil // their due times are obsolete now, so leave these cancels to the gateways
 		}
 	case book.NewDay:
 		l.changesDay = false

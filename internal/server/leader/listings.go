@@ -9,7 +9,8 @@ import (
 
 // appendListing appends the commands that list an instrument. It uses a change record if the
 // cluster version has records and the instrument fits into one. Otherwise it uses the older command
-// ListInstrument.
+// ListInstrument. It appends nothing for an instrument with terms that only book.ReferenceBehaviour
+// supports.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()
 	if err == nil && !t.Plain() {

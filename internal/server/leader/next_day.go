@@ -32,7 +32,7 @@ const (
 type dayWatch struct {
 	calendar
 	looked  int64  // when watchRules last ran, in monotonic ns
-	plan    string // hash of the files' schedule that was last proposed or found in effect
+	plan    string // hash of the schedule that watchPlan last proposed or found in effect
 	due     int64  // when the next day began to wait for clocks, in monotonic ns, or 0
 	stuck   bool   // the next day cannot begin, and the reason has been logged
 	closing closing
@@ -44,9 +44,9 @@ type calendar struct {
 	nextDay, nextWeek int64 // nextDay is 0 if no day is scheduled
 	zone              *time.Location
 	unknownZone       error
-	// scheduled is the start of the next day by the schedule alone. nextDay is later if a change to
-	// summer time has moved an instrument's close past that time. revision is the revision of the
-	// reference data from which nextDay was computed.
+	// The field scheduled is the start of the next day by the schedule alone. nextDay is later than
+	// that if a change to summer time has moved an instrument's close past the scheduled start. The
+	// field revision is the revision of the reference data from which nextDay was computed.
 	scheduled int64
 	revision  uint64
 }
@@ -58,7 +58,8 @@ type calendarSource struct {
 }
 
 // update computes the times again if the schedule or the market's day has changed, and reports
-// whether that was so.
+// whether that was so. A change of the instruments' calendars may also move nextDay, but is not
+// reported.
 func (c *calendar) update(l *Leader) (changed bool) {
 	of := calendarSource{began: l.r.Market().DayBegan()}
 	of.Schedule, of.since, of.committed = l.r.Market().Schedule()
@@ -120,8 +121,8 @@ func (l *Leader) FollowSchedule() {
 }
 
 // beginDueDay queues the commands that begin the next day, if its time has come. It returns true if
-// the change of day is in progress, which includes waiting for the other replicas' clocks or for
-// the closing auctions.
+// it has queued them, or if it is waiting for the other replicas' clocks or for the closing
+// auctions. If the day cannot begin, it logs the reason once and returns false.
 func (l *Leader) beginDueDay(now int64) (busy bool) {
 	l.FollowSchedule()
 	d := &l.day

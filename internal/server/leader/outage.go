@@ -24,8 +24,8 @@ const (
 
 // outageWatch has what a new leader still has to do because of an outage.
 type outageWatch struct {
-	// happened is true if this leadership follows an outage. checked is true once returnFromOutage
-	// has checked the sessions' grace periods.
+	// The flag happened is true if this leadership follows an outage. The flag checked is true once
+	// returnFromOutage has checked the sessions' grace periods.
 	happened, checked bool
 	// cancels has the cancel commands for the sessions that had disconnected before the outage, the
 	// earliest first. The leader proposes them itself, because the gateways restart all grace
@@ -48,8 +48,8 @@ func (l *Leader) followsOutage() bool {
 }
 
 // returnFromOutage queues the cancels that are overdue for a new leader, and after an outage also
-// the command that delays auctions. It does so once per leadership, and reports whether it has
-// queued anything.
+// the command that delays auctions. It does so once per leadership, and only from
+// book.IsolationBehaviour on. It reports whether it has queued anything.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked || m.Behaviour() < book.IsolationBehaviour {
@@ -80,8 +80,9 @@ func (l *Leader) returnFromOutage() bool {
 	return len(l.queue) > 0
 }
 
-// queueDueCancels queues the cancels that are due at the time wall. It leaves a cancel to the
-// gateway if the session's logon arrived in time and is still being checked.
+// queueDueCancels queues the cancels that are due at the given time of day. It leaves a cancel to
+// the gateway if the session's logon arrived in time and is still being checked. While the day is
+// changing, it queues nothing.
 func (l *Leader) queueDueCancels(wall int64) {
 	for o := &l.outage; len(o.cancels) > 0 && o.cancels[0].at <= wall && !l.DayIsChanging(); o.cancels = o.cancels[1:] {
 		if c := &o.cancels[0]; !l.r.TakeOverCancel(&c.Command, l.r.Monotonic()-(wall-c.at)) {
@@ -90,8 +91,9 @@ func (l *Leader) queueDueCancels(wall int64) {
 	}
 }
 
-// holdCalls queues a command that keeps call phases from ending by themselves. It lasts for the
-// duration hold, or until the next day begins if that is sooner.
+// holdCalls queues a command that keeps call phases from ending by themselves. The command has
+// effect for the given duration, or until the next day begins if that is sooner. holdCalls queues
+// nothing if no instrument is in a call phase or has a calendar.
 func (l *Leader) holdCalls(hold time.Duration) {
 	if !mayHaveCalls(l.r.Market()) {
 		return

@@ -26,9 +26,9 @@ const (
 // phaseWatch has the state that a leader needs to propose changes of phase.
 type phaseWatch struct {
 	looked int64 // the time of day of the last check, in units of phasesEvery
-	// unconfirmed is when a due change of phase began to wait for the other replicas' clocks, in
-	// monotonic ns, or 0 if none waits. holdsOrders is true while clients' commands wait too, which
-	// they do for at most clocksTimeout.
+	// The field unconfirmed is the time at which a due change of phase began to wait for the other
+	// replicas' clocks, in monotonic ns. It is 0 if no change waits. holdsOrders is true while
+	// clients' commands wait too, which they do for at most clocksTimeout.
 	unconfirmed int64
 	holdsOrders bool
 }
@@ -83,6 +83,9 @@ type closing struct {
 // Each step waits for the auctions of the step before. If the day is overdue by more than
 // lateClose, as after an outage, it is too late for these auctions. Step 1 then delays all auctions
 // instead, so that step 2 closes the instruments without an auction.
+//
+// Before book.IsolationBehaviour, closeBeforeDay at most queues the closes of step 1, and returns
+// true at once.
 func (l *Leader) closeBeforeDay() (closed bool) {
 	m, c := l.r.Market(), &l.day.closing
 	late := l.r.Wall()-l.day.nextDay > lateClose

@@ -40,14 +40,14 @@ const (
 // pieceWatch decides when the next piece is proposed.
 type pieceWatch struct {
 	stage pieceStage
-	// began is when the last piece was proposed, and nextAt is when the pause after it ends. Both
-	// are in monotonic ns.
+	// The field began is the time when the last piece was proposed, and nextAt is the time when the
+	// pause after that piece ends. Both are in monotonic ns.
 	began, nextAt int64
 }
 
-// watch makes the next piece due when the pause has ended. It is called in each turn in which the
-// market has unfinished work. There is no pause while a new day is opening, because no client can
-// be served then.
+// watch makes the next piece due when the pause has ended, but only if mayAddOutput is true. It is
+// called in each turn in which the market has unfinished work. There is no pause while a new day is
+// opening, because no client can be served then.
 func (p *pieceWatch) watch(now int64, mayAddOutput, opening bool) {
 	if p.stage == applied {
 		p.stage = pausing

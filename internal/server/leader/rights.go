@@ -39,6 +39,6 @@ func (l *Leader) Revokes(login Login) bool {
 	return HadOperator(l.r.Market(), login.Name)
 }
 
-// HadOperator reports whether the state has the note that is kept for each operator. That note
-// remains after the operator is removed.
+// HadOperator reports whether the state has, or has ever had, an operator with this name. It looks
+// for a book.Note that is stored for each operator, and that remains after the operator is removed.
 func HadOperator(m *book.Market, name string) bool { return m.Note("operator "+name) != "" }

@@ -32,7 +32,8 @@ func (l *Leader) raiseRules(version byte) book.Command {
 
 // requireBuyingPower queues the record that makes all orders need buying power, if the leader's
 // file has funds.require_cover and the market does not. It reports whether it has queued the
-// record. A new leader accepts orders only after that record is applied.
+// record. A new leader accepts orders only after that record is applied. Before
+// book.IsolationBehaviour, requireBuyingPower only logs a warning.
 func (l *Leader) requireBuyingPower() bool {
 	m := l.r.Market()
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {

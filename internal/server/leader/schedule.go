@@ -41,12 +41,14 @@ func (l *Leader) watchPlan() {
 }
 
 // localZoneNote is the name of the book.Note that says which time zone "Local" means in this
-// cluster. It is the host's time zone of the first leader that found "Local" in the schedule.
+// cluster. The first leader that finds "Local" in the schedule stores its own host's time zone in
+// that note.
 const localZoneNote = "local time zone"
 
 // scheduleChange returns the next record that is needed to bring the files' schedule into effect,
-// or nil if none is needed. It replaces the time zone "Local" with a real name, which it first
-// stores in a note.
+// or nil if none is needed. If the schedule has the time zone "Local", the first record is a note
+// with the name of this host's time zone, and the next record is the schedule with that name.
+// "Local" stays if the name is unknown.
 func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	record := reference.FollowSchedule(m, ofFiles)
 	wanted, isNew := record.(book.Schedule)
@@ -77,8 +79,8 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 	return l.r.Peers().PlanOfMajority()
 }
 
-// clocksReached reports whether a majority of the clocks has reached the time at, in ns since the
-// Unix epoch. This replica's own time of day must have reached it already.
+// clocksReached reports whether a majority of the clocks has reached the given time, which is in ns
+// since the Unix epoch. This replica's own time of day must have reached it already.
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }

@@ -30,8 +30,9 @@ func (l *Leader) stepStart(now int64) bool {
 // AppendStart appends the commands that the market still needs in order to open as cfg says. In
 // order, these are the start of messages, the instruments, participants and sessions, the start of
 // system hours, and the start of market hours. If the end of a day is in progress, it appends the
-// next step of that instead. It looks only at the market's state, so a new leader continues where
-// the old leader stopped.
+// next step of that end in place of the start events. If the day has ended and cfg names a later
+// feed session, it appends the new day. AppendStart looks only at the market's state, so a new
+// leader continues where the old leader stopped.
 func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Command {
 	phase := m.Phase()
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }

@@ -10,7 +10,7 @@ import "exchange/book"
 type clockWatch struct {
 	looked int64 // when the clock was last checked, in monotonic ns
 	asked  int64 // the due time for which the last Tick was proposed, in ns since the Unix epoch
-	marked int64 // when silent last returned true, in monotonic ns
+	marked int64 // when the method silent last returned true, in monotonic ns
 }
 
 const (
@@ -21,9 +21,10 @@ const (
 	timeMarkEvery = int64(1_000_000_000)
 )
 
-// due reports whether a Tick has to be proposed now. next is when the market's next timer expires,
-// last is the timestamp of its last command, and wall is the time of day. All three are in ns since
-// the Unix epoch.
+// due reports whether a Tick has to be proposed now, because an order expires or the market's time
+// is older than timeMarkEvery. The arguments are the earliest expiry time of an order, the
+// timestamp of the market's last command, and the time of day. All three are in ns since the Unix
+// epoch.
 func (c *clockWatch) due(next, last, wall int64) bool {
 	next = min(next, last+timeMarkEvery)
 	if wall < next || c.asked == next {
@@ -35,8 +36,8 @@ func (c *clockWatch) due(next, last, wall int64) bool {
 
 // silent reports whether a Tick is needed because no entry has been applied for timeMarkEvery. That
 // Tick shows the other replicas and the readers of market data that a majority still commits
-// entries. This matters while the leader's time of day is behind the market's time, because due
-// then returns false.
+// entries. This matters while the leader's time of day is behind the market's time, because
+// clockWatch.due then returns false.
 func (c *clockWatch) silent(appliedAt, now int64) bool {
 	if now-max(appliedAt, c.marked) < timeMarkEvery {
 		return false

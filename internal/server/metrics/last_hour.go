@@ -55,7 +55,7 @@ func (h *LastHour) Start(status func() *replicaapi.Status, times *OrderTimes) {
 // Stop ends the goroutine that Start has started. It must be called only once.
 func (h *LastHour) Stop() { h.ticker.Stop() }
 
-// read reads the replica's counters, and passes them to add.
+// read reads the replica's counters, and passes them to the method add.
 func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 	var now totals
 	// Ignore the counters while the replica catches up or installs a state, because old orders
@@ -70,7 +70,8 @@ func (h *LastHour) read(s *replicaapi.Status, times *OrderTimes) {
 }
 
 // add completes a sample when the time of day has entered the next slot. So the slots of all
-// replicas cover the same times. The zero value of now means that the counters are unknown.
+// replicas cover the same times. The argument is the zero value if the counters are unknown. add
+// stores no sample for a slot in which the counters were unknown or went back.
 func (h *LastHour) add(now totals) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

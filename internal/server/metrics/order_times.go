@@ -31,7 +31,8 @@ var orderBounds = [...]int64{5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 50
 // Begin is called when a leadership begins. It forgets the entries that are in flight.
 func (t *OrderTimes) Begin() { t.proposed, t.applied, t.settled = 0, 0, 0 }
 
-// Propose notes that an entry was proposed in the turn that began at now.
+// Propose notes that an entry was proposed. The argument is the start time of the current turn, in
+// monotonic ns.
 func (t *OrderTimes) Propose(now int64) {
 	t.begun[t.proposed%orderTimesKept] = now
 	t.proposed++

@@ -50,8 +50,8 @@ func (f timedFile) Sync() error {
 	return err
 }
 
-// TimeSyncs wraps a disk, so that the durations of its syncs go into the returned histogram. The
-// buckets range from 50 µs to 3 s.
+// TimeSyncs wraps a disk, so that the durations of the syncs of journal segments go into the
+// returned histogram. The buckets range from 50 µs to 3 s.
 func TimeSyncs(disk journal.Disk) (journal.Disk, prometheus.Histogram) {
 	syncs := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "exchange_journal_sync_seconds", Help: "Latency of the journal's syncs to disk.",

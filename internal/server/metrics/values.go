@@ -8,8 +8,9 @@ type metric struct {
 	kind       prometheus.ValueType
 	value      float64
 	labels     []string // pairs of a name and a value
-	// Only a histogram has buckets and count. buckets maps each upper bound, in seconds, to the
-	// number of durations up to that bound. value is then the sum of all durations.
+	// Only a histogram uses the fields buckets and count. The map buckets gives, for each upper
+	// bound in seconds, the number of durations up to that bound. In a histogram, the field value
+	// is the sum of all durations.
 	buckets map[float64]uint64
 	count   uint64
 }

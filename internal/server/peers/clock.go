@@ -40,7 +40,7 @@ type Clock struct {
 
 	mu       sync.Mutex
 	readings Readings
-	market   MarketTime // the market's time at the last call of decide
+	market   MarketTime // the market's time at the last call of Follow or Review
 }
 
 // trust says how reliable the time of a Clock is.
@@ -72,8 +72,8 @@ type Readings struct {
 	// this host's clock if this replica is a voter.
 	Own    int64
 	Voters []int64
-	// Kept has the time of each other voter whose Clock is Agreed. Majority is the number of voters
-	// that form a majority.
+	// Kept has the time of the Clock of each other voter, but only if a majority has agreed with
+	// that time (Clock.Agreed). Majority is the number of voters that form a majority.
 	Kept     []int64
 	Majority int
 }
@@ -82,7 +82,8 @@ type Readings struct {
 // no state yet.
 type MarketTime struct {
 	HasState bool
-	// Begun is true if the market has applied a command. Last is then the time of its last command.
+	// Begun is true if the market has applied a command. The field Last is then the time of the
+	// market's last command.
 	Begun bool
 	Last  int64
 	// LimitsStop is true if longestStop applies. A market with an older cluster version opens after
@@ -90,8 +91,8 @@ type MarketTime struct {
 	LimitsStop bool
 }
 
-// NewClock returns a Clock that begins with own, the time of this host's clock. It is not Known
-// yet.
+// NewClock returns a Clock that begins with the given time of this host's clock. Its method Known
+// returns false until the Clock has chosen a time from readings.
 func NewClock(own int64) *Clock {
 	c := &Clock{readings: Readings{Own: own, Majority: 1}}
 	c.ahead.Store(own)
@@ -171,17 +172,22 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 }
 
 // suffice reports whether enough clocks have been read to choose a time although they disagree. A
-// clock that has not been read may be the only correct one. So a bare majority of readings is
-// enough only if one of them is close to the market's time.
+// clock that has not been read may be the only correct one. So it takes 2*Majority-1 clocks, which
+// means all voters if their number is odd. A majority of the clocks is enough if one of them is
+// close to the market's time.
 func (r *Readings) suffice(m MarketTime) bool {
 	short := func(clock int64) bool { return m.Begun && distance(clock, m.Last) <= largestJump }
 	return len(r.Voters) >= 2*r.Majority-1 || len(r.Voters) >= r.Majority && slices.ContainsFunc(r.Voters, short)
 }
 
 // takeEarliest takes the earliest clock that is not far behind the market's time. The earliest
-// clock is the safe choice, because a time that is too early expires no order. Unless a majority of
-// the clocks has reached that time, it must be within largestJump of the market's time. Otherwise
-// the Clock continues from the market's time.
+// clock is the safe choice, because a time that is too early expires no order. There are two
+// exceptions:
+//
+//   - If no majority of the clocks has reached that time, and it is more than largestJump after the
+//     market's time, the Clock continues from the market's time.
+//   - If that time is more than longestStop after the market's time, a market that is not open yet
+//     waits for an operator (AwaitsOperator).
 func (c *Clock) takeEarliest(m MarketTime) {
 	earliest := int64(math.MaxInt64)
 	for _, clock := range append([]int64{c.readings.Own}, c.readings.Voters...) {
@@ -218,8 +224,9 @@ func (m MarketTime) isFarBefore(clock int64) bool {
 	return m.Begun && m.LimitsStop && clock-m.Last > longestStop
 }
 
-// agreement returns a time on which a majority of the voters' clocks agrees. It prefers this host's
-// clock, and then kept, the Clock's current time. So the time moves as little as possible.
+// agreement returns a time on which a majority of the voters' clocks agrees. It tries this host's
+// clock first, then the argument, which is the Clock's current time, and then the voters' clocks.
+// So the time moves as little as possible.
 func (r *Readings) agreement(kept int64) (majority int64, found bool) {
 	for _, candidate := range append([]int64{r.Own, kept}, r.Voters...) {
 		agree := 0
@@ -256,7 +263,8 @@ var ErrClocksDiffer = errors.New("no majority of the replicas' clocks agrees on 
 var ErrClocksBehind = errors.New("the clocks are behind the market's time")
 
 // Confirm sets the Clock to the time of the majority, however large the jump is. It returns an
-// error, and changes nothing, if no majority agrees or if that time is before earliest.
+// error, and changes nothing, if no majority agrees or if the majority's time is before the given
+// time.
 func (c *Clock) Confirm(earliest int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -271,10 +279,12 @@ func (c *Clock) Confirm(earliest int64) error {
 	return nil
 }
 
-// TimeWasSet takes the time that an operator has set at another replica. It drops the readings,
-// because they may be from before the clocks were corrected. The Clock keeps its time if that was
-// far from the market's previous time. In that case it has already followed the corrected clocks,
-// or the replica is applying old commands.
+// TimeWasSet is called when an operator has set the market's time at another replica. It drops the
+// readings, because they may be from before the clocks were corrected.
+//
+// The Clock takes the new time only if its own time was Known, and within largestJump of the
+// market's previous time. If it was further away, the Clock has already followed the corrected
+// clocks, or the replica is applying old commands.
 func (c *Clock) TimeWasSet(ahead int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -41,15 +41,16 @@ func OwnClock(c *config.Config) (ahead int64) {
 	return ahead + int64(clockError(c))
 }
 
-// TimeOf returns the MarketTime of a market whose last command has the timestamp last, under the
-// cluster version behaviour. now is the current monotonic time.
+// TimeOf returns the MarketTime of a market. The arguments are the timestamp of the market's last
+// command, its cluster version, and the current monotonic time.
 func TimeOf(last int64, behaviour int, now int64) MarketTime {
 	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsBehaviour}
 }
 
-// noteClock stores a reading of another replica's clocks. wall is that host's time of day, and kept
-// is the time of its Clock, or 0 if it has sent none. The reading is assumed to be from the middle
-// of the round trip, so its error is at most half of the round trip.
+// noteClock stores a reading of another replica's two clocks. The parameter wall is that host's
+// time of day. The parameter kept is the time of that replica's Clock, or 0 if it has sent none.
+// The reading is assumed to be from the middle of the round trip, so its error is at most half of
+// the round trip. A reading that took longer than roughRoundTrip is dropped.
 func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	took := time.Since(asked)
 	middle := replica.Now() - int64(took/2)
@@ -199,8 +200,8 @@ func (s *Monitor) logClocks(own int64) {
 	s.clockProblem = problem
 }
 
-// ClockStatus compares the market's time with the hosts' clocks. last is the timestamp of the
-// market's last command.
+// ClockStatus compares the market's time with the hosts' clocks. The argument is the timestamp of
+// the market's last command.
 func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
 	clock, now := s.r.Clock, replica.Now()
 	status := replicaapi.ClockStatus{Kept: s.keptTime()}
@@ -214,8 +215,9 @@ func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
 	return status
 }
 
-// ClocksReached reports whether a majority of the clocks has reached the time at, in ns since the
-// Unix epoch. This replica's own time of day must have reached it already, and counts as one clock.
+// ClocksReached reports whether a majority of the clocks has reached the given time, which is in ns
+// since the Unix epoch. This replica's own time of day must have reached it already, and counts as
+// one clock.
 func (s *Monitor) ClocksReached(at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

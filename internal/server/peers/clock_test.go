@@ -15,13 +15,13 @@ const (
 	year = 365 * day
 )
 
-// readingsOf returns the Readings of a voter with the clock own, in a cluster with the given number
-// of voters. others are the clocks of the voters that have answered.
+// readingsOf returns the Readings of one voter. The arguments are the number of voters in the
+// cluster, this voter's clock, and the clocks of the other voters that have answered.
 func readingsOf(voters int, own int64, others ...int64) Readings {
 	return Readings{Own: own, Voters: append(others, own), Majority: voters/2 + 1}
 }
 
-// stoppedAt returns the MarketTime of a market whose last command has the time last.
+// stoppedAt returns the MarketTime of a market whose last command has the given time.
 func stoppedAt(last int64) MarketTime {
 	return MarketTime{HasState: true, Begun: true, Last: last, LimitsStop: true}
 }

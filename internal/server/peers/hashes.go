@@ -16,12 +16,12 @@ const HashesKept = 1 << 16
 
 type hashCell struct{ index, hash uint64 }
 
-// NewHashes returns a Hashes with room for the hashes of kept commands. kept must be a power of
-// two.
+// NewHashes returns a Hashes with room for the given number of hashes. That number must be a power
+// of two.
 func NewHashes(kept int) *Hashes { return &Hashes{cells: make([]hashCell, kept)} }
 
-// Store notes the state hash after the command with the given index. At returns it only after
-// Publish.
+// Store notes the state hash after the command with the given index. The method At returns that
+// hash only after the next Publish.
 func (r *Hashes) Store(index, hash uint64) {
 	if len(r.fresh) == len(r.cells) {
 		r.fresh = r.fresh[:copy(r.fresh, r.fresh[len(r.fresh)/2:])]

@@ -66,7 +66,7 @@ type Monitor struct {
 
 	timeSetAt    time.Time             // readings that were requested before this time are ignored
 	clocks       map[int]time.Duration // by replica id: how far its clock is ahead of ours
-	ahead, kept  map[int]int64         // by voter id: its values for Readings.Voters and Readings.Kept
+	ahead, kept  map[int]int64         // by voter id: ahead is for Readings.Voters, kept for Readings.Kept
 	clockProblem string                // the problem that logClocks logged last
 
 	settings      map[string]string   // the hashes of this replica's settings, by name
@@ -120,9 +120,9 @@ func (s *Monitor) managed() bool {
 }
 
 // Answer returns this replica's answer to another replica's request for the state hash after a
-// command. plan is the hash of the requester's schedule, and the answer includes this replica's
-// schedule only if that differs. Answer returns false if the command has not been applied yet, or
-// if its hash is no longer kept.
+// command. The parameter plan is the hash of the requester's schedule. The answer includes this
+// replica's schedule only if the two schedules differ. Answer returns false if the command has not
+// been applied yet, or if its hash is no longer kept.
 func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bool) {
 	hash, ok := s.r.Hashes.At(command)
 	if !ok {
@@ -148,8 +148,8 @@ func (s *Monitor) historyAt(command uint64) int64 {
 	return 0
 }
 
-// Learn stores everything in another replica's answer except the state hash. asked is when the
-// request was sent.
+// Learn stores what another replica's answer says about its table sizes, schedule, secret, cluster
+// version, clocks and settings. The last argument is the time when the request was sent.
 func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.noteTables(id, answer.Tables)
 	s.notePlan(id, answer)
@@ -205,8 +205,9 @@ func (s *Monitor) ownSite() string {
 	return ""
 }
 
-// ask returns another replica's state hash after the command. If that replica has not applied the
-// command yet, ask repeats the request up to the deadline until.
+// ask returns another replica's state hash after the command, and passes the answer to Learn. If
+// that replica has not applied the command yet, ask repeats the request until the given deadline.
+// It returns false if no answer comes, or if the answer is from another cluster or history.
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
 		var theirs replicaapi.StateHash

@@ -32,7 +32,7 @@ func hashPlan(p schedule.Plan) *Plan {
 }
 
 // notePlan stores the schedule from another replica's answer. The answer leaves the schedule out if
-// it equals this replica's.
+// it equals this replica's, or if the other replica's file has no schedule.
 func (s *Monitor) notePlan(id int, answer *replicaapi.StateHash) {
 	var plan *Plan // stays nil if the answer names no schedule, as with an older program
 	if answer.Schedule != nil {

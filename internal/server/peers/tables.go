@@ -16,9 +16,9 @@ func (s *Monitor) noteTables(id int, tables book.Bounds) {
 }
 
 // RoomOfAll returns the highest limits that fit into the tables of all voters that have answered.
-// all is true if every voter has answered. A running non-voter also counts if the limits inEffect
-// fit into its tables, because higher limits would stop it. inEffect is the zero value for a new
-// market.
+// The second result is true if every voter has answered. The argument has the limits in effect, or
+// the zero value for a new market. A running non-voter also counts if the limits in effect fit into
+// its tables, because higher limits would stop it.
 func (s *Monitor) RoomOfAll(inEffect book.Bounds) (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -18,10 +18,11 @@ const nonVoterRules = 12
 // knownBy returns the newest cluster version that a member certainly supports. The caller must hold
 // s.mu.
 //
-// Even without an answer, two kinds of member must support nonVoterRules: a non-voter, and any
-// member after a change of members, which older programs cannot follow. So such a member does not
-// keep the version below nonVoterRules while it is down. A host that joins needs that version,
-// because its file has no sessions and accounts.
+// Two kinds of member are known to support nonVoterRules even if they do not answer. The first is a
+// non-voter. The second is any member once the list of members has changed, because older releases
+// cannot follow such a change. So these members do not keep the cluster version below nonVoterRules
+// while they are down. A host that joins needs that version, because its file has no sessions and
+// accounts.
 func (s *Monitor) knownBy(m config.Member) int {
 	changed := s.r.MembersChanged() && !planted.Bug("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
@@ -76,12 +77,13 @@ func (s *Monitor) ForgetProgram(id int) {
 	s.known[id] = 0
 }
 
-// foundingTimeout is how long AskAll repeats its requests. So a replica that is down does not keep
-// a new market closed. The cluster version is then raised when that replica starts.
+// foundingTimeout is how long AskAll repeats its requests. The timeout prevents a replica that is
+// down from keeping a new market closed. The cluster version is then raised when that replica
+// starts.
 const foundingTimeout = time.Second
 
 // AskAll requests the state hash after a command from all other members, in order to learn their
-// cluster versions from the answers. It sets done when all requests have ended.
+// cluster versions from the answers. It sets the given flag when all requests have ended.
 func (s *Monitor) AskAll(command uint64, done *atomic.Bool) {
 	defer done.Store(true)
 	until := time.Now().Add(foundingTimeout)

@@ -11,7 +11,8 @@ import (
 )
 
 // Elsewhere returns the addresses of the other members in the form " (A, B)", for use in a message.
-// address chooses the kind of address. The result is "" if there are no other members.
+// The given function chooses one address of each member. The result is "" if there are no other
+// members.
 func Elsewhere(cfg *config.Config, address func(config.Member) string) string {
 	var others []string
 	for _, m := range cfg.Others() {

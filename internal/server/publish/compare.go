@@ -13,7 +13,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// comparison compares this replica's feed with the feeds of the other replicas. It compares their
+// comparison compares this replica's feed with the feed of each other replica. It compares the two
 // rolling hashes at the last feed number that both replicas have. Subscribers rely on all replicas
 // sending the same message for a feed number, so a difference is an alarm. It is logged at once,
 // and the status and the metrics show it for the rest of the feed session.

@@ -36,7 +36,8 @@ func newContact(r *Replica, store *feed.Store) *contact {
 }
 
 // lost returns an error if this replica has lost contact with the majority. It returns nil if the
-// market data is current, or if the replica has not applied any entry yet.
+// market data is current, if the replica has not applied any entry yet, or if the feed session has
+// ended.
 func (c *contact) lost() error {
 	s := c.status()
 	if s == nil || s.DecidedAt == 0 {
@@ -56,8 +57,8 @@ func (c *contact) over() bool {
 	return err == nil && itch.Decode(last, &m) == nil && m.Type == itch.SystemEvent && m.Code == 'C'
 }
 
-// watch starts a goroutine that calls lost when contact is lost, and found when contact is
-// restored. It runs until c.ticker is stopped.
+// watch starts a goroutine that calls the first function when contact is lost, and the second
+// function when contact is restored. The goroutine runs until c.ticker is stopped.
 func (c *contact) watch(lost func(why string), found func()) {
 	was := false
 	c.ticker.Start(contactEvery, func() {

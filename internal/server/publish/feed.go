@@ -65,7 +65,7 @@ type Feed struct {
 	linger   time.Duration
 	changes  sync.WaitGroup
 
-	queueing sync.Mutex // guards waiting; held only briefly, because the loop takes it
+	queueing sync.Mutex // guards the field waiting; held only briefly, because the loop takes it
 	waiting  []Session  // sessions that have begun but are not served yet, the oldest first
 
 	mu      sync.Mutex // held while ports are opened, started or closed
@@ -86,8 +86,8 @@ type Session struct {
 	NeedsName bool
 }
 
-// endedSession is a session that is still served after its end. It is closed when Feed.linger has
-// passed, or earlier when cut is closed.
+// endedSession is a session that is still served after its end. The session is closed when
+// Feed.linger has passed, or earlier if the channel cut is closed.
 type endedSession struct {
 	ports *sessionPorts
 	cut   chan struct{}
@@ -163,9 +163,9 @@ func (f *Feed) Begin(s Session) {
 	f.changes.Go(s.Earlier.Pack)
 }
 
-// Await returns when the session of the last Begin is being served. A new history needs that: it
-// continues in the store of the previous session, and the previous session's ports must not send
-// any of the new messages.
+// Await returns when the session of the last Begin is being served. It is called when a new history
+// begins. The new session then uses the same store as the previous session, so the previous
+// session's ports must be closed before new messages are added.
 func (f *Feed) Await() {
 	for range sessionsAtMost {
 		f.change()
@@ -334,5 +334,6 @@ func (f *Feed) Handle(c *fasthttp.RequestCtx) { f.now().web.Handle(c) }
 // WebClients returns how many clients are connected over WebSocket.
 func (f *Feed) WebClients() int { return f.now().web.Clients() }
 
-// OutOfDate returns an error while this replica has no contact with a majority.
+// OutOfDate returns an error while this replica has no contact with a majority, unless the feed
+// session has ended.
 func (f *Feed) OutOfDate() error { return f.now().contact.lost() }

@@ -110,7 +110,8 @@ func (d *servedDays) read(conn *net.UDPConn) moldudp64.Packet {
 }
 
 // answered returns the days whose first message the request server still sends. It requests the
-// current day last, so that answer shows that the server has handled all requests.
+// current day last. So when the answer for the current day arrives, the server has handled all
+// requests.
 func (d *servedDays) answered() (days []int) {
 	conn := udpSocket(d.t, "127.0.0.1:0")
 	for day := 1; day <= d.day; day++ {

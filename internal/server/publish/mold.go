@@ -25,13 +25,14 @@ type moldLine struct {
 	place     *linePosition
 	publisher atomic.Pointer[moldudp64.Publisher] // nil before start
 	noting    sync.WaitGroup
-	closed    chan struct{} // closed to end the goroutines in noting
+	closed    chan struct{} // closed to end the goroutines that the field noting waits for
 	closing   sync.Once
 }
 
 const (
-	// lineOverlap is the least number of old messages that a line repeats when it starts. Receivers
-	// simply drop duplicates, whereas a gap would cost them a retransmission request.
+	// lineOverlap is how many old messages a line repeats at least when it starts, if the store has
+	// that many. Receivers simply drop duplicates, whereas a gap would cost them a retransmission
+	// request.
 	lineOverlap = 256
 	// lineCatchUp is the most messages that a restarted line sends to make up for its downtime.
 	// That is a few thousand packets. A subscriber that has missed more is better served by a
@@ -67,8 +68,9 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 	return l, nil
 }
 
-// listenRequests opens the server for retransmission requests, which first serves the session of
-// ports. It returns nil if the configuration has no port for that server.
+// listenRequests opens the server for retransmission requests. At first, that server serves only
+// the given feed session. listenRequests returns nil if the configuration has no port for the
+// server.
 func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.RequestServer, error) {
 	m, _ := cfg.Member(cfg.ID)
 	if m.MoldRequest == "" {
@@ -106,8 +108,9 @@ func (l *moldLine) start() error {
 
 // from returns the feed number at which the line starts. By default, that is lineOverlap messages
 // before the end of the feed. To leave no gap, the line starts earlier in two cases: at the first
-// message after a change of day, and at its saved position after a restart. It goes back by at most
-// lineCatchUp messages, and never before the oldest message in the store.
+// message after a change of day, and at its saved position after a restart. If that would mean
+// sending more than lineCatchUp messages, the line uses the default instead. It never starts before
+// the oldest message in the store.
 func (l *moldLine) from() uint64 {
 	from, next := uint64(1), l.store.Next()
 	if next > lineOverlap {
@@ -160,12 +163,12 @@ func (l *moldLine) close() {
 	}
 	l.end((*moldudp64.Publisher).Close)
 	if p := l.publisher.Load(); p != nil {
-		p.Close() // end does nothing if finish was called before
+		p.Close() // needed after finish, because l.end has an effect only once
 	}
 }
 
-// end calls last to let the publisher send its last messages, and saves the final position. Only
-// the first call has an effect.
+// end stops the line's goroutines, calls the given function to let the publisher send its last
+// messages, and saves the final position. Only the first call has an effect.
 func (l *moldLine) end(last func(*moldudp64.Publisher)) {
 	l.closing.Do(func() {
 		close(l.closed)

@@ -35,8 +35,8 @@ func (l *moldLine) lookUpReceivers() {
 	names.Refresh(hosts)
 }
 
-// destinations returns the receivers' addresses from the last lookup. away lists the host names
-// that did not resolve.
+// destinations returns the receivers' addresses from the last lookup. The second result lists the
+// host names that did not resolve.
 func (l *moldLine) destinations() (all []netip.AddrPort, away []string) {
 	for _, r := range l.receivers {
 		if found := r.host.Addresses(); len(found) > 0 {

@@ -23,8 +23,8 @@ import (
 type lineReceiver struct {
 	t    *testing.T
 	conn *net.UDPConn
-	// next is the first feed number that has not been received. Lower feed numbers are repeats, and
-	// a higher one is a gap.
+	// The field next is the first feed number that has not been received. A lower feed number is a
+	// repeat, and a higher one means a gap.
 	next uint64
 }
 

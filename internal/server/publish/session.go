@@ -28,7 +28,7 @@ import (
 // leads.
 type sessionPorts struct {
 	session   string
-	id        soupbin.Session // session, in the format of SoupBinTCP and MoldUDP64
+	id        soupbin.Session // the session's name, in the format of SoupBinTCP and MoldUDP64
 	store     *feed.Store
 	web       *web.Server // WebSocket and REST; package httpapi owns their ports
 	listeners []net.Listener

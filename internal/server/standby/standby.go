@@ -21,13 +21,13 @@ const mostSamples = 2048
 // to use.
 type Watch struct{ samples []sample }
 
-// sample says that index was the last applied entry at the time at, in monotonic ns.
+// sample has the index of the last applied entry at one moment, and that moment in monotonic ns.
 type sample struct {
 	index uint64
 	at    int64
 }
 
-// Note records that applied is the index of the last applied entry at the time now.
+// Note records the index of the last applied entry, together with the current monotonic time in ns.
 func (w *Watch) Note(applied uint64, now int64) {
 	if n := len(w.samples); n > 0 && w.samples[n-1].index >= applied {
 		w.samples = w.samples[:w.after(applied-min(applied, 1))]
@@ -48,7 +48,7 @@ func (w *Watch) after(index uint64) int {
 }
 
 // Sites returns how far each site lags behind the leader, as of the last call of Note. It leaves
-// out the leader's own site.
+// out the leader's own site, and members that have no site.
 func (w *Watch) Sites(members []config.Member, leader int, disks []replica.Disk) (all []replicaapi.Standby) {
 	own := slices.IndexFunc(members, func(m config.Member) bool { return m.ID == leader })
 	if own < 0 || len(w.samples) == 0 {

@@ -15,7 +15,7 @@ type Ticker struct {
 	running sync.WaitGroup
 }
 
-// Start starts to call f at the interval every, until Stop is called.
+// Start starts a goroutine that calls f at the given interval, until Stop is called.
 func (t *Ticker) Start(every time.Duration, f func()) {
 	t.StartWhile(every, func() bool {
 		f()
