@@ -43,6 +43,20 @@ func (s *Store) beginDay(number uint64, midnight int64) {
 	s.days.Store(&days)
 }
 
+// addDays records the dates of an export that the store does not have yet. It compares their feed
+// numbers, because a later message has an earlier date if the market's time was set back.
+func (s *Store) addDays(days []day) {
+	var last uint64
+	if known := *s.days.Load(); len(known) > 0 {
+		last = known[len(known)-1].number
+	}
+	for _, d := range days {
+		if d.number > last {
+			s.beginDay(d.number, d.midnight)
+		}
+	}
+}
+
 // Midnight returns the start of the UTC day on which a message was sent, in nanoseconds since the
 // Unix epoch. It returns false if no date was recorded at or before that message.
 func (s *Store) Midnight(number uint64) (int64, bool) {

@@ -49,6 +49,32 @@ func TestDatesSurviveSilenceAndTransfer(t *testing.T) {
 	}
 }
 
+// The market's time goes two days ahead, is set back, and then reaches the next day. The receiver
+// loads the feed in two pieces, which are divided at each possible message.
+func TestDatesThatFallSurviveATransfer(t *testing.T) {
+	const monday = 20_000 * nanosPerDay
+	dates := []int64{monday, monday + 2*nanosPerDay, monday, monday, monday + nanosPerDay}
+	for cut := range dates {
+		sender, receiver := NewStore(0), NewStore(0)
+		for i, midnight := range dates {
+			number := uint64(i + 1)
+			sender.AppendAt(number, midnight+int64(time.Hour), messageOf(number))
+			if i != cut && i != len(dates)-1 {
+				continue
+			}
+			piece := sender.Export().From(receiver.Next())
+			if _, err := receiver.Load(written(t, &piece)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i, want := range dates {
+			if got, _ := receiver.Midnight(uint64(i + 1)); got != want {
+				t.Errorf("first piece of %d messages: message %d has the date %d, want %d", cut+1, i+1, got, want)
+			}
+		}
+	}
+}
+
 // The store must keep and export the dates of dropped messages, because readers of the archive need
 // those dates.
 func TestDatesOfDroppedMessagesStay(t *testing.T) {

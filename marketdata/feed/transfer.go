@@ -165,11 +165,7 @@ func (s *Store) Load(b []byte) (rest []byte, err error) {
 	case have != first || s.hash != before:
 		return nil, fmt.Errorf("feed: content from message %d does not follow message %d of this store", first, have-1)
 	}
-	for _, d := range days {
-		if d.midnight > s.today {
-			s.beginDay(d.number, d.midnight)
-		}
-	}
+	s.addDays(days)
 	for number := first; number < next; number++ {
 		if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
 			return nil, fmt.Errorf("feed: content cut at message %d: %w", number, io.ErrUnexpectedEOF)
