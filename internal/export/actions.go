@@ -45,13 +45,15 @@ func (s *step) actions() (all []book.Action) {
 		a, found := s.Market.ActionByRequest(request)
 		if found {
 			all = append(all, a)
-		} else if request == 0 { // the exchange's own lines have no request
-			kept := s.Market.Actions(nil)
-			all = append(all, kept[max(len(kept)-1, 0):]...)
+		} else if request == 0 {
+			all = append(all, s.actionWithoutRequest()...)
 		}
 	}
-	if s.Command.Kind == book.Operate || state.MarksHistory(s.Command) {
+	switch {
+	case s.Command.Kind == book.Operate:
 		find(s.Command.InSeq)
+	case state.MarksHistory(s.Command): // The InSeq of a mark is a time, and no request.
+		find(0)
 	}
 	for i := range s.Events {
 		e := &s.Events[i]
@@ -60,6 +62,14 @@ func (s *step) actions() (all []book.Action) {
 		}
 	}
 	return all
+}
+
+// actionWithoutRequest returns the newest line of the audit log, if it has no request and the step
+// has made it. The exchange's own lines have no request. Under older rules, a mark makes no line.
+func (s *step) actionWithoutRequest() []book.Action {
+	kept := s.Market.Actions(nil)
+	newest := kept[max(len(kept)-1, 0):]
+	return slices.DeleteFunc(newest, func(a book.Action) bool { return a.Request != 0 || a.Time != s.Market.Time() })
 }
 
 // WriteAuditLog is WriteTrades for the actions of operators. An action has its row when it has its
@@ -99,8 +109,8 @@ func (t *actionTable) step(s *step) error {
 		t.feedSession, t.written = s.feedSession, 0
 	}
 	for _, a := range s.actions() {
-		if a.Done && (a.Number == t.written || a.Request == 0 && a.Time != s.Market.Time()) {
-			continue // a command and its event lead to the same line, and older rules make none
+		if a.Done && a.Number == t.written {
+			continue // a command and its event lead to the same line
 		}
 		t.begun[a.Number] = &action{admin.Describe(s.Market, &a), s.feedSession}
 		if !a.Done {

@@ -22,6 +22,10 @@ func TestTheAuditLogHasEachActionOnce(t *testing.T) {
 		OrigID: name("FIRM1")})
 	v.newDay("DAY2")
 	note(0, book.ActionNote{Operator: "ann", Verb: "withdraw", Result: "no", Refused: true})
+	mark := book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: uint64(v.now.UnixNano())}
+	v.decide(mark)
+	mark.InSeq++
+	v.decide(book.AsTakeOver(mark))
 	v.close()
 	var out bytes.Buffer
 	_, err := v.query(Selection{Day: "all"}).WriteAuditLog(t.Context(), table.CSV, &out)
@@ -30,5 +34,7 @@ func TestTheAuditLogHasEachActionOnce(t *testing.T) {
 1 ann halt false
 3 eve block false
 2 bob resume false
-4 ann withdraw true`)
+4 ann withdraw true
+5 exchange new-history false
+6 exchange new-history false`)
 }

@@ -136,7 +136,8 @@ func (l *Ledger) Rows() (rows int64) {
 }
 
 // WriteLedger is WriteTrades for the changes of balances. The selection, each day, and what follows
-// a gap or a restore begin with the opening balances, unless one symbol is selected.
+// a gap or a restore begin with the opening balances, unless one symbol is selected. So do the
+// commands with which the market's time returns into the selection after it was set back.
 func (q *Query) WriteLedger(ctx context.Context, format table.Format, out io.Writer) (*Ledger, error) {
 	w, err := newRowWriter(format, out, postingColumns, (*posting).units)
 	if err != nil {
@@ -151,7 +152,7 @@ func (q *Query) WriteLedger(ctx context.Context, format table.Format, out io.Wri
 	var market *book.Market
 	var session string
 	l.Coverage, _, err = q.replay(ctx, func(s *step) error {
-		opens := s.Market != market || s.feedSession != session
+		opens := s.Market != market || s.feedSession != session || s.resumes
 		market, session = s.Market, s.feedSession
 		return s.postings(opens, write)
 	})

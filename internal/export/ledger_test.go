@@ -56,6 +56,28 @@ transfer USD -9.50 790.00 move FIRM3`)
 	expect(t, got, "trade USD 0.50 0.20\ntrade USD 0.50 0.20\ncancel USD -0.50 -0.20")
 }
 
+// The second deposit has a wrong time, so the statement of the right date leaves it out.
+func TestAStatementOpensAgainAfterTheTimeWasSetBack(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	deposit := func(amount string) {
+		v.record(book.Transfer{ID: amount, Participant: "FIRM1", Currency: "USD", Amount: amount, MarketCurrency: "USD"})
+	}
+	deposit("1")
+	v.now = v.now.Add(48 * time.Hour)
+	deposit("2")
+	v.now = v.now.Add(-48 * time.Hour)
+	v.decide(book.SetTime())
+	deposit("4")
+	var out bytes.Buffer
+	q := v.query(Selection{To: v.now.Add(time.Hour).Format(time.RFC3339), Participant: "FIRM1"})
+	_, err := q.WriteLedger(t.Context(), table.CSV, &out)
+	must(t, err)
+	expect(t, pick(t, &out, "kind amount balance"), `
+deposit 1.00 1.00
+opening 0.00 3.00
+deposit 4.00 7.00`)
+}
+
 // ledgerReader runs a reader on the closed journal, with a folder of its own for its files.
 func (v *venue) ledgerReader() *ledger.Reader {
 	v.close()

@@ -115,6 +115,8 @@ type step struct {
 	at int
 	// namesake: rows of an earlier person with the selected name were left out.
 	namesake bool
+	// resumes is true if the replay has left out the step before this one.
+	resumes bool
 	// quote is the last result of quoteOf.
 	quote    string
 	quoteKey quoteKey
@@ -155,11 +157,17 @@ func (s *step) selectsOwner(name string, number uint16) bool {
 func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, records.Result, error) {
 	r, s := q.records, &step{selection: &q.selection}
 	covered := Coverage{FeedSessions: []string{}}
+	leftOut := false
 	runtime.GC() // the market of an earlier replay
 	result, err := r.reader.Replay(ctx, q.span, records.Visitor{
 		Progress: r.source.Progress,
 		Loaded:   func(m *book.Market) { s.parties, s.sessionsOfOrders = newParties(m), nil },
+		Before: func(*records.Step) error {
+			leftOut = true
+			return nil
+		},
 		Step: func(next *records.Step) error {
+			s.resumes, leftOut = leftOut, false
 			if next.Session != s.session && q.endsWith(s.session) {
 				return io.EOF
 			}

@@ -36,8 +36,8 @@ import (
 	"exchange/book"
 )
 
-// ID names a row at every replica. Later rows have higher ids. A restore gives out those of lost
-// rows again, and a takeover does not. The zero ID is no row's.
+// ID names a row at every replica. Later rows have higher ids. A restore or a takeover does not
+// give out those of lost rows again. The zero ID is no row's.
 type ID struct {
 	Index uint64
 	Part  uint32
