@@ -71,6 +71,24 @@ func TestTheSameCustomerComesBack(t *testing.T) {
 	}
 }
 
+func TestOnlyTheSameCustomerContinuesAWebSession(t *testing.T) {
+	key := APIKeyChange{APIKey{"key", "ANN", "{}"}, OpAdd}
+	for _, c := range []struct {
+		behaviour      byte
+		same           bool
+		first, another uint16
+	}{{knownBehaviour, true, 2, 2}, {knownBehaviour, false, 2, 3}, {IsolationBehaviour, false, 2, 3}} {
+		o := newBackOffice(t, c.behaviour)
+		o.do(NoReason, payment("out", true), customer("ANN", OpAdd, c.same), key)
+		first := o.reference.webSessionOf(&o.sessions, o.ann())
+		o.do(NoReason, customer("ANN", OpRemove, false), customer("ANN", OpAdd, c.same), key)
+		another := o.reference.webSessionOf(&o.sessions, o.ann())
+		if first != c.first || another != c.another {
+			t.Errorf("%+v: ANN's web sessions are %d and %d", c, first, another)
+		}
+	}
+}
+
 func TestOlderRulesAlwaysBringTheParticipantBack(t *testing.T) {
 	o := newBackOffice(t, IsolationBehaviour)
 	o.do(UnknownRecord, customer("ANN", OpAdd, true))

@@ -272,3 +272,7 @@ func (rules rulesVersion) keepsRoutineApart() bool { return rules >= TurnsBehavi
 // knowsPersons reports whether a participant that is added under the name of a removed participant
 // counts as a new person.
 func (rules rulesVersion) knowsPersons() bool { return rules >= TurnsBehaviour }
+
+// continuesWebSessions reports whether a participant that comes back as the same customer gets its
+// earlier web session again. In earlier versions, it gets a new web session with empty lists.
+func (rules rulesVersion) continuesWebSessions() bool { return rules >= TurnsBehaviour }

@@ -38,19 +38,42 @@ func (r *reference) webSessionOf(sessions *session.Table, participant uint16) ui
 	return 0
 }
 
+// earlierWebSession returns the web session that a participant had when it was last removed. It
+// returns 0 if there is none, or if the rules do not continue that session.
+func (m *Market) earlierWebSession(participant uint16) (last uint16) {
+	if !m.rules.continuesWebSessions() {
+		return 0
+	}
+	all := m.reference.sessions
+	for _, number := range m.sessions.Of(participant) {
+		// A replaced session belongs to an earlier person with this participant number.
+		if m.sessions.All[number].IsWeb() && !all[number].replaced && all[number].day >= all[last].day {
+			last = number
+		}
+	}
+	return last
+}
+
 // webSessionReason returns SessionsFull if a participant needs a web session and no session number
 // is free. If it returns NoReason, openWebSession may be called.
 func (m *Market) webSessionReason(participant uint16) Reason {
-	needsSession := m.reference.webSessionOf(&m.sessions, participant) == 0
+	needsSession := m.reference.webSessionOf(&m.sessions, participant) == 0 && m.earlierWebSession(participant) == 0
 	if needsSession && m.NumSessions() >= m.limits.Sessions && m.reference.unusedSession(&m.sessions, Web) == 0 {
 		return SessionsFull
 	}
 	return NoReason
 }
 
-// openWebSession creates a participant's web session, unless that session already exists.
+// openWebSession creates a participant's web session, unless that session already exists. A
+// participant that has come back as the same customer continues its earlier web session, and so
+// keeps its orders, its fills and its client order ids.
 func (m *Market) openWebSession(participant uint16) {
 	if m.reference.webSessionOf(&m.sessions, participant) != 0 {
+		return
+	}
+	if number := m.earlierWebSession(participant); number != 0 {
+		m.reference.sessions[number] = sessionEntry{}
+		m.changed(OfSession, number, m.sessions.All[number].Name)
 		return
 	}
 	name := m.Participant(participant)
