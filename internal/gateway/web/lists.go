@@ -144,18 +144,17 @@ func (g *Gateway) pageOf(c *call, bounded bool, cursor cursorParser) (p page, ba
 	return p, bad
 }
 
-// has tells whether an item of an instrument and a time belongs to the page, and whether any later
-// one in the page's direction can.
-func (p *page) has(instrument uint16, ns int64) (has, more bool) {
+// has tells whether an item of an instrument and a time belongs to the page. An item beyond the
+// page's times does not end the search, because an operator may have set the market's time back.
+func (p *page) has(instrument uint16, ns int64) bool {
 	ms := millisecond(ns)
-	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument]),
-		p.rising && ms <= p.end || !p.rising && ms >= p.start
+	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument])
 }
 
 // collect gives the items of a page in its direction, and those that page.cut needs to see behind
 // them. It reads the market in pieces.
 func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
-	items func(m *book.Market, from uint64) iter.Seq2[uint64, *T], wanted func(*T) (has, more bool)) (found []T, bad *refusal) {
+	items func(m *book.Market, from uint64) iter.Seq2[uint64, *T], wanted func(*T) bool) (found []T, bad *refusal) {
 	from, more := p.high, true
 	if p.rising {
 		from = p.low
@@ -164,16 +163,15 @@ func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
 	for more && bad == nil {
 		found = slices.Grow(found, min(max(p.limit+1, len(found)), maxPage+1)) // not on the loop
 		bad = g.readPiece(c, func(m *book.Market) {
-			looked, has := 0, false
+			looked := 0
 			for position, item := range items(m, from) {
 				if position <= p.low || position >= p.high {
 					break
 				}
-				has, more = wanted(item)
-				if has {
+				if wanted(item) {
 					found = append(found, *item)
 				}
-				from, looked, more = position, looked+1, more && !p.enough(len(found), ms)
+				from, looked, more = position, looked+1, !p.enough(len(found), ms)
 				if !more || looked == lookedAtOnce || len(found) == cap(found) {
 					return
 				}
@@ -267,9 +265,8 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 		var found []book.WebOrder
 		found, bad = collect(g, c, p, createdAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
 			return m.WebOrders(c.session, ended, p.rising, from)
-		}, func(o *book.WebOrder) (bool, bool) {
-			has, more := p.has(o.Instrument, o.Created)
-			return has && slices.Contains(wanted, statusOf(o)), more
+		}, func(o *book.WebOrder) bool {
+			return p.has(o.Instrument, o.Created) && slices.Contains(wanted, statusOf(o))
 		})
 		if ended && bad == nil {
 			found, bad = orderHistory.complete(g, c, p, found)
@@ -353,9 +350,8 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 func (g *Gateway) fills(c *call, p *page) ([]book.WebFill, *refusal) {
 	found, bad := collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
 		return m.WebFills(c.session, p.rising, from)
-	}, func(f *book.WebFill) (bool, bool) {
-		has, more := p.has(f.Instrument, f.Time)
-		return has && (p.order == 0 || f.OrderID == p.order), more
+	}, func(f *book.WebFill) bool {
+		return p.has(f.Instrument, f.Time) && (p.order == 0 || f.OrderID == p.order)
 	})
 	if bad != nil || p.order != 0 && g.hasAllFills(c, p.order, found) {
 		return found, bad

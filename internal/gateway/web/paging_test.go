@@ -150,6 +150,47 @@ func TestAnItemsTimeAsEndDateLosesNoItem(t *testing.T) {
 	r.expect(r.bob, since+"4&end_date="+oldest, 200, `"trade_id":1,`) // ccxt's until
 }
 
+// BOB trades three times. The market's time is two hours ahead at the second trade, and is then set
+// back.
+func TestARangeHasItsItemsAfterTheTimeWasSetBack(t *testing.T) {
+	r := newReplica(t)
+	r.sweep(1)
+	r.time += int64(2 * time.Hour)
+	r.sweep(1)
+	r.time -= int64(2 * time.Hour)
+	r.apply(book.SetTime())
+	r.sweep(1)
+	inHours := func(hours int) string { return timeText(now.Add(time.Duration(hours) * time.Hour).UnixMilli()) }
+	for _, list := range []string{"GET /fills?product_id=ABC-USD", "GET /orders?status=all"} {
+		for query, want := range map[string]int{
+			"&start_date=" + inHours(0) + "&end_date=" + inHours(1): 2,
+			"&after=older-&start_date=" + inHours(1):                1,
+		} {
+			items, _ := r.expect(r.bob, list+query, 200).value.([]any)
+			if len(items) != want {
+				t.Errorf("%s%s has %d items, want %d", list, query, len(items), want)
+			}
+		}
+	}
+}
+
+func TestTheSameCustomerComesBackWithItsLists(t *testing.T) {
+	r := newReplica(t)
+	r.sweep(2)
+	bob := book.ParticipantSpec{Name: "BOB"}
+	r.propose(book.ParticipantChange{ParticipantSpec: bob, Op: book.OpRemove})
+	r.propose(book.ParticipantChange{ParticipantSpec: bob, Op: book.OpAdd, SameCustomer: true})
+	r.bob = r.addKey("BOB", true, 0)
+	r.propose(book.TradeCancel{Match: 1})
+	r.sweep(1)
+	for list, want := range map[string]int{"GET /fills": 2, "GET /orders?status=all": 2} {
+		items, _ := r.expect(r.bob, list, 200).value.([]any)
+		if len(items) != want {
+			t.Errorf("%s has %d items, want %d", list, len(items), want)
+		}
+	}
+}
+
 func TestACursorWithoutAnIDGivesAFullPage(t *testing.T) {
 	r := newReplica(t)
 	r.sweep(8)
