@@ -58,6 +58,8 @@ type Change struct {
 	// Keys are the API keys that go with a removed participant. Its Balances stay in the market.
 	Keys     []string  `json:"keys,omitempty"`
 	Balances []Balance `json:"balances,omitempty"`
+	// returns is true if a removed participant comes back. Only the audit log shows that.
+	returns bool
 }
 
 func (c *Change) title() string { return strings.TrimSpace(c.Action + " " + c.Kind + " " + c.Name) }
@@ -335,7 +337,7 @@ func (e *edit) preview(planned []reference.Change) error {
 			continue
 		}
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
-			Difference: c.Difference(), Understood: c.Understood()}
+			Difference: c.Difference(), Understood: c.Understood(), returns: bringsBack(&c)}
 		if c.From != nil && (c.Kind != reference.Participant || c.To == nil) {
 			record := c.Record()
 			err := e.editor.Look(func(m *book.Market) {

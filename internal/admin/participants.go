@@ -62,6 +62,15 @@ func addParticipant(s *reference.State, a *Changes, key reference.Key, settings 
 	return changes, err
 }
 
+// bringsBack reports whether a change adds a removed participant again as the same customer.
+func bringsBack(c *reference.Change) bool {
+	if c.Kind != reference.Participant || c.Action() != "add" {
+		return false
+	}
+	record, _ := c.Record().(book.ParticipantChange)
+	return record.SameCustomer
+}
+
 // describeRemoval adds what the removal of a participant touches. counted is how many of its orders
 // end with the changes of its sessions and accounts.
 func (c *Change) describeRemoval(m *book.Market, counted int) {
@@ -79,6 +88,9 @@ func (c *Change) describeRemoval(m *book.Market, counted int) {
 
 // holdingsText describes the keys and the money that the change touches.
 func (c *Change) holdingsText() (parts []string) {
+	if c.returns {
+		parts = append(parts, "the same customer, with its balances and its history")
+	}
 	if len(c.Keys) > 0 {
 		parts = append(parts, fmt.Sprintf("removes its API keys (%s)", someOf(c.Keys)))
 	}

@@ -50,6 +50,7 @@ func TestANameIsNotAPerson(t *testing.T) {
 		{"participant/add?name=ANN&yes=true", "still has balances"},
 		{`apply?file=participants=["FIRM","ANN"]&yes=true`, "still has balances"},
 		{"participant/add?name=ANN&same_customer=true", "1 change made"},
+		{"actions", "participant add ANN: done: the same customer"},
 		{"participant/add?name=ANN&same_customer=true", "nothing to change"},
 		{"participant/remove?name=ANN", "(7 USD)"},
 		{"withdraw?participant=ANN&currency=USD&amount=7&transfer_id=out", "ANN has 0 USD"},
