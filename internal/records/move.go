@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"exchange/internal/disk"
 )
 
 // Folder is the parts in a day's folder that get no more entries.
@@ -97,7 +99,10 @@ func (p *part) copyChecked(dir string, m *meter) error {
 			return fmt.Errorf("%s exists, and has other entries; give each replica a directory of its own, "+
 				"and take a new one after a restore or a recovery", dir)
 		}
-		return there.verify(m)
+		if err := there.verify(m); err != nil {
+			return err
+		}
+		return there.sync()
 	}
 	if err := os.RemoveAll(dir + newSuffix); err != nil {
 		return err
@@ -112,6 +117,17 @@ func (p *part) copyChecked(dir string, m *meter) error {
 		return errors.Join(err, os.RemoveAll(dir+newSuffix))
 	}
 	return rename(copied.dir, dir)
+}
+
+// sync makes a part outlast a power cut. A part that was copied by hand, or by a move that was
+// killed, may be only in the system's cache, and a check of its contents cannot see that.
+func (p *part) sync() error {
+	for _, name := range append(p.dataFiles(), noteName) {
+		if err := disk.SyncFile(filepath.Join(p.dir, name)); err != nil {
+			return err
+		}
+	}
+	return disk.SyncPath(p.dir)
 }
 
 // leave is steps 3 and 4. A part that has changed meanwhile stays.
