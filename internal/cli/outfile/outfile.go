@@ -100,7 +100,8 @@ func Write(flag, path string, force bool, write func(io.Writer) error) error {
 		return fmt.Errorf("%s %s: %w", flag, path, Reason(err))
 	}
 	defer os.Remove(f.Name())
-	if err := errors.Join(write(f), f.Close()); err != nil {
+	// Without the sync, a power cut could leave an empty file under the new name.
+	if err := errors.Join(write(f), disk.Sync(f), f.Close()); err != nil {
 		if at := (*fs.PathError)(nil); errors.As(err, &at) && at.Path == f.Name() {
 			err = at.Err
 		}
@@ -110,7 +111,8 @@ func Write(flag, path string, force bool, write func(io.Writer) error) error {
 		if same, err := sameContents(path, f.Name()); err != nil || !same {
 			return refused
 		}
-		return nil
+		// Whoever wrote the equal file may not have synced it.
+		return errors.Join(disk.SyncFile(path), disk.SyncDir(filepath.Dir(path)))
 	}
 	mode := fs.FileMode(0o644)
 	if info, err := os.Stat(path); err == nil {
