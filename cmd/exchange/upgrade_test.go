@@ -34,6 +34,7 @@ type orderStream struct {
 
 	mu             sync.Mutex
 	sent, accepted int
+	ahead          int // how many unanswered orders do not hold the next one back
 	logons         int
 	faults         []string
 }
@@ -57,7 +58,7 @@ func (o *orderStream) answer(id string, accepted bool) {
 // due gives the id of the next order, if the one before is answered.
 func (o *orderStream) due() (id string, is bool) {
 	o.locked(func() {
-		is = o.sent == o.accepted
+		is = o.sent <= o.accepted+o.ahead
 		if is {
 			o.sent++
 			id = fmt.Sprint("o", o.sent)
