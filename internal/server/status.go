@@ -96,6 +96,9 @@ func (r *Replica) publishStatus(now int64) {
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
 	}
+	if r.records.keeper != nil {
+		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
+	}
 	r.entry.SetLeader(s.Leader)
 	r.status.Store(s)
 	r.statusPublishedAt.Store(now)
@@ -110,9 +113,6 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.Members = r.members.status.Load()
 	s.ClusterID = r.loop.ClusterID()
 	s.Foreign = r.loop.Status().Foreign
-	if r.records.keeper != nil {
-		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
-	}
 	s.Records = r.records.status()
 	if r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // both are 0 after an error
