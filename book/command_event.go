@@ -23,8 +23,8 @@ const (
 	// first message of a new feed session with that id. The flag ResetNumbers then means that the
 	// sequence numbers of all sessions were reset.
 	SystemEventOccurred
-	// ParticipantAdded and SessionAdded tell the gateways about a new participant or session, whose
-	// name is in ClientID. They have no sequence number and no feed number.
+	// ParticipantAdded and SessionAdded announce a new participant or session to the gateways. Its
+	// name is in ClientID. These events have no sequence number and no feed number.
 	ParticipantAdded
 	SessionAdded
 	// Accepted reports that an order was accepted, and comes before the order's fills. If a
@@ -100,12 +100,13 @@ const (
 	// existed.
 	Told
 	// Operated says that an operator's action is complete. Qty is the count of orders that the
-	// action has ended, and the other fields are as in the Operate command. The event is not sent
-	// to a session or on the feed.
+	// action has cancelled, and the other fields are as in the Operate command. The event is not
+	// sent to a session or on the feed.
 	Operated
-	// RecordDone and RecordRefused answer a Record, after the record's other events. Code and InSeq
-	// are as in the RecordPart, and RecordRefused has a Reason. ClientID is the record's first
-	// field, if that is a string. Qty is the count of orders that the record ends. These events are
+	// RecordDone and RecordRefused answer a Record, which is a change too large for one Command,
+	// such as a change of reference data. They follow the change's other events. Code and InSeq are
+	// as in the RecordPart command, and RecordRefused has a Reason. ClientID is the Record's first
+	// field, if that is a string. Qty is the count of orders that the change ends. These events are
 	// not sent to a session or on the feed.
 	RecordDone
 	RecordRefused
@@ -130,9 +131,9 @@ const (
 	// extended. Event.CallTiming returns the values.
 	CallTimed
 	// TradeCancelled reports that an operator has cancelled the trade Match, of LastQty at
-	// LastPrice. There is one event for each of the two orders. The first event has Resting, and is
-	// feed B. With the Code Correction, two Filled events follow, and a FIX session gets only its
-	// Filled event. See also Event.Amends.
+	// LastPrice. There is one event for each of the two orders. The first event has Resting set,
+	// and is the ITCH message B. With the Code Correction, two Filled events follow, and a FIX
+	// session gets only its Filled event. See also Event.Amends.
 	TradeCancelled
 	// TradeLogged is an entry of the day's trade log. Apply never returns it: only WithTradeLog
 	// creates it.
@@ -191,20 +192,20 @@ const (
 	// OrderDiffers means that the request's side, instrument or order id does not match the order
 	// that its client order id names.
 	OrderDiffers
-	// ShareOfIDsFull means that the session has used its share of the day's client order ids
+	// ShareOfIDsFull means that the session has used its quota of the day's client order ids
 	// (session_id_quota.go).
 	ShareOfIDsFull
 	// TooManyMassCancels means that the session has too many mass cancels in progress, or that
 	// another mass cancel would delay an auction or the end of the day.
 	TooManyMassCancels
-	// ShareOfOrdersFull means that the participant has used its share of the open orders
+	// ShareOfOrdersFull means that the participant has used its quota of open orders
 	// (order_quota.go).
 	ShareOfOrdersFull
 	// ParticipantBlocked means that an operator has blocked the participant. CancelledByExchange
 	// means that an operator has cancelled the order.
 	ParticipantBlocked
 	CancelledByExchange
-	// ShareOfTrailingFull means that the participant has used its share of an instrument's trailing
+	// ShareOfTrailingFull means that the participant has used its quota of an instrument's trailing
 	// stops (match_trailing.go).
 	ShareOfTrailingFull
 	// UnknownRecord means that the cluster version in effect does not know the kind of a Record, or
@@ -269,11 +270,13 @@ const (
 	TradeOfOldRevision
 	TradeCancelsFull
 	APIKeysFull
-	// The next two reasons mean that a participant lacks the buying power for an order or a
-	// withdrawal.
+	// InsufficientFunds means that a participant lacks the buying power for an order or a
+	// withdrawal. FundsNeedLimit refuses a buy order for an auction because its cost has no upper
+	// bound.
 	InsufficientFunds
 	FundsNeedLimit
-	// The next reasons say why a record is refused because of the participants' funds.
+	// The next reasons say why a transfer or another change is refused because of the participants'
+	// funds.
 	AmountInvalid
 	TransferIDUsed
 	OrdersWithoutFunds
@@ -287,13 +290,13 @@ const (
 	// CredentialsChanged means that a command was dropped because its API key or password is no
 	// longer valid.
 	CredentialsChanged
-	// SetAsideByOperator means that the replicas could not execute the request, and an operator has
-	// set it aside (operator_set_aside.go).
+	// SetAsideByOperator means that the request crashed the replicas, and an operator has made them
+	// skip it (operator_set_aside.go).
 	SetAsideByOperator
-	// TooManyFills means that an order that must trade in one step would meet more than
-	// MaxFillsAtOnce resting orders.
+	// TooManyFills means that an order would need fills against more than MaxFillsAtOnce resting
+	// orders within one command, as a large fill-or-kill order may.
 	TooManyFills
-	// ShareOfAllOrNoneFull and ShareOfLevelsFull mean that the participant has used its share of an
+	// ShareOfAllOrNoneFull and ShareOfLevelsFull mean that the participant has used its quota of an
 	// instrument's all-or-none orders, or of the price levels.
 	ShareOfAllOrNoneFull
 	ShareOfLevelsFull
@@ -305,22 +308,23 @@ const (
 	GetsFees
 	// NoAuction means that the order was only for an auction, and that auction does not take place.
 	NoAuction
-	// InstrumentBusy refuses a TradeCancel while the instrument is still matching a large order and
-	// has trailing stops.
+	// InstrumentBusy refuses a TradeCancel while the instrument has trailing stops and unfinished
+	// matching.
 	InstrumentBusy
 	// LogonOutdated means that a later Logon of the session was accepted while this Logon waited.
 	LogonOutdated
-	// ShareOfWaitingFull means that too many of the participant's requests are waiting for busy
-	// instruments. ShareOfStopsFull means that the participant has used its share of an
-	// instrument's stop orders.
+	// ShareOfWaitingFull means that too many of the participant's requests are waiting for
+	// instruments to finish earlier matching. ShareOfStopsFull means that the participant has used
+	// its quota of an instrument's stop orders.
 	ShareOfWaitingFull
 	ShareOfStopsFull
 	// ResetBeforeTurn means that the session's sequence numbers were reset while the request waited
-	// for a busy instrument.
+	// for an instrument to finish earlier matching.
 	ResetBeforeTurn
-	// BeyondOrderLimit refuses a correction whose price an order of the trade does not allow.
-	// NotCovered refuses a TradeCancel that would break the rule of required buying power. See
-	// trade_cancel_bounds.go.
+	// BeyondOrderLimit refuses a trade correction to a price that one of the trade's orders does
+	// not allow (trade_cancel_bounds.go). NotCovered refuses a TradeCancel in a market that
+	// requires buying power, if a participant's side of it would not be settled against that
+	// participant's balances. The method ledger.coverReason has the exceptions.
 	BeyondOrderLimit
 	NotCovered
 	// TransfersFull means that the market has no room to remember another transfer id.
@@ -331,6 +335,9 @@ const (
 // Event is one result of a command. It has a fixed size and no pointers. An event with an OutSeq is
 // a message to its session, and an event with a FeedSeq is a message on the feed. One event can be
 // both.
+//
+// The comments on the fields give their meaning in events about orders. Other kinds of events reuse
+// some fields for other values: see EventKind and the methods in view_*.go.
 type Event struct {
 	Kind EventKind
 	// Feed is the event's ITCH message type, or 0 if the event is not on the feed.
@@ -340,8 +347,8 @@ type Event struct {
 	TIF    TimeInForce
 	Code   byte
 	Reason Reason
-	// Resting is true in the Filled event of a trade's resting order. For a trade that self-trade
-	// prevention has stopped, it marks the order that was resting.
+	// Resting is true in the Filled or TradeCancelled event of a trade's resting order. For a trade
+	// that self-trade prevention has stopped, it marks the order that was resting.
 	Resting    bool
 	Instrument uint16
 	// Session is the session that the event is for, or 0 if there is none.
@@ -366,7 +373,8 @@ type Event struct {
 	NextIn, InSeq uint64
 	// OrderID is the order id, which never changes. Ref is the order reference on the feed, which
 	// changes whenever the order loses its time priority. OldRef is the previous order reference,
-	// in an event that changes it.
+	// in an event that changes it. In the fill of a corrected trade, OldRef is the old match number
+	// instead.
 	OrderID, Ref, OldRef uint64
 	// Match is the trade's match number, from 1.
 	Match uint64
@@ -379,8 +387,8 @@ type Event struct {
 	// StopPrice is the order's stop price in ticks, or 0 if it has none.
 	StopPrice int64
 	// Shown is the quantity in lots that the feed publishes for an iceberg, if that differs from
-	// Leaves or LastQty. If Shown is 0, the feed uses Leaves or LastQty. An event whose Reason is a
-	// limit has the limit's value here instead (see Event.Limit).
+	// Leaves or LastQty. If Shown is 0, the feed uses Leaves or LastQty. If the Reason is an
+	// exceeded limit, Shown has the limit's value instead (see Event.Limit).
 	Shown int64
 	// Cum is the order's filled quantity after this event, and Leaves is its open quantity. While
 	// the order is open, Cum + Leaves = Qty.

@@ -23,15 +23,16 @@ type flow struct {
 	often   []int // cases of the switch in flow.condition that are chosen more often
 	phase   byte
 	forgets bool // true if the market drops ids from memory, and so cannot find every order by order id
-	// venue is the market that encodes change records (oracle_venue_test.go), or nil if the flow
-	// has no records. pending holds the commands that are still to be sent, such as the parts of a
-	// record.
+	// venue is the market that encodes the generated Records, such as changes of reference data
+	// (oracle_venue_test.go). It is nil if no Records are generated. The field pending holds the
+	// commands that are still to be sent, such as the parts of a Record.
 	venue   *Market
 	pending []Command
 }
 
-// newFlow returns a seed's flow for a naive market with three instruments. One seed in eight gives
-// only plain orders. The other seeds differ in which conditions are frequent.
+// newFlow returns a seed's generator of commands for a naive market with three instruments. One
+// seed in eight gives only plain orders. The other seeds differ in which order conditions are
+// frequent.
 func newFlow(seed uint64, n *naive) *flow {
 	return &flow{
 		r: rand.New(rand.NewPCG(seed, 7)), n: n, now: 1000, mid: []int64{0, 1000, 5000, 1_000_000}, crowded: []int{300, 80, 100, 400, 200}[seed%5], plain: seed%8 == 0,
@@ -466,8 +467,8 @@ func (f *flow) newTerms(c *Command, o *naiveOrder) {
 	}
 }
 
-// leaveOut removes terms from a request that the market can take from the order. The last argument
-// is a bit mask that selects the terms.
+// leaveOut makes a request omit terms that the market can take from the order. The last argument is
+// a bit mask that selects the terms.
 func (f *flow) leaveOut(c *Command, o *naiveOrder, which int64) {
 	if which&1 != 0 && !f.forgets {
 		c.OrigID, c.NextIn = ClientID{}, cmp.Or(c.NextIn, o.id)

@@ -10,9 +10,10 @@ import (
 // A trailing stop keeps its stop price at a fixed distance from the best trade price since its
 // entry: the highest price for a sell, and the lowest for a buy. One trade may move all trailing
 // stops of a side, and other orders wait meanwhile. So an instrument may have only mostTrailing of
-// them. Each participant has a share of that limit, as it has of the open orders (order_quota.go).
+// them. Each participant has a quota of that limit, as it has of the open orders (order_quota.go).
 
-// mostTrailing is how many trailing stops may wait in an instrument, from answersBehaviour on.
+// mostTrailing is how many untriggered trailing stops an instrument may have, from cluster version
+// 6 on.
 const mostTrailing = 4096
 
 // trails lists an instrument's untriggered trailing stops. It counts them in total and by
@@ -24,8 +25,9 @@ type trails struct {
 	of             []uint32 // each participant's count; grown on demand
 	// threshold has one value for each side. A trade moves no stop of that side if away(side,
 	// price) is at most the value. The value is not raised when a stop leaves the list, so it
-	// cannot be computed from the remaining stops. It also decides how much of the work budget a
-	// trade uses. So it is part of the replicated state from IsolationBehaviour on.
+	// cannot be computed from the remaining stops. It also decides how much work a trade counts as,
+	// and so when matching continues in a later command. So it is part of the replicated state from
+	// cluster version 14 on.
 	threshold [2]int64
 }
 
@@ -37,9 +39,9 @@ func (t *trails) count(participant uint16, more int) {
 	t.all += more
 }
 
-// trailingUsed reports whether a session's participant has used up its share of an instrument's
-// trailing stops. The share is used up when the participant has at least as many trailing stops as
-// there are free places. Before answersBehaviour, the result is always false.
+// trailingUsed reports whether a session's participant has used up its quota of an instrument's
+// trailing stops. That is so when the participant has at least as many trailing stops as the
+// instrument still has room for. Before cluster version 6, the result is always false.
 func (m *Market) trailingUsed(instrument, session uint16) bool {
 	b, own, participant := &m.trails[instrument], 0, int(m.sessions.All[session].Participant)
 	if participant < len(b.of) {
@@ -109,9 +111,10 @@ func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
 }
 
 // trail moves each trailing stop that is further from the trade price than its trailing distance.
-// It leaves out stops that a sweep (such as a mass cancel) is about to end. It moves the stops of
-// each side in the order of their order ids, and cancels a stop if there is no room at its new
-// price. It examines every trailing stop of a side, unless mayMove shows that none can move.
+// It leaves out stops that a bulk cancellation, such as a mass cancel, is about to end. It moves
+// the stops of each side in the order of their order ids, and cancels a stop if there is no room at
+// its new price. It examines every trailing stop of a side, unless mayMove shows that none can
+// move.
 func (m *Market) trail(instrument uint16, price int64) {
 	b := &m.trails[instrument]
 	for side := range uint8(2) {
@@ -138,7 +141,7 @@ func (m *Market) trail(instrument uint16, price int64) {
 }
 
 // moveStop moves a trailing stop to its trailing distance from the given price. It cancels the
-// order if there is no room for the new price level.
+// order if the market, or the participant's quota, has no room for the new price level.
 func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)

@@ -12,8 +12,8 @@ import (
 	"exchange/testnet"
 )
 
-// checkWaiting returns an error if the lists of waiting requests and their indexes are
-// inconsistent.
+// checkWaiting checks the lists of requests that wait for an instrument to finish earlier matching.
+// It returns an error if the lists and their indexes are inconsistent.
 func (m *Market) checkWaiting() error {
 	all, inLines, ofFirms, named, chained := &m.waiting, 0, 0, 0, 0
 	for _, b := range m.Backlogs(nil) {
@@ -44,8 +44,8 @@ func (m *Market) checkWaiting() error {
 // These are the numbers of the web sessions in a turnFlow.
 const firmsWeb, othersWeb = 6, 7
 
-// turnFlow generates random requests of all types and protocols, for a market with a very small
-// work budget.
+// turnFlow generates random requests of all types and protocols. Its market may do very little
+// matching in one command, so requests often have to wait.
 type turnFlow struct {
 	*story
 	r     *rand.Rand
@@ -167,8 +167,8 @@ func (f *turnFlow) webOrder(symbol string) Command {
 	return c
 }
 
-// withdrawal sends a cancel, a reduction or a similar request that does not wait in a busy
-// instrument.
+// withdrawal sends a cancel, a reduction or a similar request. Such requests do not wait for an
+// instrument's unfinished matching.
 func (f *turnFlow) withdrawal() {
 	r, session := f.r, oneOf(f.r, "A", "B", "C")
 	switch old := f.oldID(session); r.IntN(12) {
@@ -238,9 +238,9 @@ func (all reportsByOrder) note(m *Market, events []Event) {
 	}
 }
 
-// The same requests go to a market with a very small work budget, and to a market with an unlimited
-// budget. Each firm must get the same reports from both. Requests that never wait, such as cancels,
-// are sent only when no instrument is busy.
+// The same requests go to a market that may do very little matching in one command, and to a market
+// without that limit. Each firm must get the same reports from both. Requests that never wait, such
+// as cancels, are sent only when no instrument has unfinished matching.
 func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	waited, seen := map[string]int{}, map[Reason]bool{}
 	for seed := range testnet.Share(uint64(120)) {
@@ -315,11 +315,11 @@ func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 	}
 }
 
-// promises tracks what the market owes the clients of a turnFlow in which cancels and reductions
-// meet busy instruments.
+// promises tracks what the market owes its clients when their cancels and reductions arrive during
+// unfinished matching.
 type promises struct {
-	// unanswered holds the new orders that have no answer yet. withdrawn holds the orders that must
-	// not trade any more.
+	// The map unanswered holds the new orders that have no answer yet. The map withdrawn holds the
+	// orders that must not trade any more.
 	unanswered, withdrawn map[requestKey]bool
 	// entered holds each order's command by its original client order id. firstID maps an order id
 	// to that client order id.
@@ -362,9 +362,9 @@ func (p *promises) follow(events []Event) error {
 	return nil
 }
 
-// playWithdrawals sends cancels, reductions, halts, changes of phase and new days to busy
-// instruments, with small limits for each firm. A second market is restored from a snapshot now and
-// then, and must behave the same.
+// playWithdrawals sends cancels, reductions, halts, changes of phase and new days while instruments
+// have unfinished matching. Each firm has small limits. A second market is restored from a snapshot
+// now and then, and must behave the same.
 func playWithdrawals(t *testing.T, seed uint64) error {
 	f := newTurnFlow(t, seed)
 	f.m.shares = shareSizes{stops: 20, charged: 6, parts: 3, waiting: 40, waitingPerFirm: 15}

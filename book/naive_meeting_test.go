@@ -7,8 +7,8 @@ import (
 )
 
 // This file has the naive market's rules for cases in which features interact, written from
-// docs/book.md. They cover the last price, void orders, value limits, and the end of the closing
-// call phase. They apply from IsolationBehaviour on (naiveWork.on).
+// docs/book.md. They cover the last price, open orders that must not trade any more, value limits,
+// and the end of the closing call phase. They apply from cluster version 14 on (naiveWork.on).
 
 // lastPrice returns the last trade price. It returns 0 while an operator's reference price takes
 // the place of that price.
@@ -41,8 +41,8 @@ func (n *naive) standing(i uint16) []*naiveTrade {
 	return slices.DeleteFunc(slices.Clone(n.day[i]), func(t *naiveTrade) bool { return t.cancelled })
 }
 
-// recount computes the last price again. If the second argument is true, it also computes the
-// centre of the static price band again.
+// recount computes the last price again from the trades that are not cancelled. If the second
+// argument is true, it also computes the centre of the static price band again.
 func (n *naive) recount(i uint16, static bool) {
 	l := &n.listings[i]
 	n.last[i], n.lastQty[i], l.setHolds = n.closes[i].price, n.closes[i].qty, l.set
@@ -141,8 +141,8 @@ func (n *naive) void(o *naiveOrder) bool {
 		func(s *naiveSweep) bool { return s.why != UserRequest && o.id <= s.last && s.means(o) }))
 }
 
-// purge cancels one expired order before an auction, if there is any. It returns the steps that it
-// used, and whether the auction still has to wait.
+// purge cancels one expired order before an auction, if there is any. It returns how many steps of
+// the work budget it used, and whether the auction still has to wait.
 func (n *naive) purge(i uint16) (steps int, waits bool) {
 	if open := len(n.orders); slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Expire != 0 && o.Expire <= n.time }) {
 		n.expire(1)
@@ -227,8 +227,9 @@ func (n *naive) keepValuation(o *naiveOrder) {
 }
 
 // valueFault returns the value limit that an order would exceed, or NoReason. It assumes that qty
-// shares trade, and values the remainder at the limit price. The argument sum is the value of those
-// shares in ticks, and shared is true if both orders of the trade belong to the same firm.
+// shares trade, and values the remainder at the limit price. The argument sum is the value of the
+// traded shares in ticks. The argument shared is true if both orders of the trade belong to the
+// same firm.
 func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
 	limit, l, f := int64(0), &n.listings[o.Instrument], n.firmOf(o)
 	if o.canRest() {

@@ -35,8 +35,8 @@ func openingCommands(instruments, sessions int) (commands []Command) {
 	return commands
 }
 
-// openMarket returns a market that has applied the openingCommands, and a naive market in the same
-// state.
+// openMarket returns a market that has applied the openingCommands. It also returns a naive market,
+// the simple reference implementation, in the same state.
 func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *naive) {
 	tb.Helper()
 	m := NewMarket(l)
@@ -63,10 +63,12 @@ func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *n
 
 var oracleLimits = Limits{Orders: 10_000, ClientIDs: 200_000, PriceNodes: 20_000, Instruments: 8, Participants: 4, Sessions: 8}
 
-// playedEnough reports whether a random flow is so long that every case must have occurred in it.
+// playedEnough reports whether a random test has applied so many commands that every expected case
+// must have occurred.
 func playedEnough(commands int) bool { return commands >= 160_000 }
 
-// oracleSettings returns how many commands the oracles play, and their first seed.
+// oracleSettings returns how many random commands the comparisons with the naive market apply, and
+// their first seed.
 func oracleSettings(t *testing.T) (commands, first int) {
 	setting := func(name string, otherwise int) int {
 		text := os.Getenv(name)
@@ -114,7 +116,7 @@ func TestOracle(t *testing.T) {
 	if t.Failed() || !playedEnough(commands) {
 		return
 	}
-	for k := Accepted; k < Told; k++ { // the stories test Told, which changes no state
+	for k := Accepted; k < Told; k++ { // the golden tests cover the status report Told, which changes no state
 		if kinds[k] == 0 {
 			t.Errorf("the flow saw no event %v", k)
 		}
@@ -169,8 +171,8 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 	return o
 }
 
-// endInPieces sets how many orders a mass cancel or another sweep ends in one batch. The value also
-// selects the rules:
+// endInPieces sets how many orders a bulk cancellation, such as a mass cancel, ends in one command.
+// The value also selects the cluster version:
 //
 //   - 0 keeps the oldest rules, in which one command ends all the orders.
 //   - 3 and 5 select VenueBehaviour.
@@ -200,7 +202,7 @@ func (o *oracle) endInPieces(most int) {
 	o.naive.index++
 }
 
-// step plays the next command of the flow.
+// step generates the next random command, and applies it to both markets.
 func (o *oracle) step() ([]Event, error) {
 	c := o.flow.command()
 	return o.play(c, o.flow.r.IntN(2500) == 0)

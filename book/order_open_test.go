@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The list of a session's open orders equals that of the naive implementation after any command.
+// After every command, the market must list the same open orders for a session as the naive market,
+// the simple reference implementation.
 func TestOpenOrders(t *testing.T) {
 	for seed := range uint64(8) {
 		o := newOracle(t, seed)

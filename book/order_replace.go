@@ -10,12 +10,13 @@ import (
 // A Replace gives an order's new total quantity and price, and may state other terms too. A term
 // that is left out, or repeated with its current value, does not change. The steps are:
 //
-//  1. The new terms are computed and checked. If any of them is not allowed, the whole request is
-//     rejected and the order stays unchanged.
-//  2. If the new total is at most the filled quantity, the order ends as filled.
+//  1. The new terms are computed and checked. If a check fails, the whole request is rejected and
+//     the order stays unchanged.
+//  2. If the new total is at most the filled quantity, the order ends as filled. Most checks of the
+//     new terms are then skipped.
 //  3. If the prices and the display size stay the same and the quantity does not rise, the order
-//     keeps its time priority.
-//  4. Otherwise the order leaves the book and enters again like a new order (reenter).
+//     keeps its time priority, unless the command has the flag Requeue.
+//  4. Otherwise the order leaves the book and enters again like a new order (Market.reenter).
 //
 // From cluster version 11 on, an OUCH Replace follows the rules in session_ouch_replace.go.
 
@@ -194,7 +195,8 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	return w.price, why
 }
 
-// setTerms gives an order the terms in w, except the limit price, and updates its details.
+// setTerms gives an order the terms in w, except the limit price. It also updates the order's
+// optional fields, such as its account.
 func (m *Market) setTerms(slot uint32, w *wanted) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	if is := m.orders.currentTerms(slot); w.tif != is.tif || w.expire != is.expire {
@@ -227,18 +229,17 @@ func (m *Market) endAsFilled(slot uint32, before ClientID) {
 	m.forget(slot, NoReason)
 }
 
-// requeued describes an order that a Replace has taken out of its ladder, and that will enter
-// again.
+// requeued describes an order that a Replace has taken out of the book, and that will enter again.
 type requeued struct {
 	visible, waiting bool // whether the order was on the feed, and whether it was an untriggered stop
 	// asNew is true if the order must be processed like a new order even if it crosses no other
-	// order. minimum is the number of lots that it must then trade at once.
+	// order. The field minimum is the number of lots that it must then trade at once.
 	asNew   bool
 	minimum uint32
 }
 
-// takeOutForReplace takes an order out of its ladder, and returns what reenter needs to enter the
-// order again.
+// takeOutForReplace takes an order out of the book, and returns what Market.reenter needs to enter
+// the order again.
 func (m *Market) takeOutForReplace(slot uint32) requeued {
 	r := requeued{visible: m.orders.visible(slot), waiting: m.matching.untriggered(&m.orders, slot),
 		asNew: m.orders.held(slot), minimum: m.matching.arrivalOf(m.order(slot)).minimum}
@@ -288,9 +289,10 @@ func (m *Market) reenter(slot uint32, price int64, before ClientID, r requeued) 
 	}
 }
 
-// meets reports whether an order must go through matching because it crosses an order on the
-// opposite side. From cluster version 14 on, all-or-none orders that it would skip do not count.
-// Otherwise the feed would show a delete and an add in place of a replace, and so reveal them.
+// meets reports whether o must go through matching because it crosses an order on the opposite
+// side. From cluster version 14 on, all-or-none orders that o would skip do not count. Otherwise
+// the feed would show a delete and an add in place of a replace, and so reveal those unpublished
+// orders.
 func (m *Market) meets(o *order) bool {
 	if !m.rules.hidesOrders() {
 		return m.orders.crossesAny(o)

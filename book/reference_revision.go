@@ -28,7 +28,8 @@ func (m *Market) revise(old uint16, tick, lot int64) uint16 {
 	return m.ref.Revise(old, tick, lot)
 }
 
-// revisePending creates a revision for each instrument that has a pending tick or lot size.
+// revisePending puts each pending change of a tick or lot size into effect, under a new instrument
+// number.
 func (m *Market) revisePending() {
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if e := m.ref.Entries[number]; e.PendingTick != 0 {
@@ -37,8 +38,8 @@ func (m *Market) revisePending() {
 	}
 }
 
-// conversion converts prices and quantities from the ticks and lots of one revision to those of
-// another. why is the reason for the first value that could not be converted, or NoReason.
+// conversion converts prices and quantities from one tick and lot size to another. The field why is
+// the reason for the first value that could not be converted, or NoReason.
 type conversion struct {
 	from, to Instrument
 	why      Reason
@@ -70,10 +71,10 @@ func (v *conversion) sum(value *int64) {
 	v.convert(v.from.Tick*v.from.Lot, v.to.Tick*v.to.Lot, BudgetInexact, BudgetOutOfRange, value)
 }
 
-// followRevision handles a command that has the instrument number of an old revision. It replaces
-// m.cmd with a copy that is converted to the current revision. If the conversion fails, the copy
-// gets a reject reason and keeps the old number and values, so that the reject shows what the
-// client sent.
+// followRevision handles a command whose instrument number predates a change of the tick or lot
+// size. It replaces m.cmd with a copy that is converted to the current number and sizes. If the
+// conversion fails, the copy gets a reject reason and keeps the old number and values, so that the
+// reject shows what the client sent.
 func (m *Market) followRevision() {
 	current := m.ref.Current(m.cmd.Instrument)
 	if current == m.cmd.Instrument || m.cmd.Kind == Enter && m.cmd.Reason != NoReason {
@@ -101,7 +102,7 @@ func (m *Market) followRevision() {
 	m.cmd = c
 }
 
-// refitted is a copy of an open order, converted to the ticks and lots of another revision.
+// refitted is a copy of an open order, converted to another tick and lot size.
 type refitted struct {
 	levels.Core
 	terms   levels.Terms
@@ -135,9 +136,9 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	return r, fits
 }
 
-// refit moves an order to the current revision of its instrument. It returns false if the order
-// does not fit the new tick or lot size, or if there is no room for its price level. It publishes
-// nothing, because the new day's feed has not listed the order yet.
+// refit moves an order to its instrument's newest tick and lot size, and so to a new instrument
+// number. It returns false if the order does not fit those sizes, or if there is no room for its
+// price level. It publishes nothing, because the new day's feed has not listed the order yet.
 func (m *Market) refit(slot uint32) bool {
 	o := m.order(slot)
 	current := m.ref.Current(o.Instrument)
@@ -160,8 +161,9 @@ func (m *Market) refit(slot uint32) bool {
 	return true
 }
 
-// hasMisfits reports whether a retired instrument number still has open orders, such as orders that
-// refit could not move. It returns false if no instrument has ever had a second revision.
+// hasMisfits reports whether an instrument number that is no longer in use still has open orders,
+// such as orders that Market.refit could not move. It returns false if no tick or lot size has ever
+// changed.
 func (orders *openOrders) hasMisfits(ref *catalog) bool {
 	for number := 1; ref.Revised && number < len(ref.Instruments); number++ {
 		if ref.Instruments[number].Retired && orders.hasOrders(uint16(number)) {
@@ -171,8 +173,8 @@ func (orders *openOrders) hasMisfits(ref *catalog) bool {
 	return false
 }
 
-// dropMisfit cancels an order that refit could not move. It sends no feed message, because the new
-// day's feed has never listed the order.
+// dropMisfit cancels an order that could not be moved to a new tick or lot size. It sends no feed
+// message, because the new day's feed has never listed the order.
 func (m *Market) dropMisfit(slot uint32) {
 	in, why := m.Instrument(m.Current(m.order(slot).Instrument)), NoLongerFits
 	if _, fits := m.refitted(slot, in.Tick, in.Lot); fits {
@@ -182,8 +184,8 @@ func (m *Market) dropMisfit(slot uint32) {
 	m.drop(slot, why)
 }
 
-// misfits counts the open orders that would stay open into the next day, but do not fit the
-// record's tick and lot size.
+// misfits counts the open orders that would stay open into the next day, but do not fit the tick
+// and lot size in r.
 func (r InstrumentChange) misfits(m *Market) (count int) {
 	ladders := m.orders.Of(r.listed(m))
 	for k := range ladders {

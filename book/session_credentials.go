@@ -8,7 +8,7 @@ import (
 
 // A gateway checks a signature or a password against its own copy of the state, which may be out of
 // date. So a command carries a fingerprint of the credentials that the gateway has accepted. From
-// IsolationBehaviour on, the market checks that these credentials are still valid when it applies
+// cluster version 14 on, the market checks that these credentials are still valid when it applies
 // the command. A command that fails this check has no effect, and uses no sequence number.
 
 // fingerprint hashes texts into a value for Command.Credentials. The result is never 0.
@@ -29,7 +29,8 @@ type apiKeys struct {
 	holders map[int64]clientid.ID
 }
 
-// admit adds a key to holders, so that the market accepts commands with its Credentials.
+// admit adds a key to the map apiKeys.holders, so that the market accepts commands with its
+// Credentials.
 func (all *apiKeys) admit(k APIKey) {
 	if all.holders == nil {
 		all.holders = map[int64]clientid.ID{}
@@ -46,9 +47,9 @@ func (m *Market) hasValidKey(participant uint16) bool {
 	return !c.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
 }
 
-// refusesKey reports whether a web session's command must be dropped, because the API key that
+// refusesKey reports whether a REST session's command must be dropped, because the API key that
 // signed it has since been changed or removed. If so, it answers with CommandDropped. It returns
-// false before IsolationBehaviour, and for a command without Credentials.
+// false before cluster version 14, and for a command without Credentials.
 func (m *Market) refusesKey(participant uint16) bool {
 	c := m.cmd
 	if m.hasValidKey(participant) {
@@ -60,9 +61,9 @@ func (m *Market) refusesKey(participant uint16) bool {
 }
 
 // refusesOldLogon reports whether a Logon must be dropped, and if so answers with CommandDropped.
-// It drops a Logon that was checked against settings that have since changed, or that the leader
-// has marked as outdated. If the session is connected at another gateway, that connection stays
-// open.
+// From cluster version 14 on, it drops a Logon if the session's settings have changed since the
+// gateway checked it, or if the leader has marked it as outdated. If the session is connected at
+// another gateway, that connection stays open.
 func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
 	var why Reason

@@ -28,9 +28,9 @@ const (
 	maxUndeliveredOfAll = 1 << 20
 )
 
-// delivery keeps each session's undelivered reports, and the state of its sequence period
-// (session_delivery_period.go). The market passes it reports, receipts and Logons, in
-// session_reset.go and session.go.
+// delivery keeps each session's undelivered reports, so that they can be repeated after a reset of
+// its sequence numbers. It also tracks these resets (session_delivery_period.go). The market passes
+// it reports, receipts and Logons, in session_reset.go and session.go.
 type delivery struct {
 	periods []period // indexed by session number
 	reports reportPool
@@ -40,15 +40,17 @@ func newDelivery(sessions int) delivery { return delivery{periods: make([]period
 
 // undelivered holds the reports that a session's client may not have received.
 type undelivered struct {
-	// The queue pending has the reports that wait for a receipt. The queue missed has older reports
-	// that no receipt will confirm, so they stay until the next sequence period repeats them.
+	// The queue pending has the reports that wait for the gateway to confirm their delivery. The
+	// queue missed has older reports that will never be confirmed. They stay until they are
+	// repeated after the next reset of sequence numbers.
 	missed, pending reportQueue
-	// offered is the Index of the session's last accepted Logon, or of the start of a new history.
-	// The client may have received any report up to that Index through a resend.
+	// offered is the command Index of the session's last accepted Logon, or of the last restore,
+	// forced recovery or takeover. The client may have received any report up to that Index through
+	// a resend.
 	offered uint64
-	// lost counts the reports that were dropped at a limit. If a receipt reaches the sequence
-	// number lostUpTo, the client has received all those reports after all, and the count returns
-	// to 0.
+	// lost counts the reports that were dropped because too many were stored. If the gateway
+	// confirms delivery up to the sequence number lostUpTo, the client has received those reports
+	// after all, and the count returns to 0.
 	lost, lostUpTo uint64
 }
 
@@ -102,8 +104,9 @@ func (d *delivery) keep(e *Event, connected bool, sessions int) {
 	r.set(e)
 }
 
-// noteDetails records that a report refers to the entry of the DetailsTable with the given number,
-// so that the market keeps that entry. The number 0 means that the report has no details.
+// noteDetails records that a report refers to an order's optional fields, by their number in the
+// DetailsTable. The market then keeps that entry of the table. The number 0 means that the report
+// has no such fields.
 func (p *period) noteDetails(number uint32) {
 	if number != 0 {
 		p.oldestDetails = min(p.oldestDetails, number)
@@ -119,8 +122,8 @@ func (d *delivery) makeRoom(p *period, sessions int) {
 	d.loseOldest(p)
 }
 
-// fullest returns the period with the most undelivered reports. If several have the same count, it
-// returns the first.
+// fullest returns the state of the session with the most undelivered reports. If several have the
+// same count, it returns the first.
 func fullest(periods []period) *period {
 	most := &periods[0]
 	for i := range periods {
@@ -177,12 +180,12 @@ func (d *delivery) drop(session uint16) {
 	}
 }
 
-// markMissed moves the pending reports to the queue of missed reports, when a new sequence period
-// begins.
+// markMissed moves the reports from p.pending to p.missed when a session's sequence numbers are
+// reset.
 //
 // If the reset happens within a connection, the parameter follows is the lowest sequence number
 // that was sent on that connection. Otherwise it is 0. Reports with that sequence number or a
-// higher one reach the client before the new period's first message. So they stay pending under the
+// higher one reach the client before the new message 1. So they stay in p.pending under the
 // sequence number 1, and a receipt for that message confirms them.
 func (d *delivery) markMissed(p *period, follows uint64) {
 	for range p.pending.len {
@@ -210,7 +213,7 @@ func (u *undelivered) noteOffer(rules rulesVersion, index uint64) {
 	}
 }
 
-// offerAll calls noteOffer for all sessions, when a new history begins.
+// offerAll calls noteOffer for all sessions, after a restore, a forced recovery or a takeover.
 func (d *delivery) offerAll(rules rulesVersion, index uint64, sessions int) {
 	for number := 1; number <= sessions; number++ {
 		d.periods[number].noteOffer(rules, index)
@@ -226,8 +229,8 @@ func (u *undelivered) takeLost() (lost uint64) {
 	return lost
 }
 
-// takeMissed yields the original form of each missed report of a session, and removes it from the
-// queue. The second value is true if the client may already have the report.
+// takeMissed yields the original form of each report in a session's queue undelivered.missed, and
+// removes it from the queue. The second value is true if the client may already have the report.
 func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
 	return func(yield func(Event, bool) bool) {
 		for p := &d.periods[session]; p.missed.len > 0; d.reports.pop(&p.missed) {

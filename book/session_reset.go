@@ -1,12 +1,13 @@
 package book
 
-// This file passes reports, receipts and resets of sequence numbers from the market to the type
-// delivery, which repeats undelivered reports after a reset (session_delivery.go). It also passes
-// the reports of web sessions to their blotters.
+// This file passes reports, confirmations of their receipt, and resets of sequence numbers from the
+// market to the type delivery (session_delivery.go). That type repeats undelivered reports after a
+// reset. The file also passes the reports of REST sessions to their blotters, the lists of orders
+// and fills that REST serves.
 
 // noteReset must be called before a session's sequence numbers are reset. It rejects the session's
-// requests that wait for a busy instrument, and makes the session wait for a Logon with new
-// sequence numbers.
+// requests that wait for an instrument to finish earlier matching. If the cluster version repeats
+// reports after a reset, it also makes the session wait for a Logon with new sequence numbers.
 func (m *Market) noteReset(number uint16) {
 	if m.waiting.ofSession[number] != 0 {
 		m.refuseSession(number)
@@ -25,9 +26,10 @@ func (m *Market) waitAgain(number uint16, p *period) {
 	m.sessions.All[number].NextOut = 1
 }
 
-// keepReports passes the command's new reports to delivery, or to the blotters if they are for a
-// web session. It passes each event only once, so the events must be complete. The market calls it
-// at the end of each command, and before a session's connection or sequence period changes.
+// keepReports passes the command's new reports to m.delivery, or to m.blotters if they are for a
+// REST session. It passes each event only once, so the events must be complete. The market calls it
+// at the end of each command, and before a session's connection changes or its sequence numbers are
+// reset.
 func (m *Market) keepReports() {
 	if !m.rules.carriesReportsOver() {
 		return
@@ -47,7 +49,8 @@ func (m *Market) keepReports() {
 	}
 }
 
-// takeReceipt drops the undelivered reports that the command's Receipt confirms.
+// takeReceipt drops the stored reports that the client has received, according to the command's
+// Receipt.
 func (m *Market) takeReceipt() {
 	c, s := m.cmd, m.sessionOf()
 	if !m.rules.carriesReportsOver() || s == nil || s.Epoch != c.Epoch {
@@ -57,8 +60,9 @@ func (m *Market) takeReceipt() {
 	m.delivery.confirm(c.Session, c.receipt())
 }
 
-// carryOver repeats a session's undelivered reports at the start of a new sequence period, and
-// returns their count. If reports were dropped at a limit, a ReportsLost event comes first.
+// carryOver repeats a session's undelivered reports after a reset of its sequence numbers, and
+// returns their count. If reports were dropped because too many were stored, a ReportsLost event
+// comes first.
 func (m *Market) carryOver(number uint16) (count int) {
 	if lost := m.delivery.periods[number].takeLost(); lost > 0 {
 		e := m.event(ReportsLost)
@@ -88,7 +92,8 @@ func (m *Market) dropUndelivered(number uint16) {
 	m.delivery.drop(number)
 }
 
-// NewHistory is the Code of the Tick that begins a new history, after a restore, a forced recovery
-// or a takeover (operator_history.go). Clients may have received any undelivered report in the part
-// of the log that was lost, so a later repeat of such a report has PossResend.
+// NewHistory is the Code of the Tick that marks a break in the log: a restore, a forced recovery or
+// a takeover (operator_history.go). The end of the old log may have been lost, and clients may have
+// received any undelivered report during that part. So a later repeat of such a report has
+// PossResend.
 const NewHistory = 'H'

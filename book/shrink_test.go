@@ -16,8 +16,8 @@ type playedCommand struct {
 	numbered, present bool
 }
 
-// again replays commands in a new real market and a new naive market, and returns the first
-// difference as an error.
+// again replays commands in a new real market and a new naive market, the simple reference
+// implementation. It returns the first difference as an error.
 func again(tb testing.TB, l Limits, pieces int, commands []playedCommand, often bool) error {
 	o := &oracle{limits: l, feed: newFeedBook(), often: often}
 	o.market, o.naive = openMarket(tb, l, 3, 4)

@@ -107,8 +107,8 @@ func (p *project) fieldNames(dir string) (names []*ast.Ident) {
 	return names
 }
 
-// Only the views may use the reused fields of Command and Event. If the test cannot find a field's
-// type, it assumes that the field belongs to Command or Event.
+// Only the accessor methods in viewFiles may use the reusedFields of Command and Event. If the test
+// cannot find a field's type, it assumes that the field belongs to Command or Event.
 func TestOnlyViewsNameTheReusedFields(t *testing.T) {
 	p, inViews := newProject(t), 0
 	err := filepath.WalkDir("..", func(dir string, d fs.DirEntry, err error) error {

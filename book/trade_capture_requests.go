@@ -17,8 +17,7 @@ import (
 //  4. The market stores the progress of each request. After a later Logon, at any gateway, it
 //     returns the requests as in step 1. So no report is left out or sent twice.
 //
-// The events have the Kind SessionMessageSent, and the Code of their command. In this file, a
-// request's snapshot means FIX's snapshot: the trades that were in the log when the request began.
+// The events have the Kind SessionMessageSent, and the Code of their command.
 
 // These constants are the Codes of the command CaptureTrades.
 const (
@@ -84,7 +83,7 @@ func (r *TradeRequest) Done() bool {
 	return r.Options&RequestEnds != 0 || r.Options&Subscribes == 0 && r.Total >= 0 && r.Next >= r.End
 }
 
-// capture holds the trade capture requests that are in progress.
+// capture holds the FIX trade capture requests that are in progress.
 type capture struct {
 	after    uint64                    // the last match number before the trade log began
 	requests map[uint16][]TradeRequest // by session; no list is empty
@@ -121,9 +120,9 @@ func (k *capture) keep(session uint16, r TradeRequest) {
 	}
 }
 
-// advance moves a request past the report at the given position. If the report belongs to the
-// trades that existed when the request began, advance returns the request's Total, and whether this
-// report is the last of them. For a later trade it returns 0 and false.
+// advance moves a request past the report at the given position in the trade log. If the report's
+// trade existed when the request began, advance returns the request's Total, and whether this is
+// the last such report. For a later trade or an unknown request, it returns 0 and false.
 func (k *capture) advance(session uint16, id *ClientID, position uint64) (total int64, last bool) {
 	for _, r := range k.requests[session] {
 		if r.ID != *id {

@@ -4,21 +4,21 @@ package book
 // that gives such a field its proper name. This file has the views for a client's requests about
 // orders.
 
-// SetOrderID stores in a Cancel, Replace or Status the order id of the order that it is about.
+// SetOrderID stores the id of the order that a Cancel, Replace or Status refers to.
 func (c *Command) SetOrderID(id uint64) { c.NextIn = id }
 
 // OrderID returns the order id in a Cancel, Replace or Status, or 0 if the request has none.
 func (c *Command) OrderID() uint64 { return c.NextIn }
 
-// SetFunds stores in a REST market order the highest total value that its fills may have, in the
-// units of Decimals.Value.
+// SetFunds stores the highest total value that the fills of a REST market or stop order may have,
+// in the units of Decimals.Value.
 func (c *Command) SetFunds(funds uint64) { c.NextIn = funds }
 
 // Funds returns the value that SetFunds has stored, or 0 if the order has no such bound.
 func (c *Command) Funds() uint64 { return c.NextIn }
 
-// Say sets bits such as SaidTIF and KeepsQty, which mark the terms that a Cancel, Replace or Status
-// states or omits. For an OUCH request, use SayOverOUCH instead.
+// Say sets bits such as SaidTIF and KeepsQty. They record which terms of the order a Cancel,
+// Replace or Status states or omits. For an OUCH request, use SayOverOUCH instead.
 func (c *Command) Say(bits uint16) { c.RefTag |= bits }
 
 // Says reports whether Say has set any of the given bits.

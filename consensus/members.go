@@ -14,13 +14,13 @@ import (
 // overlaps every majority after it. model/members.pml checks these rules:
 //
 //  1. A member becomes a voter only after the leader has admitted it like a restarted voter
-//     (nominate).
+//     (Node.nominate).
 //  2. The leader proposes a change only after it has committed an entry of its own. A majority must
 //     have the previous change (Settled), and a majority of the new voters must follow the leader.
 //     The leader proposes nothing else until the change is in effect.
-//  3. The old voters commit the change. It applies at each node as soon as the node's FUO passes
-//     it, even if the application has not got that far. Until SetVoters is called, that node
-//     neither proposes nor becomes the leader.
+//  3. The old voters commit the change. It applies at each node as soon as the node's FUO (first
+//     undecided offset) passes it, even if the application has not got that far. Until SetVoters is
+//     called, that node neither proposes nor becomes the leader.
 //  4. A candidate that copies a committed change begins a new attempt with the new voters. A
 //     candidate that finds an uncommitted change adopts no entry after it, and continues as in rule
 //     3.
@@ -133,8 +133,8 @@ func (n *Node) hasDisk(id rdmaio.NodeID, index uint64) bool {
 	return n.cfg.DiskCopies == 0 || n.Stored(id) >= max(index, 1)
 }
 
-// nominate begins to admit a non-voter so that it can become a voter. It does nothing while this
-// member or another member is being admitted.
+// nominate begins the leader's admission of the non-voter p, so that p can become a voter. It does
+// nothing if p is already nominated, or while another member is being admitted.
 func (n *Node) nominate(p *peer) {
 	if other := n.lead.nominee; other == nil || other != p && (other.counts || n.notReady(other) != "") {
 		n.lead.nominee = p
@@ -142,8 +142,9 @@ func (n *Node) nominate(p *peer) {
 	}
 }
 
-// rejoin moves a follower that was confirmed as a non-voter back to state granted. The leader then
-// confirms it again with a new proposal number (Node.join), which every voter needs.
+// rejoin moves a follower that was confirmed only as a non-voter back to the state "granted". The
+// leader then confirms it again (Node.join). That takes a new proposal number, as it does for any
+// voter that joins.
 func (p *peer) rejoin() {
 	if p.state == confirmed && !p.counts {
 		p.state, p.admitting = granted, false
@@ -169,8 +170,8 @@ func (n *Node) Settled() bool {
 	return have >= n.majority
 }
 
-// pass moves the FUO past the next entry, to the given position. If that entry is a change of
-// members, pass keeps a copy for DecidedChange.
+// pass moves the FUO (first undecided offset) past the next entry, to the given position. If that
+// entry is a change of members, pass keeps a copy for DecidedChange.
 func (n *Node) pass(after Position) {
 	if n.log.changeAt(n.fuo.Offset) {
 		_, payload, _, _ := n.log.parseTrusted(n.fuo)
@@ -205,7 +206,8 @@ func (n *Node) SetVoters(v Voters) {
 			p.rejoin()
 		}
 		if p.id == v.Promoted && !p.published.earlierProgram() {
-			p.published.flags |= flagVoter // the peer was admitted for this change, even if its record is older
+			// The peer was admitted for this change, even if it has not published that yet.
+			p.published.flags |= flagVoter
 		}
 	}
 	if n.role == Leader && !n.seated(n.cfg.Local) {
@@ -236,8 +238,9 @@ func (n *Node) setSeats(seats Seats) {
 
 // OnProbation reports whether the member is the newest voter, and the change that promoted it is
 // not durable yet. A restart of the cluster would then use the previous voters, so an entry is not
-// safe if only this member's disk has it. The member still gets Released, like a non-voter.
-// OnProbation returns false if the cluster uses no disks.
+// safe if only this member's disk has it. Until then, the leader still sends the member the index
+// for Node.Released, as it does for a non-voter. OnProbation returns false if the cluster uses no
+// disks.
 func (n *Node) OnProbation(id rdmaio.NodeID) bool {
 	return id == n.voters.Promoted && n.durable < n.voters.Index && n.cfg.DiskCopies > 0 &&
 		!planted.Bug("the disk of a new voter counts at once")

@@ -7,14 +7,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// Only one replica, the holder, has write permission for a log. The permission moves as follows:
+// Only one replica, the holder, has write permission for a log. Requests and answers go through a
+// replica's background region, a small RDMA region that its peers may always write. The permission
+// moves as follows:
 //
 //  1. A candidate or leader WRITEs a request number into the background region of the log's owner
-//     (ask).
-//  2. The owner may let the request wait, for example while the current leader is alive (defers).
+//     (Node.ask).
+//  2. The owner may let the request wait, for example while the current leader is alive
+//     (Node.defers).
 //  3. The owner revokes the old permission, scans its log, grants the new permission, and WRITEs
-//     its answer into the requester's background region (servePermissions).
-//  4. The requester finds the answer in its own memory (answered).
+//     its answer into the requester's background region (Node.servePermissions).
+//  4. The requester finds the answer in its own memory (Node.answered).
 
 // servePermissions handles the peers' requests for write permission, one at a time and in the order
 // of their ids. It revokes the old permission, then grants the new one, and then answers.
@@ -29,7 +32,7 @@ func (n *Node) servePermissions() {
 			continue
 		}
 		if p.background.State() != rdmaio.StateReady || p.log.State() != rdmaio.StateReady || n.empty {
-			continue // a node without a state cannot say which entries of its log are committed
+			continue // before it has a snapshot, a node cannot say which entries of its log are committed
 		}
 		// An answer may have arrived although its completion failed. If another replica has had the
 		// permission since, a second grant would let the requester continue to write without
@@ -55,7 +58,7 @@ func (n *Node) servePermissions() {
 			return
 		}
 		if !n.mayLead(p) {
-			continue // settle has found a change of members
+			continue // the scan in n.settle has found a change of members
 		}
 		if err := p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite); err != nil {
 			continue
@@ -70,10 +73,11 @@ func (n *Node) servePermissions() {
 		}
 		n.holder = p.id
 		n.clearSuspicion(p)
-		p.published.flags |= flagLeading // the peer wants to lead, even if its last record does not say so
+		p.published.flags |= flagLeading // the peer wants to lead, even if it has not published that yet
 		// Publish the holder before answering, because the requester READs it after the answer.
 		store(n.background, wordHolder, uint64(p.id))
-		// The new holder may overwrite the entries after the FUO, so they must be scanned again.
+		// The new holder may overwrite the entries that are not known to be committed, so they must
+		// be scanned again.
 		n.scan = n.fuo
 		if !n.writeBackgroundWord(p, ackAt(n.cfg.Local), ackOf(request, n.voter), op{kind: opAck, arg: request}) {
 			continue // the next Poll tries again
@@ -85,11 +89,11 @@ func (n *Node) servePermissions() {
 }
 
 // defers reports whether a request for write permission must wait. A request waits while the
-// current holder is alive and leads. Otherwise two replicas that cannot reach each other would take
-// the log of a third replica from each other forever.
+// replica that holds the permission leads, and is neither dead nor stalled. Otherwise two replicas
+// that cannot reach each other would take the log of a third replica from each other forever.
 //
 // A leader does not give up its own log either. Only its followers can show that it has been
-// deposed, so it READs their records at once.
+// deposed, so it READs their published status at once.
 func (n *Node) defers(asker *peer, request uint64) bool {
 	if n.role == Leader {
 		if n.challenged[asker.id] != request {
@@ -121,8 +125,8 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 	return h.published.flags&flagEstablished != 0 || since < n.cfg.HeartbeatInterval
 }
 
-// watchHolder lets a leader notice from a follower's record that it has lost write permission for
-// that log. A busy leader learns the same from a denied WRITE.
+// watchHolder lets a leader notice from a follower's published status that it has lost write
+// permission for that follower's log. A busy leader learns the same from a denied WRITE.
 func (n *Node) watchHolder(p *peer) {
 	if n.role == Leader && p.state == confirmed && p.published.holder != uint64(n.cfg.Local) {
 		n.denied(p)
@@ -152,8 +156,8 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 }
 
 // ask requests write permission from a peer, unless a request is already pending or granted. It
-// also does not ask a peer that has no state, is not connected, or has another layout or other
-// voters.
+// also does not ask a peer that still needs a snapshot, is not connected, or has another log layout
+// or other voters.
 func (n *Node) ask(p *peer) {
 	requested := p.asked != 0 && load(n.background, ackAt(p.id)) != voidOf(p.asked)
 	if requested || p.published.flags&flagEmpty != 0 || p.log.State() != rdmaio.StateReady {
@@ -178,8 +182,8 @@ func (n *Node) ask(p *peer) {
 	}
 }
 
-// refuse emits an event, once, if a member was started with another layout. The offsets in that
-// member's log differ, so this node can neither read nor write it.
+// refuse emits an event, once, if a member was started with another log layout, such as another
+// LogBytes. The offsets in that member's log differ, so this node can neither read nor write it.
 func (n *Node) refuse(p *peer) {
 	if !p.refused {
 		p.refused = true
@@ -188,8 +192,8 @@ func (n *Node) refuse(p *peer) {
 	}
 }
 
-// answered reports whether the peer has granted this node's last request, and whether the peer was
-// admitted when it answered.
+// answered reports whether the peer has granted this node's last request for write permission. It
+// also reports whether the peer counted as a voter when it answered.
 func (n *Node) answered(p *peer) (granted, voter bool) {
 	ack := load(n.background, ackAt(p.id))
 	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0

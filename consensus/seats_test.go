@@ -95,8 +95,9 @@ func TestTheDiskOfANonVoterDoesNotCount(t *testing.T) {
 	s.must("1 knows", time.Millisecond, func() bool { return s.nodes[1].Durable() == at.Index && s.nodes[1].Released() == at.Index })
 }
 
-// A non-voter revokes the leader's permission, and the leader only drops it. A busy leader notices
-// that from a denied WRITE, and an idle leader from the non-voter's record.
+// A non-voter revokes the leader's write permission. The leader must only stop writing to that
+// member, and keep leading. A busy leader notices the revocation from a denied WRITE, and an idle
+// leader from the status that the non-voter publishes.
 func TestANonVotersRefusalDeposesNobody(t *testing.T) {
 	for _, idle := range []bool{false, true} {
 		s := withNonVoters(t, 0)
@@ -113,7 +114,7 @@ func TestANonVotersRefusalDeposesNobody(t *testing.T) {
 	}
 }
 
-// Whatever happens to a non-voter, the leader accepts a new entry in every turn.
+// Whatever happens to a non-voter, the leader must be able to accept a new entry after every Poll.
 func TestANonVoterDelaysNothing(t *testing.T) {
 	for name, fault := range map[string]func(s *stage, on bool){
 		"stalled":          func(s *stage, on bool) { s.asleep[1] = on },

@@ -18,11 +18,11 @@ import (
 //     heartbeat counter is a sign of life. The voter's own pauses do not count as the leader's
 //     silence.
 //  2. After the suspicion timeout without a sign of life, the voter suspects the leader, and
-//     publishes that in its record. It does nothing else, because a single candidate could depose a
-//     healthy leader.
+//     publishes that for the other members to READ. It does nothing else, because a single
+//     candidate could depose a healthy leader.
 //  3. A member that sees a majority of the voters suspect the leader regards the leader as stalled.
-//     The election (election.go) then skips it. An older program neither publishes nor reads
-//     suspicions, so it only delays this step.
+//     The election (election.go) then skips that leader. A member with an older release neither
+//     publishes nor reads suspicions, so it only delays this step.
 //  4. If the leader continues before the failure timeout, the alarm was false, and the suspicion
 //     timeout doubles. It halves again after each backoffDecay.
 //
@@ -46,8 +46,8 @@ const (
 	// backoffDecay is the time after which one doubling of the timeout is undone, in ns. In the
 	// long run there is at most one false alarm in that time.
 	backoffDecay = int64(10 * time.Second)
-	// stalledIntervals is the number of heartbeats for which the election skips a stalled leader,
-	// even if that leader continues. Finishing an election is faster than abandoning it.
+	// stalledIntervals is the number of heartbeat intervals during which signs of life do not clear
+	// a leader that a majority has suspected. Finishing an election is faster than abandoning it.
 	stalledIntervals = 3
 )
 
@@ -94,7 +94,7 @@ func (n *Node) LongestNap() time.Duration {
 }
 
 // watchLeader measures the leader's silence, and suspects the leader after the timeout. It marks
-// the leader as stalled when a majority suspects it. These are steps 1 to 3 above.
+// the leader as stalled when a majority suspects it.
 func (n *Node) watchLeader() {
 	if n.cfg.SuspectAfter <= 0 {
 		return
@@ -191,8 +191,8 @@ func (n *Node) requestWaits() bool {
 	return false
 }
 
-// suspectedByMajority reports whether a majority of the voters suspects the leader. It ignores
-// records that were read before the leader's last sign of life.
+// suspectedByMajority reports whether a majority of the voters suspects the leader. It ignores a
+// peer's suspicion if it was read before the leader's last sign of life.
 func (n *Node) suspectedByMajority(leader *peer) bool {
 	votes := 0
 	if n.votes() && n.watch.suspect == leader {
@@ -208,7 +208,8 @@ func (n *Node) suspectedByMajority(leader *peer) bool {
 }
 
 // signOfLife handles progress of the peer that was seen at the time lookedAt. If this node
-// suspected the peer, the alarm was false (step 4 above).
+// suspected the peer and had not declared it dead, the alarm was false, and the suspicion timeout
+// doubles.
 func (n *Node) signOfLife(p *peer, lookedAt int64) {
 	w := &n.watch
 	if p == w.leader {

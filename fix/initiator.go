@@ -45,8 +45,8 @@ type InitiatorConfig struct {
 	Silence int64
 	// Precision is the precision of the timestamps that the client sends.
 	Precision TimePrecision
-	// LogonTimeout and LogoutTimeout limit the wait for the venue's answer, in ns. The defaults are
-	// 10 s and 5 s.
+	// LogonTimeout and LogoutTimeout limit the wait for the venue's answer, in ns. LogonTimeout
+	// also applies to ResetNumbers. The defaults are 10 s and 5 s.
 	LogonTimeout, LogoutTimeout int64
 	// SentMessages and SentBytes limit the store of messages for resends. The defaults are 16,384
 	// messages and 4 MiB.
@@ -161,7 +161,7 @@ func (i *Initiator) GapOpen() bool { return i.gap.open }
 func (i *Initiator) Garbled() uint64 { return i.garbled }
 
 // Bytes returns the bytes to write to the connection. They are valid until the next call of any
-// method. The caller passes the number of bytes that it has written to Sent.
+// method. After writing, the caller calls Sent with the number of bytes written.
 func (i *Initiator) Bytes() []byte { return i.out }
 
 // Sent removes the first n bytes from Bytes, after the caller has written them.

@@ -8,12 +8,14 @@ import (
 	"exchange/book"
 )
 
-// The fast path for orders, cancels and replace requests. A client's engine writes the same fields
-// in the same order each time, and only a few values differ.
+// This file has the fast path for orders, cancels and replace requests. A client's engine writes
+// the same fields in the same order each time, and only a few values differ.
 //
-//  1. After the general path has accepted a request, learn turns it into a pattern: its text with
-//     "blanks" in place of the values that may differ, together with its command.
-//  2. fill compares the next frame with the pattern's text, and finds the values of the blanks.
+//  1. After the general path has accepted a request, pattern.learn turns it into a pattern. A
+//     pattern has the request's command, and its text with "blanks" in place of the values that may
+//     differ.
+//  2. The method filled.fill compares the next frame with the pattern's text, and finds the values
+//     of the blanks.
 //  3. takeByPattern (pattern_request.go) checks these values, and puts them into a copy of the
 //     pattern's command.
 //
@@ -27,7 +29,7 @@ import (
 type pattern struct {
 	pieces     []piece // the text and its blanks; empty if no pattern is known
 	command    book.Command
-	carried    carriedPattern // the carried fields, which are submitted before the command
+	carried    carriedPattern // the fields that reports must echo; submitted before the command
 	instrument Instrument     // the instrument of the last request, to save a look-up
 	revision   uint64         // the ListingRevision at the time of that look-up
 	// currency and securityType are the values of the tags 15 and 167 in the pattern's fixed text.
@@ -63,8 +65,8 @@ const (
 	blankTIF
 	blankTransact
 	blankSum
-	blankUnread  // any carried text field of a cancel request; its value is not used
-	blankCarried // the first of the blanks for carried fields (pattern_carried.go)
+	blankUnread  // any free-text field of a cancel request, such as Account; its value is not used
+	blankCarried // the first of the blanks for fields that reports must echo (pattern_carried.go)
 	blanks       = 32
 )
 
@@ -93,11 +95,12 @@ func (f *filled) value(blank int) []byte {
 }
 
 const (
-	// keptMisses is how many requests in a row may miss a pattern before a new pattern replaces it.
+	// keptMisses is how many requests in a row may fail to match a pattern before a new pattern may
+	// replace it.
 	keptMisses = 1
-	// After mostMisses misses in a row, the client evidently changes more than the values in the
-	// blanks. To save work, the acceptor then makes a pattern from only one of every retryEvery
-	// requests.
+	// After mostMisses requests in a row have failed to match, the client evidently changes more
+	// than the values in the blanks. To save work, the acceptor then makes a pattern from only one
+	// of every retryEvery requests.
 	mostMisses, retryEvery = 8, 64
 )
 
@@ -130,8 +133,8 @@ func repeatable(c *book.Command) bool {
 		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0
 }
 
-// learn makes p the pattern of a valid request. c is the request's command, and carried is the text
-// of its carried fields.
+// learn makes p the pattern of a valid request. c is the request's command. The argument carried is
+// the text of the fields that reports must echo, such as Account.
 func (p *pattern) learn(v *Version, m *Message, c *book.Command, carried []byte) {
 	p.pieces, p.command = p.pieces[:0], *c
 	p.carried.learn(carried)
@@ -171,8 +174,9 @@ func shortMark(side []byte) byte {
 }
 
 // fill reports whether the frame matches the pattern, with a non-empty value in each blank, and
-// records where the values are. A matching value never contains a NUL or a groupSeparator: such a
-// byte ends the value, and then the next piece does not match, because it begins with an SOH.
+// records where the values are. A matching value never contains a NUL or a groupSeparator. Such a
+// byte ends the value, and the fixed text after the blank then does not match, because it begins
+// with an SOH.
 //
 // The pattern must have pieces, and the frame must be at most patternBytes long.
 func (f *filled) fill(p *pattern, frame []byte) bool {

@@ -6,17 +6,17 @@ import (
 	"exchange/book"
 )
 
-// carriedPattern is the text of the carried fields (details.go) of a pattern's order. It has blanks
-// for the values that may be any text, such as Account and the party ids.
+// carriedPattern is a template for the fields of an order that its reports must echo (details.go).
+// It has blanks in place of the values that may be any text, such as Account and the party ids.
 type carriedPattern struct {
 	text []byte
-	// blanks has the position of each such value in text, in the order of the frame. blanks[i]
-	// belongs to the pattern's blank blankCarried+i.
+	// The field blanks has the position of each such value in p.text, in the order of the frame.
+	// Element i belongs to the blank with the number blankCarried+i.
 	blanks []struct{ start, end int }
 }
 
-// carriesAnyText reports whether the tag is a carried field that allows any text, so that the fast
-// path need not check its value.
+// carriesAnyText reports whether the tag is a field that reports must echo, and that allows any
+// text. The fast path need not check the value of such a field.
 func (v *Version) carriesAnyText(tag int) bool {
 	return (carried.has(tag) || tag == tagPartyID) && v.fields[tag].format == formatString && v.fields[tag].values == 0
 }

@@ -4,8 +4,8 @@ import "exchange/internal/rate"
 
 // throttle limits the message rate of a session, with an average rate and a burst size. Every frame
 // counts, even a garbled frame. Only application messages are rejected for exceeding the rate,
-// because the session protocol must keep working. But too many messages of any kind end the
-// session.
+// because the session protocol must keep working. But if SessionConfig.MaxRefused is set, too many
+// messages of any kind end the session.
 type throttle struct {
 	rate rate.Limiter
 	// allowance is an extra budget for the messages that may exceed the rate: session messages, and

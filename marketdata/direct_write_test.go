@@ -12,8 +12,9 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// The fast path writes to a client that does not read, until the socket is full. The connection's
-// write goroutine must then send the rest, so that no message is lost, repeated or cut.
+// The publisher itself writes to a client that does not read, until the socket is full. The
+// connection's write goroutine must then send the rest, so that no message is lost, repeated or
+// cut.
 func TestPublishingToASlowReader(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	s, address := serve(t, store, ServerConfig{})
@@ -97,7 +98,7 @@ func TestThePublisherSendsABatchItself(t *testing.T) {
 		defer c.sending.Unlock()
 		return c.reader.Number()
 	}
-	// Repeat until the write goroutine is idle and the fast path sends 20 messages in a row.
+	// Repeat until the write goroutine is idle and the publisher itself sends 20 messages in a row.
 	for end, inTurn := time.Now().Add(time.Minute), 0; inTurn < 20; {
 		before := raised
 		inTurn++

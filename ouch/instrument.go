@@ -29,7 +29,8 @@ type DecimalsSource interface {
 	HasDecimals(number uint16) bool
 }
 
-// largestFloor is the largest MaxFloor that fits into an order's client id. See book.Options.
+// largestFloor is the largest MaxFloor that an order may have. The book has only three bytes for
+// it, inside the order's client id. See book.Options.
 const largestFloor = 1<<24 - 1
 
 // tooLarge reports whether a quantity exceeds the limit for the instrument. A Replace names no

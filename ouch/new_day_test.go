@@ -132,7 +132,8 @@ func TestManyReportsAreConfirmedOnlyByAPacket(t *testing.T) {
 	}
 }
 
-// A Broken Trade needs a receipt like an execution, or it comes again in the next session.
+// The client must confirm a Broken Trade like an execution, or it is sent again in the next
+// session.
 func TestABrokenTradeIsConfirmed(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

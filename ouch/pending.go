@@ -256,7 +256,7 @@ func (p *pending) replaced(r *Report, numbered func(*Request) bool) {
 // lowered removes the requests that need no further answer after an order's quantity has fallen. If
 // no shares are open, it removes the order and all requests about it. Otherwise it removes each
 // Cancel whose Quantity is at least the order's total, and each Modify whose Quantity is above that
-// total. The exchange ignores such requests.
+// total, because the exchange ignores them.
 func (p *pending) lowered(o *ClientOrder) {
 	if o.Open() == 0 {
 		p.endOrder(o.key())

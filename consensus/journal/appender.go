@@ -38,8 +38,9 @@ func (w *appender) copy(f File, from, to int64) {
 	}
 }
 
-// closeTwice makes sure that a repaired segment that was closed ends with two closing marks. If
-// only one is left, it writes that mark again. Journal.mark explains why there are two.
+// closeTwice makes sure that a repaired segment that was closed cleanly ends with two records of
+// kindClosed. If only one is left, it writes that record again. With two, a single damaged bit does
+// not look like a power cut.
 func (w *appender) closeTwice() {
 	b := make([]byte, 2*recordBytes)
 	if w.err != nil || w.at < segmentPage+int64(len(b)) {
@@ -55,7 +56,8 @@ func (w *appender) closeTwice() {
 	}
 }
 
-// fill writes the records that are missing in a gap, and returns the position after them.
+// fill copies the records that a damaged range of the segment has lost from another replica, and
+// returns the position after them.
 func (w *appender) fill(g gap, from Source) (at consensus.Position, err error) {
 	at = g.after
 	for at.Index < g.last && w.err == nil {

@@ -400,8 +400,8 @@ func (r *snapshotReader) damaged() error {
 
 func (r *snapshotReader) Close() error { return r.file.Close() }
 
-// dropSnapshots removes the snapshots after a position. If all is true, it also removes those
-// before it. A snapshot at exactly that position is kept.
+// dropSnapshots removes all snapshots at or after a position's index, except a snapshot at exactly
+// that position. If the argument all is true, it also removes the earlier snapshots.
 func (j *Journal) dropSnapshots(at consensus.Position, all bool) error {
 	if planted.Bug("snapshots behind a cut are kept") {
 		return nil

@@ -54,7 +54,7 @@ func Inspect(dir string, o Options) (*View, error) {
 }
 
 // Ended returns how the last use of the journal ended. For a journal that is in use, it returns
-// EndKilled.
+// EndKilled, or EndLost on a host without shared memory.
 func (v *View) Ended() End { return v.ended }
 
 // Unbroken reports whether the journal has every record that was appended.

@@ -108,9 +108,9 @@ func (t withSecrets) CloseIdleConnections() {
 }
 
 // openMembers finds out whether another member still runs without a secret. That happens while the
-// replicas are upgraded, or get the secret, one at a time. Meanwhile forwarded clients are accepted
-// without the secret, because they still have to log in to the application. Requests for the state
-// are still refused.
+// replicas are upgraded, or get the secret, one at a time. Meanwhile client connections that other
+// members forward are accepted without the secret, because the clients still have to log in to the
+// application. Requests for the replicated state still need the secret.
 type openMembers struct {
 	mu      sync.Mutex
 	some    bool

@@ -20,8 +20,8 @@ import (
 type incarnation struct {
 	number  uint64
 	learner bool
-	used    bool   // true if the directory has had an earlier start
-	before  uint64 // the incarnation of that start, or 0 if it is not known
+	used    bool   // true if the replica has started before; offerToFound may clear it
+	before  uint64 // the incarnation of the previous start, or 0 if it is not known
 	lock    *os.File
 }
 
@@ -106,7 +106,7 @@ func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	return in.store(cfg)
 }
 
-// next chooses the incarnation. It is the first half of the method count.
+// next chooses the incarnation, but does not store it.
 func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	path := cfg.path("incarnation")
 	text, err := os.ReadFile(path)
@@ -137,7 +137,7 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 	return nil
 }
 
-// store writes the incarnation and syncs it. It is the second half of the method count.
+// store writes the incarnation to its file, and syncs it.
 func (in *incarnation) store(cfg *Config) error {
 	path := cfg.path("incarnation")
 	// Replacing the file by a rename would lose the lock. So the text is overwritten in place, and

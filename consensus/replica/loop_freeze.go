@@ -4,13 +4,14 @@ package replica
 // applies no entries. A leader's clients wait meanwhile. So a reader that can start again later
 // should check Needed, and stop reading when the loop needs the state.
 
-// A frozen follower needs its state back when its unapplied entries fill more than 1/neededPart of
-// the log, because a full log would stop the leader.
+// neededPart limits how far a follower falls behind during a Freeze. Needed becomes true when the
+// unapplied entries fill more than 1/neededPart of the log, because a full log would stop the
+// leader.
 const neededPart = 4
 
 // Freeze stops the loop from applying entries until Thaw, so that other goroutines can read the
-// state. Consensus continues. Freeze fails if the replica has no state, or is already frozen. Only
-// a function that Do runs may call it.
+// application's state. Consensus continues. Freeze fails if the replica has not loaded that state,
+// or is already frozen. Only a function that Do runs may call it.
 func (r *Replica) Freeze() error {
 	switch {
 	case !r.haveState:
@@ -24,8 +25,8 @@ func (r *Replica) Freeze() error {
 }
 
 // Needed reports whether the loop is waiting for Thaw. A leader waits if it has any entry to apply.
-// A follower waits if its unapplied entries begin to fill the log, or if its own stream has
-// unapplied records. Any goroutine may call it.
+// A follower waits if its unapplied entries begin to fill the log, or if it has not yet applied all
+// that it has submitted through Streams. Any goroutine may call it.
 func (r *Replica) Needed() bool { return r.needed.Load() }
 
 // Thaw ends a Freeze. Any goroutine may call it.
@@ -53,7 +54,8 @@ func (r *Replica) updateNeeded() {
 func (r *Replica) Hold(held bool) {
 	r.slow = held
 	if held {
-		// The error does not matter: a replica without a state applies no entries anyway.
+		// The error does not matter: a replica that has not loaded the application's state applies
+		// no entries anyway.
 		_ = r.Freeze()
 	} else {
 		r.Thaw()

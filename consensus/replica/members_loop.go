@@ -11,16 +11,16 @@ import (
 	"exchange/rdmaio"
 )
 
-// loopMembers are the lists that only the loop uses.
+// loopMembers holds the lists of members that only the loop uses.
 type loopMembers struct {
 	state     Membership  // the list at the applied position; the zero value if the members never changed
 	voting    Membership  // the list whose voters the node counts
-	connected *Membership // the known list that the transport, the node and the streams were last given
+	connected *Membership // the list that the transport, the node and the streams were last given
 	epoch     epoch.Epoch // the epoch that the replica runs in; the zero value without a journal
 }
 
-// applyEntry executes the entry with the index r.applied.Index. A payload goes to the application,
-// and other entries update the secret number or the list of members.
+// applyEntry executes the entry with the index r.applied.Index. A payload goes to the application.
+// Other entries update the list of members, or the secret number that identifies the cluster.
 func (r *Replica) applyEntry(entry []byte) {
 	if payload, ok := ApplicationPayload(entry); ok {
 		if s := r.storage; s != nil {
@@ -46,9 +46,9 @@ func (r *Replica) applyEntry(entry []byte) {
 	}
 }
 
-// takeMembers records the list of members that belongs to the application's state. It returns the
-// list for the node, which has the configured members if there was no change, and the voters of any
-// later takeover.
+// takeMembers records the list of members that belongs to the application's state, and returns the
+// list that the consensus node should use. The result has the configured members if they have never
+// changed. If a takeover happened after the list was made, the result has that takeover's voters.
 func (r *Replica) takeMembers(list Membership) Membership {
 	if r.storage != nil && !list.ofEpoch().Holds(r.members.epoch) {
 		list = Membership{} // the list came with a backup, and belongs to the old cluster
@@ -57,7 +57,8 @@ func (r *Replica) takeMembers(list Membership) Membership {
 	if list.Version == 0 {
 		list.Members = r.cfg.Members
 		if r.cfg.Join != "" {
-			// a joined host's Members are not the founders, so they must not become the known list
+			// A host that joined later does not have the cluster's first members in cfg.Members. So
+			// they must not be stored in r.known.
 			return list.after(r.runsIn())
 		}
 	}
@@ -65,8 +66,8 @@ func (r *Replica) takeMembers(list Membership) Membership {
 	return list.after(r.runsIn())
 }
 
-// followMembers connects to the members of a new known list, and puts a committed change of members
-// into effect.
+// followMembers updates the connections when the replica has learned of a newer list of members. It
+// also puts a committed change of members into effect.
 func (r *Replica) followMembers() {
 	e, committed := r.node.DecidedChange()
 	if !committed {
@@ -95,9 +96,9 @@ func (r *Replica) setVoters(list Membership) {
 	r.chooseReliance()
 }
 
-// connectMembers gives the known list to the transport, the node and the streams. It returns false
-// if that has to be tried again, or if this replica is not in the list. committed is true if a
-// committed change of members is waiting to take effect.
+// connectMembers gives the newest known list of members to the transport, the node and the streams.
+// It returns false if that has to be tried again, or if this replica is not in the list. The
+// argument is true if a committed change of members is waiting to take effect.
 func (r *Replica) connectMembers(committed bool) bool {
 	known, was := r.known.list.Load(), r.members.connected
 	if known == was {

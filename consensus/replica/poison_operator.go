@@ -13,13 +13,14 @@ import (
 	"time"
 )
 
-// SetCommandAside sets aside the command that has poisoned an entry, in the name of an operator,
-// and returns the decision. It refuses if a voter may have sent clients the results of the entry.
-// The parameter without lists the voters that do not answer, and for which the operator accepts
-// that risk.
+// SetCommandAside makes the replicas skip the command of an entry that keeps crashing them. It acts
+// in the name of an operator, and returns the stored decision. It refuses if a voter may have sent
+// clients the results of the entry. The parameter without lists the voters that do not answer, and
+// for which the operator accepts that risk.
 //
-// Non-voters are considered only if no voter waits before the entry, as at a standby whose voters
-// are lost. That is safe because non-voters send only results that a leader has executed too.
+// Non-voters are considered only if no voter has stopped at the entry, as at a standby site whose
+// voters are lost. That is safe because non-voters send only results that a leader has executed
+// too.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
 	s, _ := FindSurvivors(ctx, cfg) // after an error, s has the members of cfg
 	held, err := maySetAside(s.membersToCheck(entry), entry, without)
@@ -41,8 +42,8 @@ func (s Survivors) CheckSetAside(entry uint64, without []int) error {
 	return err
 }
 
-// membersToCheck returns the members that must be checked before a command in the entry is set
-// aside.
+// membersToCheck returns the members that must be checked before the replicas may skip a crashing
+// command in the entry.
 func (s Survivors) membersToCheck(entry uint64) []Standing {
 	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
 		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
@@ -52,8 +53,8 @@ func (s Survivors) membersToCheck(entry uint64) []Standing {
 	})
 }
 
-// maySetAside returns the member that should store the decision about an entry, or an error that
-// says why the command must not be set aside.
+// maySetAside returns the member that should store the decision to skip an entry's crashing
+// command, or an error that says why the command must not be skipped.
 func maySetAside(all []Standing, entry uint64, without []int) (held Standing, err error) {
 	first := slices.IndexFunc(all, func(s Standing) bool { return s.Poison != nil && s.Poison.Entry == entry })
 	if first < 0 {
@@ -88,7 +89,8 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 	return held, nil
 }
 
-// takeDecision answers querySetAside: it sets aside the command that has crashed this replica.
+// takeDecision answers querySetAside. It stores an operator's decision to skip the command that has
+// crashed this replica.
 func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 	s := r.storage
 	entry, _ := strconv.ParseUint(order.Get("entry"), 10, 64)
@@ -126,7 +128,8 @@ func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
 // maxOperator bounds the name of an operator, in bytes.
 const maxOperator = 64
 
-// CommandsSetAsideBy asks a member for the last commands that it has set aside, the oldest first.
+// CommandsSetAsideBy asks a member for the last crashing commands that operators have made it skip,
+// the oldest first.
 func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {

@@ -33,7 +33,7 @@ type relayProcess struct {
 	Dir, Provider string
 }
 
-// relayView is the answer of a relay process to a request for /relay.
+// relayView is a test replica's answer to a request for /relay.
 type relayView struct {
 	State          relayState
 	Opened         int
@@ -100,7 +100,7 @@ func (p relayProcess) run() (err error) {
 	return a.r.Run()
 }
 
-// relayProcesses runs three replicas of a relay as processes, with journals.
+// relayProcesses runs three replicas of the test application relay as processes, with journals.
 type relayProcesses struct {
 	t       *testing.T
 	each    relayProcess
@@ -170,7 +170,8 @@ func (c *relayProcesses) until(what string, is func() bool) {
 	}
 }
 
-// settle waits until the replicas have applied all their records, and have equal states.
+// settle waits until the replicas have applied all the records that they submitted, and have equal
+// states.
 func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
 	c.t.Helper()
 	c.until("all records are applied", func() bool {
@@ -190,7 +191,7 @@ func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
 	return leader, state
 }
 
-// relayBurst is a number of records that does not fit into a ring.
+// relayBurst is a number of records that does not fit into a stream's ring buffer.
 const relayBurst = 500
 
 func (c *relayProcesses) send(ids ...int) {

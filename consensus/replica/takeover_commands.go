@@ -11,26 +11,30 @@ import (
 	"exchange/internal/planted"
 )
 
-// After a takeover, an operator's command may get answers from several histories of its cluster.
-// The command goes to the history that the replica of its configuration file would follow, by the
+// A takeover can split a cluster into rival groups, each of which continues the log in its own way.
+// Such a group is called a history. An operator's command may get answers from several histories.
+// It goes to the history that the replica in the operator's configuration file would follow, by the
 // rules in takeover_rivals.go.
 
-// histories groups the answers that FindCluster has received by history.
+// histories sorts the members' answers to FindCluster into the rival groups that takeovers have
+// split the cluster into. Each group is called a history.
 type histories struct {
-	// own is the list of members that belongs to the configuration file. The field stored is false
-	// if the directories of the file's replica are on another host. The file then belongs to no
-	// history.
+	// own is the list of members of the replica that the configuration file describes. The field
+	// stored is false if that replica's directories are on another host. It is then not known which
+	// group the replica belongs to.
 	own    Membership
 	stored bool
-	// The map all has each history under its Membership.TookOver. The map at has the TookOver that
-	// each HTTP address has answered with.
+	// The map all has each group under the time of its takeover (Membership.TookOver). The map at
+	// has the takeover time that each HTTP address has answered with.
 	all map[uint64]*seenHistory
 	at  map[string]uint64
 }
 
-// seenHistory sums up the answers of the members of one history.
+// seenHistory sums up the answers of one of the rival groups of members that exist after a
+// takeover.
 type seenHistory struct {
-	// list is the newest list among the answers. The field news names the members that took over.
+	// list is the newest list of members among the answers. The field news names the members that
+	// took over.
 	list Membership
 	news takeOverNews
 	// Each of these flags is true if it is true for at least one answer.
@@ -69,9 +73,10 @@ func (h *histories) add(from Member, a *listAnswer) {
 	seen.givenUp = seen.givenUp || news.claim == epoch.GivenUp
 }
 
-// choose returns the newest list of the history that commands should go to. Each takeover replaces
-// the history before it, with two exceptions: the takeover was given up, or the earlier history
-// runs and does not yield to it.
+// choose selects the group that an operator's commands should go to, and returns its newest list of
+// members. A takeover normally replaces the group before it. It does not if it was given up. A
+// takeover that is newer than h.own also does not if the earlier group still runs and does not
+// yield to it.
 func (h *histories) choose() (Membership, error) {
 	var holds *seenHistory
 	for _, at := range slices.Sorted(maps.Keys(h.all)) {
@@ -94,8 +99,8 @@ func (h *histories) choose() (Membership, error) {
 	return holds.list, nil
 }
 
-// isGivenUp reports whether the takeover t was given up. The second argument is the history that
-// would count without t, or nil if no such history has answered.
+// isGivenUp reports whether the takeover t was given up. The second argument is the group of
+// members that would be chosen without t, or nil if no such group has answered.
 func (h *histories) isGivenUp(t, before *seenHistory) bool {
 	if t.givenUp && !t.runs {
 		return true

@@ -60,7 +60,7 @@ type table struct {
 	fields          map[byte]map[int]field
 	header, trailer map[byte][]element
 	messages        []*message
-	carried         []saying // the fields of an order that its reports return
+	carried         []saying // the fields of an order that its reports echo
 	code            []int
 }
 
@@ -211,8 +211,8 @@ func (t *table) elements(what string, v byte, elements []element) error {
 	return nil
 }
 
-// markNeeded sets needed on the element with the tag, which may be inside a group. It returns false
-// if there is no such element.
+// markNeeded sets the field needed of the element with the tag, which may be inside a group. It
+// returns false if there is no such element.
 func markNeeded(elements []element, tag int) bool {
 	for i := range elements {
 		if elements[i].tag == tag {

@@ -8,13 +8,13 @@ import (
 	"exchange/internal/server/publish"
 )
 
-// outboxGateways implements state.Gateways. It tells the gateways' directory about changed
-// instruments, and about new sequence periods. A sequence period lasts from one reset of a
-// session's sequence numbers to the next.
+// outboxGateways implements state.Gateways. It informs the gateways' directory of changed
+// instruments, and of new sequence periods. A sequence period lasts from one reset of a session's
+// sequence numbers to the next.
 type outboxGateways struct {
 	r *Replica
-	// history points to the time at which the current history began. The ids that clients see
-	// depend on it (records.ServedAs).
+	// history points to the time of the last restore, forced recovery or takeover. The ids that
+	// clients see depend on it (records.ServedAs).
 	history *time.Time
 	// staged is true if the outbox belongs to a state that is still being loaded. The gateways
 	// learn about the instruments of that state only when it is installed.
@@ -35,8 +35,8 @@ func (g outboxGateways) NamePeriods(id string) {
 	g.r.entry.Directory().NameStreams(records.ServedAs(id, *g.history))
 }
 
-// namePeriods gives the gateways the id of each OUCH account's current sequence period, as clients
-// see it in the current history.
+// namePeriods gives the gateways the id of each OUCH account's current SoupBinTCP session, in the
+// form that clients see (records.ServedAs).
 func (r *Replica) namePeriods() {
 	m, gateways := r.market, outboxGateways{r: r, history: &r.history}
 	gateways.NamePeriods(cmp.Or(m.Streams(), r.cfg.FeedSession))
@@ -47,7 +47,8 @@ func (r *Replica) namePeriods() {
 	}
 }
 
-// feedSession returns the id of the feed session, as clients see it in the current history.
+// feedSession returns the id of the feed session in the form that clients see. That form changes
+// with each restore, forced recovery or takeover.
 func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSession(), r.history) }
 
 // servedFeed returns the current feed session for package publish.

@@ -37,13 +37,13 @@ import (
 
 // The life of a replica:
 //
-//  1. Open builds the parts that need no other process (assemble). It then opens the loop, which
-//     calls openPorts.
-//  2. Run starts the goroutines of the parts, and runs the loop. The loop calls joined when the
-//     replica has joined its cluster.
+//  1. Open builds the parts that need no other process (Replica.assemble). It then opens the
+//     consensus loop, which calls openPorts.
+//  2. Run starts the goroutines of the parts, and runs the loop. The loop calls Replica.joined when
+//     the replica has joined its cluster.
 //  3. The loop calls Apply for each committed entry, and Released when the entry meets the
 //     durability policy. Answer and Turn then send the reports. Turn also does the periodic work.
-//  4. The loop calls close when it has ended.
+//  4. The loop calls Replica.close when it has ended.
 
 // Replica is one replica of the exchange. It implements replica.Application with the market as the
 // state machine, and owns the gateway, the feed and the HTTP ports. The loop calls the methods of
@@ -62,13 +62,13 @@ type Replica struct {
 	// that are documented as safe for them, such as Leader.Edit and LastHour.Samples.
 	market *book.Market
 	// placeholder is a tiny empty market. The first state, from disk or from another replica, is
-	// loaded into the memory of the market that assemble has created. Meanwhile r.market points to
-	// the placeholder.
+	// loaded into the memory of the market that Replica.assemble has created. Meanwhile r.market
+	// points to the placeholder.
 	placeholder *book.Market
 	memory      state.Memory
 	outbox      state.Outbox
-	// history is when the current history began, or zero in the cluster's first history. The
-	// session ids that clients see depend on it (records.ServedAs).
+	// history is the time of the last restore, forced recovery or takeover, or zero if there was
+	// none. The session ids that clients see depend on it (records.ServedAs).
 	history    time.Time
 	tookOver   time.Time // when the last takeover happened, or zero
 	standby    standby.Watch
@@ -76,7 +76,7 @@ type Replica struct {
 	intake     takenRecords
 	serving    serving
 	lead       awaitedLead
-	lastTime   int64 // timestamp of the last command that this replica proposed
+	lastTime   int64 // timestamp for the commands that this replica proposes as the leader
 	taken      [1]book.Command
 	executor   state.Executor
 	then       func(*book.Command, []book.Event) // r.followed, stored so that Apply allocates no closure
@@ -94,7 +94,7 @@ type Replica struct {
 	ledger            *ledger.Reader
 	status            atomic.Pointer[replicaapi.Status]
 	statusPublishedAt atomic.Int64 // when the loop last published its status, in monotonic ns, or 0
-	// statusWanted is true while a goroutine waits for a fresh status.
+	// statusWanted asks the loop to publish its status at once. The loop clears it.
 	statusWanted atomic.Bool
 	// reconnectingUntil is the time until which clients may be reconnecting to the next leader, in
 	// monotonic ns.
@@ -111,7 +111,7 @@ type Replica struct {
 	ports     *ports.Ports
 	operators operatorLogins
 
-	gathered   int // bytes of memory in large pages at the start
+	gathered   int // bytes of memory that were in huge pages at the start
 	prefaulter prefaulter
 	// syncs measures how long the journal's syncs take. It is nil if there is no journal.
 	syncs   prometheus.Histogram
@@ -282,7 +282,7 @@ func (r *Replica) Run() error {
 	return r.loop.Run()
 }
 
-// joined is called when the replica has joined its cluster, before the loop's first turn.
+// joined is called when the replica has joined its cluster, before the loop's first iteration.
 func (r *Replica) joined() {
 	r.outbox.Beat = r.loop.Node().Beat
 	number, learner := r.loop.Incarnation()
@@ -319,9 +319,9 @@ func (r *Replica) Stop() { r.loop.Stop() }
 // fail stops the replica, and makes Run return err.
 func (r *Replica) fail(err error) { r.loop.Fail(err) }
 
-// read runs f on the loop. It then waits until all entries that f could see are released, so that
-// the caller reveals nothing that the durability policy still holds back. It returns false if the
-// loop has not started yet, or has stopped.
+// read runs f on the loop. It then waits until all entries that f could see meet the durability
+// policy, so that the caller reveals nothing too early. It returns false if the loop has not
+// started yet, or has stopped.
 func (r *Replica) read(f func()) bool {
 	seen, out := uint64(0), true
 	running := r.do(func() {
@@ -338,8 +338,8 @@ func (r *Replica) read(f func()) bool {
 	return running
 }
 
-// releasePollEvery is how often read checks whether entries have been released. freshStatus polls
-// at the same interval.
+// releasePollEvery is how often Replica.read checks whether entries meet the durability policy.
+// freshStatus polls at the same interval.
 const releasePollEvery = 200 * time.Microsecond
 
 // do runs f on the loop, and waits until f has returned. It returns false if the loop has not
@@ -423,17 +423,18 @@ func (r *Replica) Receive(now int64) (waiting bool) {
 	return r.entry.Waiting() > 0
 }
 
-// Answer implements replica.Prompt. It sends the reports of the released entries. It returns true
-// if a client has just used a shared-memory ring, and so may send its next command within
-// microseconds.
+// Answer implements replica.Prompt. It sends the reports of the entries that meet the durability
+// policy. It returns true if a client has just used a shared-memory ring, and so may send its next
+// command within microseconds.
 func (r *Replica) Answer(now int64) (soon bool) {
 	r.outbox.Answer(func(sessions []uint16) { r.answer(sessions, now) })
 	return r.entry.RingsBusy(now)
 }
 
-// Turn is called near the end of a turn of the loop. It sends the reports and feed messages that
-// are released, and does the periodic work that is due. It reports whether new commands have
-// reached the inbox. The result is always false if the loop serves no connections itself.
+// Turn is called near the end of an iteration of the loop. It sends the reports and feed messages
+// that the durability policy allows, and does the periodic work that is due. It reports whether new
+// commands have reached the gateway's inbox. The result is always false if the loop serves no
+// connections itself.
 func (r *Replica) Turn(now int64) (worked bool) {
 	if r.lead.due {
 		r.beginToLead()
@@ -443,7 +444,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	}
 	r.followReleases()
 	r.outbox.Flush(func(sessions []uint16) { r.answer(sessions, now) })
-	if !r.leader.Active() { // a leader does this earlier in its turn, in Receive and Propose
+	if !r.leader.Active() { // a leader has already done this, in Receive and Propose
 		r.entry.Poll(now)
 		r.sendRequests()
 	}

@@ -53,8 +53,8 @@ const (
 	// Disconnected means that the connection to Address failed or was lost. Err has the cause. The
 	// client normally tries the next address.
 	Disconnected
-	// Requested means that every line lost the messages from feed number Number on, and that the
-	// client has requested them from Address.
+	// Requested means that the client has missed the MoldUDP64 messages from feed number Number on,
+	// and has requested them from Address.
 	Requested
 	// SnapshotTaken means that the replica at Address sent a complete snapshot. Number is the feed
 	// number at which to continue.

@@ -248,8 +248,8 @@ func TestAMarketGoesOnInTheNextSession(t *testing.T) {
 	}
 }
 
-// TestALineWhoseReplicaIsGone stops the replica of the client's only line. The client must get the
-// remaining messages from another replica's request server.
+// TestALineWhoseReplicaIsGone stops the only replica that sends MoldUDP64 datagrams to the client.
+// The client must get the remaining messages from another replica's request server.
 func TestALineWhoseReplicaIsGone(t *testing.T) {
 	t.Parallel()
 	gone, other := openSite(t), openSite(t)

@@ -61,8 +61,8 @@ func (b *Builder) ApplyBytes(message []byte) (c Change, err error) {
 	return c, err
 }
 
-// ApplyInto is like ApplyBytes, but writes the change to c. This avoids a copy of the Change, which
-// takes a fifth of the time of ApplyBytes.
+// ApplyInto is like ApplyBytes, but writes the change to c. This saves a copy of the Change. That
+// copy takes a fifth of the time of ApplyBytes.
 func (b *Builder) ApplyInto(c *Change, message []byte) error {
 	var m itch.Message
 	*c = Change{}

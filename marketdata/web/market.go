@@ -42,15 +42,16 @@ type market struct {
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
 	clients  map[*client]struct{}
-	// places counts the admitted WebSocket clients. standby counts the connections that arrived
-	// while places was full. See places.go.
+	// places counts the admitted WebSocket clients. The field standby counts the connections that
+	// arrived at a connection limit, and are not admitted yet. See places.go.
 	places, standby connlimit.Table
 	waiting         []waiting
 	beat            time.Time
 	batch           time.Time
 	batching        bool // true if level2_batch may have subscribers
-	// rewinding lists the clients with a rewind in progress, and maybe some whose rewind has ended
-	// (see rewind.go). rewindTurn lets only one rewind at a time do its long reads of the feed.
+	// rewinding lists the clients that are being sent old events, rebuilt from the feed (see
+	// rewind.go). It may also list some for which that has ended. rewindTurn lets only one such
+	// rewind at a time do its long reads of the feed.
 	rewinding  []*client
 	rewindTurn sync.Mutex
 
@@ -60,10 +61,10 @@ type market struct {
 	started atomic.Bool // true once market.run has been called
 }
 
-// product lists the subscribers of one product. The field streams groups the clients by which of
-// the channels full, matches, level2 and ticker they have, so each client appears there at most
-// once. The field timed has the subscribers of all other channels, most of which are sent at
-// intervals.
+// product lists the subscribers of one product. The field streams has the subscribers of the
+// channels "full", "matches", "level2" and "ticker". It groups them by their set of these channels,
+// so each client appears there at most once. The field timed has the subscribers of the product's
+// other channels, most of which are sent at intervals.
 type product struct {
 	streams map[ws.Set][]*client
 	timed   [ws.AllChannels][]*client
@@ -95,8 +96,9 @@ func newMarket(from Source, cfg Settings) *market {
 var errNotOpen = errors.New("the market has not started on this replica yet: try again in a moment")
 
 // begin creates the ws.Market if it does not exist yet. It fails if the service has ended, or if
-// the feed is empty or lacks its first message. If the store has no dates, begin computes the date
-// of the first message backwards from the time that Source.Decided returns.
+// the feed is empty or lacks its first message. Feed messages have only a time of day. If the store
+// does not know the date of the first message, begin computes it backwards from the time that
+// Source.Decided returns.
 func (w *market) begin() error {
 	if w.market != nil || w.broken != nil {
 		return w.broken
@@ -180,9 +182,10 @@ func (w *market) survive(err *error) {
 	}
 }
 
-// read applies the next feed message. But if the ws.Market has reached the end of a batch and still
-// holds an unfinished command, read completes that command instead (ws.Market.Settle). It returns
-// false if there was nothing to do.
+// read applies the next feed message. A ws.Market buffers the messages of one command until it
+// knows that they are complete. So at the end of a published batch, read instead makes it process
+// the buffered messages (ws.Market.Settle). It returns false if there was nothing to do, or if a
+// message could not be read or applied.
 func (w *market) read() (more bool, err error) {
 	next := w.market.Next()
 	if next == w.Feed.Whole() && w.market.Done() < next {
@@ -217,8 +220,8 @@ func (w *market) passTime() {
 	}
 }
 
-// distribute puts the new frames into the subscribers' queues. It also admits the waiting clients
-// whose sequence number has been reached.
+// distribute puts the new frames into the subscribers' queues. It also starts the subscriptions of
+// resuming clients whose sequence number has now been reached.
 func (w *market) distribute() {
 	w.market.TakeMixed(func(p *ws.Product, mixed func(ws.Set) []byte) {
 		q := w.of(p)
@@ -297,8 +300,8 @@ func (w *market) current() error {
 	}
 }
 
-// run follows the feed while there are WebSocket clients, and sends the timed messages. It returns
-// after stopFollowing.
+// run follows the feed while there are WebSocket clients, and sends the periodic messages, such as
+// heartbeats. It returns after stopFollowing, or at once if it cannot follow the feed.
 func (w *market) run() {
 	w.started.Store(true)
 	defer close(w.stopped)
@@ -358,8 +361,9 @@ var always = func() chan struct{} {
 }()
 
 // turn applies one batch of messages if there are WebSocket clients, or if the market is far behind
-// the feed. It reports whether there are clients, whether more messages are available, and whether
-// level2_batch may have subscribers. All three are false if the service had already ended.
+// the feed. It reports whether there are clients, whether it should be called again at once, and
+// whether the channel "level2_batch" may have subscribers. All three are false if the service had
+// already ended.
 func (w *market) turn() (following, more, batching bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -371,9 +375,9 @@ func (w *market) turn() (following, more, batching bool) {
 	return following, more && err == nil, w.batching
 }
 
-// longFeed is the number of messages from which a feed counts as long. The market reads a long feed
-// even without clients, because the first client would otherwise wait too long while the market
-// catches up. See farBehind.
+// longFeed is the number of messages from which a feed counts as long. Even without clients, the
+// market does not fall far behind a long feed (see farBehind). The first client would otherwise
+// wait too long while the market catches up.
 const longFeed = 1 << 24
 
 // farBehind reports whether the market should read the feed even without clients. Two conditions

@@ -132,7 +132,7 @@ func segments(c *fasthttp.RequestCtx) []string {
 
 // named returns the product for a segment of a path, or nil. A product id may itself contain %XX
 // escapes. Clients should escape those again, but some send the id unchanged. A pair such as
-// EUR/USD is also found by its symbol.
+// EUR-USD is also found under EUR/USD.
 func named(m *ws.Market, name string) *ws.Product {
 	if p := m.Product(name); p != nil {
 		return p

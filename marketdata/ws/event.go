@@ -4,7 +4,7 @@ import "cmp"
 
 var eventTypes = [...]string{received: "received", opened: "open", filled: "done", canceled: "done", changed: "change"}
 
-// appendEvent appends the frame for one event of the channel full.
+// appendEvent appends the frame for one event of the WebSocket channel "full".
 func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	switch r.kind {
 	case matched:
@@ -79,9 +79,9 @@ func (m *Market) openEvent(dst []byte, messageType string, p *Product, time int6
 	return o
 }
 
-// AppendLastMatch appends the first frame of the channel matches, with the product's last match
-// that is not cancelled. It appends nothing if the session has no such match, or if the ring of
-// recent events no longer holds it.
+// AppendLastMatch appends the first frame of the WebSocket channel "matches". The frame has the
+// product's last match that is not cancelled. AppendLastMatch appends nothing if the feed session
+// has no such match, or if the ring of recent events no longer holds it.
 func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	r := m.ring.at(p.lastMatch)
 	if r == nil {
@@ -92,9 +92,9 @@ func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	return m.appendMatch(dst, "last_match", p, &last)
 }
 
-// AppendTicker appends a frame for the channel Ticker or TickerBatch. It has the last trade, the
-// best bid and ask, and the statistics of the last 24 hours. AppendTicker appends nothing if the
-// product has no trade, unless all its trades were cancelled in this session. In that case the
+// AppendTicker appends a frame for the channel Ticker or TickerBatch. The frame has the last trade,
+// the best bid and ask, and the statistics of the last 24 hours. AppendTicker appends nothing if
+// the product has not traded. If all its trades were cancelled in this feed session, the frame's
 // price is null.
 func (m *Market) AppendTicker(dst []byte, p *Product) []byte {
 	if p.trade.ID == 0 && p.trade.Sequence == 0 {

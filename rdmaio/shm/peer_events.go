@@ -12,16 +12,17 @@ import (
 	"exchange/rdmaio"
 )
 
-// The owner loop learns about peers in two ways. takeNews processes the connections (links) and
-// fences that the background goroutines have left for it. PollAsync also reads the peers' life
-// pages. Only the owner loop changes the state of a pair.
+// The owner loop is the goroutine that uses the Provider. It learns about peers in two ways.
+// takeNews processes the connections (links) and the handles for write protection (fences) that
+// background goroutines have left for it. PollAsync also reads each peer's life page, a shared page
+// that shows whether the peer is alive. Only the owner loop changes the state of a queue pair.
 //
 //  1. takeLink accepts a new link, and reports PeerUp if the incarnation is new.
 //  2. advance makes a pair ready when both processes have mapped each other's region.
 //  3. reportDeath revokes a dead peer's permissions, fails its pairs, and reports PeerDown.
 
-// offerLink leaves a new connection for the owner loop. If the loop has not yet taken the previous
-// connection to that peer, offerLink replaces it, and returns the replaced connection.
+// offerLink leaves a new connection for takeLink. If the previous connection to that peer has not
+// been taken yet, offerLink replaces it, and returns the replaced connection.
 func (p *Provider) offerLink(l *link) (untaken *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -31,7 +32,8 @@ func (p *Provider) offerLink(l *link) (untaken *link) {
 }
 
 // PollAsync moves the waiting PeerUp and PeerDown events into dst, and returns their count. It also
-// checks the peers' life pages, acknowledges revocations, and moves the windows.
+// checks whether the peers are alive, acknowledges their revocations, and unprotects the parts of
+// regions that writers have asked for (window.go).
 func (p *Provider) PollAsync(dst []rdmaio.AsyncEvent) int {
 	if p.closing.Load() {
 		return 0
@@ -75,10 +77,10 @@ func (p *Provider) takeNews() {
 	}
 }
 
-// takeLink accepts the new connection that the caller goroutine has offered for the peer, if any.
-// An old connection to the peer must end first: either it has broken, or its incarnation is
-// reported dead here. Until then, the new connection waits. takeLink discards a connection to an
-// incarnation that is already known to be dead.
+// takeLink accepts the new connection to a peer that offerLink has left, if any. An old connection
+// to the peer must end first: either it has broken, or its incarnation is reported dead here. Until
+// then, the new connection waits. takeLink discards a connection to an incarnation that is already
+// known to be dead.
 func (p *Provider) takeLink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	p.mu.Lock()
@@ -98,7 +100,7 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 		}
 	}
 	p.mu.Lock()
-	if p.links[id] != l { // The caller goroutine has replaced and released the link meanwhile.
+	if p.links[id] != l { // The connecting goroutine has replaced and released l meanwhile.
 		p.mu.Unlock()
 		p.news.Store(1)
 		return
@@ -120,8 +122,8 @@ func (p *Provider) takeLink(id rdmaio.NodeID) {
 	p.linked = append(p.linked, id)
 }
 
-// unlink fails the pairs to a peer, and releases the peer's link so that the caller goroutine can
-// close it.
+// unlink fails the queue pairs to a peer, and releases the connection to that peer. The goroutine
+// that serves the connection can then close it.
 func (p *Provider) unlink(id rdmaio.NodeID) {
 	known := &p.peers[id]
 	for _, q := range p.pairs[id] {
@@ -137,8 +139,8 @@ func (p *Provider) unlink(id rdmaio.NodeID) {
 // revocation fails, it returns false, and the next poll tries again. It does nothing and returns
 // true if there is no connection to the peer.
 //
-// The revocation is needed because a marked life page proves only that one thread has died. The
-// peer's other threads may still write for a moment.
+// The revocation is needed because the kernel's death mark in the peer's lifePage proves only that
+// one thread has died. The peer's other threads may still write for a moment.
 func (p *Provider) reportDeath(id rdmaio.NodeID) bool {
 	known := &p.peers[id]
 	if known.link == nil {
@@ -168,8 +170,8 @@ func (q *queuePair) fenceOldMapping(gone bool) bool {
 		return true
 	}
 	err := q.revoke()
-	// ENOENT means that the peer has unmapped the region, which Close does before it marks the life
-	// page.
+	// ENOENT means that the peer has unmapped the region. Close does that before it shows the peer
+	// as dead.
 	return err == nil || errors.Is(err, unix.ESRCH) || errors.Is(err, unix.ENOENT)
 }
 
@@ -180,8 +182,9 @@ func (q *queuePair) dropFence() {
 	q.setAccess(0)
 }
 
-// advance takes the fence that the peer has sent for this pair, if there is a new one. It makes the
-// pair ready when each process has mapped the other's region and taken the other's fence.
+// advance takes a new fence that the peer has sent for this pair, if there is one. A fence is the
+// handle that write-protects the peer's mapping. The pair becomes ready when each process has
+// mapped the other's region and taken the other's fence.
 func (p *Provider) advance(q *queuePair) {
 	l := p.peers[q.peer].link
 	if l == nil || l.broken.Load() {

@@ -36,7 +36,8 @@ type ownAddress struct {
 	hardware net.HardwareAddr
 }
 
-// choice is the port and the GID that the transport uses. reason explains the choice in the log.
+// choice is the port and the GID that the transport uses. The field reason explains the choice in
+// the log.
 type choice struct {
 	candidate
 	gidIndex int
@@ -115,8 +116,7 @@ func (c *candidate) bestGID(own ownAddress) int {
 }
 
 // findOwnAddress looks up the network interface of a listener's address. It skips an interface that
-// cannot be read. choosePort may then fall back to the first active port, and logs that as its
-// reason.
+// cannot be read. choosePort may then fall back to the first active port.
 func findOwnAddress(listening netip.AddrPort) ownAddress {
 	own := ownAddress{ip: listening.Addr().Unmap()}
 	interfaces, _ := net.Interfaces()

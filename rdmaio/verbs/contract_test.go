@@ -23,8 +23,8 @@ const testTimeout = 20 * time.Second
 
 func TestContract(t *testing.T) { runContract(t, func(*Config) {}) }
 
-// TestContractBySlowPath runs the suite with every revocation on the slow path, which closes the
-// gate.
+// TestContractBySlowPath runs the suite with every revocation on the slow path, which resets the
+// queue pair that the peer writes to.
 func TestContractBySlowPath(t *testing.T) { runContract(t, func(c *Config) { c.AlwaysCycle = true }) }
 
 // TestContractInBatches runs the suite with Config.Batch, so that Poll posts the requests.

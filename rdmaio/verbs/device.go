@@ -30,7 +30,7 @@ type port struct {
 	c      *C.struct_x_port
 	name   string // such as "mlx5_0 port 1"
 	reason string // why this port was chosen
-	soft   bool   // the device is Soft-RoCE, which needs quiesce
+	soft   bool   // the device is Soft-RoCE, so a revocation must call port.quiesce
 	// longest is the port's maximum message size in bytes, rounded down to whole 8-byte words.
 	longest int
 }
@@ -252,7 +252,8 @@ func (q *rcPair) setAccess(a rdmaio.Access) error {
 	return result("access flags", C.x_set_access(q.c, accessFlags(a)))
 }
 
-// block is a region or local memory. It is registered with the card in every protection domain.
+// block is memory that is registered with the card in every protection domain. It is either a
+// region that peers may access, or a local buffer.
 //
 // The memory is a shared anonymous mapping. With a private mapping, copy-on-write after a fork
 // could give the process other pages than those that the card uses.

@@ -69,8 +69,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serveStage handles two commands. "start ROLE" starts a puppet, whose standard input and output
-// are the connection. "signal PID NUMBER" sends a signal to a process.
+// serveStage runs the TCP server that starts the tests' child processes ("puppets"). It handles two
+// commands. "start ROLE" starts a child, whose standard input and output are the connection.
+// "signal PID NUMBER" sends a signal to a process.
 func serveStage(l net.Listener) {
 	for {
 		conn, err := l.Accept()
@@ -105,7 +106,7 @@ func serveStage(l net.Listener) {
 	}
 }
 
-// end is a Provider with two regions, and one pair in each domain.
+// end is a Provider with two regions, and one queue pair in each protection domain.
 type end struct {
 	*Provider
 	mem   [2][]byte
@@ -168,9 +169,9 @@ func (e *end) do(pd int, wr rdmaio.WorkRequest) rdmaio.Status {
 	return c[0].Status
 }
 
-// perform is the main function of a puppet. role has these fields: the role's name, the listen
-// address, the peer's address, the id, the incarnation, the peer's id, AlwaysCycle and
-// UnreachableAfter.
+// perform is the main function of a child process. The argument role has these fields: the role's
+// name, the listen address, the peer's address, the id, the incarnation, the peer's id, AlwaysCycle
+// and UnreachableAfter.
 func perform(role []string) error {
 	var cfg Config
 	var theirs string
@@ -280,7 +281,7 @@ func (e *end) loop(orders <-chan string) error {
 	}
 }
 
-// puppet is the test's handle for a child process that the stage has started.
+// puppet is the test's handle for a child process that serveStage has started.
 type puppet struct {
 	t       testing.TB
 	conn    net.Conn
@@ -314,7 +315,7 @@ func startPuppet(t testing.TB, listen, ours string, id rdmaio.NodeID, incarnatio
 	return p
 }
 
-// hear waits for an output line that begins with the word, and returns the rest of that line.
+// hear waits for an output line that begins with the given word, and returns the rest of that line.
 func (p *puppet) hear(word string) string {
 	p.t.Helper()
 	hang := time.After(60 * time.Second)
@@ -336,8 +337,8 @@ func (p *puppet) hear(word string) string {
 	}
 }
 
-// order sends a command to the puppet. It waits for the answer that begins with word, and returns
-// the rest of that answer.
+// order sends a command to the child process. It waits for the answer that begins with the given
+// word, and returns the rest of that answer.
 func (p *puppet) order(word string, order ...any) string {
 	p.t.Helper()
 	fmt.Fprintln(p.conn, order...)
@@ -358,5 +359,5 @@ func (p *puppet) signal(s syscall.Signal) {
 }
 
 func (p *puppet) kill() {
-	p.died.Do(func() { p.conn.Close() }) // the stage kills a puppet whose connection closes
+	p.died.Do(func() { p.conn.Close() }) // serveStage kills a child whose connection closes
 }

@@ -13,10 +13,10 @@ import (
 // Table holds client order ids and the outcomes of their orders.
 //
 // Most clients number their orders consecutively, and the table takes advantage of that. It splits
-// an id into a member, which is the last digit or two, and a family, which is the rest. One block
-// stores a family, with a bit for each of up to 64 members. To detect duplicates among consecutive
-// ids, the table therefore needs less than a byte for each id, and one cache miss for some hundred
-// ids. Random ids need 40 bytes and one cache miss each.
+// an id into two parts. The "member" is the last digit or two, and the "family" is the rest. One
+// block stores a family, with a bit for each of up to 64 members. To detect duplicates among
+// consecutive ids, the table therefore needs less than a byte for each id, and one cache miss for
+// some hundred ids. Random ids need 40 bytes and one cache miss each.
 //
 // New blocks are appended, and hash chains find them. Nothing is deleted until the whole table is
 // cleared. So the table touches only the memory that its ids need, and a new day does not have to
@@ -45,28 +45,31 @@ type Table struct {
 	holders atomic.Int32
 }
 
-// Mark returns the value that identifies a sealed table. It is the same on all replicas.
+// Mark returns the value that identifies a table after Store.Seal has closed it to new ids. The
+// value is the same on all replicas.
 func (t *Table) Mark() uint64 { return t.mark }
 
-// Hold changes the count of goroutines that read a sealed table by the given amount, which may be
-// negative. The store does not reuse the table for a Seal or a new day while that count is above 0.
+// Hold adds its argument, which may be negative, to the count of goroutines that read a table that
+// Store.Seal has closed to new ids. The Store does not reuse the table's memory while that count is
+// above 0.
 func (t *Table) Hold(more int32) { t.holders.Add(more) }
 
-// block stores one family. seen and orders have one bit for each member. Snapshots store a block's
-// bytes unchanged, so its layout is fixed.
+// block stores one family: up to 64 ids that differ only in their last digits. The fields seen and
+// orders have one bit for each of these ids. Snapshots store a block's bytes unchanged, so its
+// layout is fixed.
 //
 // Invariants: every bit in block.orders is also set in block.seen, and a block in use has at least
 // one bit in block.seen. Block 0 stands for no family, and is all zero.
 type block struct {
 	lo     uint64
 	hi     uint32
-	last   uint32 // the table number of the family's newest id
+	last   uint32 // the index in Table.leads of the family's newest id
 	seen   uint64
-	orders uint64 // the members that are or were the id of an order
+	orders uint64 // the ids that belong or belonged to an order
 }
 
 // olderID is an id that was restored from a snapshot of format 1. That format stored only a hash of
-// the whole id, so the id's family is not known.
+// the whole id, so the id cannot be put into a block.
 type olderID struct {
 	lo    uint64
 	hi    uint32
@@ -108,7 +111,7 @@ func NewTable(size int, old *Table) *Table {
 // most of these chains are empty, so adding a family rarely has to read an old block.
 const firstChains = 1 << 18
 
-// clear forgets all ids. It does not zero the blocks, leads and outcomes, because each of them is
+// clear forgets all ids. It does not zero t.blocks, t.leads and t.outcomes, because each element is
 // written again before it is read.
 func (t *Table) clear() {
 	t.chains.Reset(firstChains)
@@ -119,7 +122,8 @@ func (t *Table) clear() {
 // Len returns how many ids the table has.
 func (t *Table) Len() int { return t.count }
 
-// Families returns how many families of ids the table has.
+// Families returns how many families the table has. A family is a group of ids that differ only in
+// their last digits.
 func (t *Table) Families() int { return t.used }
 
 // size returns how many ids the table has room for.
@@ -136,8 +140,8 @@ func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	return at, known
 }
 
-// state returns the State of one member of the family. The State is the sum of the member's bits in
-// b.seen and b.orders, because the second bit is set only if the first is.
+// state returns the State of one id of the block. The State is the sum of the id's bits in b.seen
+// and b.orders, because the second bit is set only if the first is.
 func (b *block) state(member uint8) State {
 	return State(b.seen>>(member&63)&1 + b.orders>>(member&63)&1)
 }
@@ -203,10 +207,10 @@ func (t *Table) prefetchBlock(at uint32) {
 	table.Prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.nextBlock[at]))
 }
 
-// add adds a new id with the given State, and returns the id's table number. The parameter at is
-// the block index that find returned for the id. The parameter order is the table number of the
-// order that the id refers to, or 0 if there is none. For the first id of a new order, it is
-// newOrder.
+// add adds a new id with the given State, and returns its table number, which counts the table's
+// ids from 1. The parameter at is the block index that Table.find returned for the id. The
+// parameter order is the table number of the order that the id refers to, or 0 if there is none.
+// For the first id of a new order, pass newOrder.
 func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32) {
 	if t.count == t.size() {
 		panic(table.Outgrown("limits.client_ids"))
@@ -231,15 +235,15 @@ func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32)
 // first id of a new order, so the order gets the id's table number.
 const newOrder = math.MaxUint32
 
-// number returns an id's table number, or 0 if the table does not have the id.
+// number returns an id's index in t.leads, or 0 if the table does not have the id.
 func (t *Table) number(k Key) (n uint32) {
 	b := &t.blocks[t.block(k)]
 	if b.seen>>k.Member&1 == 0 {
 		return 0
 	}
-	// The leads of a family form a linked list from the newest to the oldest, so each step could be
-	// a cache miss. They usually lie close together, with about one request's lead between two of
-	// them. So prefetch the range that the search will probably read.
+	// A block's entries in t.leads form a linked list from the newest to the oldest, so each step
+	// could be a cache miss. They usually lie close together, with about one other entry between
+	// two of them. So prefetch the range that the search will probably read.
 	const line = 8
 	for at := int(b.last); at > max(0, int(b.last)-2*bits.OnesCount64(b.seen>>k.Member)); at -= 2 * line {
 		table.Prefetch(unsafe.Pointer(&t.leads[at]), unsafe.Pointer(&t.leads[max(at-line, 0)]))

@@ -7,9 +7,10 @@ import (
 	"exchange/book/internal/table"
 )
 
-// idIndex is a hash table that finds an order's slot by its order id. Few clients refer to orders
-// by order id, so the index is built lazily. A session's orders are added at the first search for
-// one of them. The orders of all sessions are added when about indexedFrom orders are open.
+// idIndex is a hash table that finds an order's slot (its index in the table of open orders) by its
+// order id. Few clients refer to orders by order id, so the index is built lazily. A session's
+// orders are added at the first search for one of them. The orders of all sessions are added when
+// about indexedFrom orders are open.
 //
 // A freed slot stays in its chain until a new order takes the slot. The index is not part of the
 // replicated state: the result of a search does not depend on when the index was built.
@@ -26,8 +27,8 @@ type idIndex struct {
 
 const (
 	endOfChain = math.MaxUint32
-	// indexedFrom is the number of open orders at which all sessions become indexed. This limits
-	// how many orders a single command may have to add to the index.
+	// indexedFrom is roughly the number of open orders at which all sessions become indexed (see
+	// indexAllIfLarge). This limits how many orders a single command may have to add to the index.
 	indexedFrom = 1 << 15
 	// mostIDChains limits the size of idIndex.heads, and so the page faults that one command can
 	// cause when it builds the index.
@@ -62,8 +63,8 @@ func (x *idIndex) unlink(slot uint32, id uint64) {
 	*at, x.next[slot] = x.next[slot], 0
 }
 
-// SetID sets the order id of the new order o, which is in slot and belongs to session. It also
-// updates the index of order ids, if that index is in use.
+// SetID sets the order id of the new order o, which is in the given slot and belongs to the given
+// session. It also updates the index of order ids, if that index is in use.
 func (s *Store) SetID(slot uint32, o *Order, session uint16, id uint64) {
 	if s.byID.indexed != nil {
 		s.reindex(slot, session, id)

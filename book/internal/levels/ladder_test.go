@@ -53,7 +53,7 @@ func TestLadder(t *testing.T) {
 					}
 					l.reach = 0
 					if len(keys) > 0 {
-						l.reach = ^keys[0] // outside this test, addLevel and removeLevel maintain reach
+						l.reach = ^keys[0] // outside this test, addLevel and removeLevel maintain l.reach
 					}
 					if i%100 == 0 {
 						leaves, nodes := p.countLeaves(&l)

@@ -15,15 +15,15 @@ const (
 	StoredTermsBytes = 7*8 + 4
 )
 
-// withValued is a flag in the byte that stores an order's ladder. If it is set, Terms.Valued
-// follows the order's other terms.
+// withValued is a flag in the byte that says which Ladder an order is in. If it is set,
+// Terms.Valued follows the order's other terms in the snapshot.
 const withValued = 1 << 7
 
 // namedAtOnce is how many restored orders are added to the index of client order ids in one batch.
 const namedAtOnce = 64
 
-// Code writes or reads the snapshot section of the open orders. The section lists the orders ladder
-// by ladder, in order of priority.
+// Code writes or reads the snapshot section of the open orders. The section lists the orders of one
+// Ladder after another, such as an instrument's bids, in order of priority.
 //
 // When Code reads, the parameter open is the expected number of orders, and sizes the index of
 // client order ids. Format 1 does not store Level.Stamp, so its levels get the value of the
@@ -135,9 +135,10 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 	}
 }
 
-// Hash adds the open orders to the rolling hash h. It gives up and returns false if stop returns
-// true. If ids is nil, Hash covers only the ladders, order ids, prices and quantities, and leaves
-// out fields such as sessions, expiry times and client order ids.
+// Hash adds the open orders to the rolling hash h. It gives up and returns false if the function
+// stop returns true. If ids is nil, Hash covers only the orders' places in the book, their order
+// ids, prices and quantities. It then leaves out fields such as sessions, expiry times and client
+// order ids.
 func (s *Store) Hash(h uint64, ids *clientid.Store, stop func() bool) (hash uint64, ok bool) {
 	read := 0
 	for number := 1; number < len(s.ladders); number++ {

@@ -35,11 +35,11 @@ import (
 //  4. On the ports http_public and http_tls: nobody.
 //
 // A request that comes through a proxy has the proxy's address and certificate, so only a password
-// can authorize it. A request without a password must have a known name in its Host header.
-// Otherwise a web page could point its own DNS name at this host, and make a browser send requests
-// here (DNS rebinding). roles.go says what each operator may do.
+// can authorize it. Except in case 3, a request without a password must have a known name in its
+// Host header. Otherwise a web page could point its own DNS name at this host, and make a browser
+// send requests here (DNS rebinding). roles.go says what each operator may do.
 
-// access checks the address and the Host header of requests for the replica's own routes.
+// access checks the address and the Host header of requests for /metrics and the routes below /v1/.
 type access struct {
 	cfg    *config.Config
 	lookup names.LookupFunc
@@ -79,7 +79,8 @@ var (
 	errNoScraper = errors.New("this host may not read /metrics; add its address to access.metrics_networks")
 )
 
-// atPlainPort returns an error if the client may not use the replica's own routes on the port http.
+// atPlainPort returns an error if the client may not use the requested route, /metrics or one below
+// /v1/, on the port named "http".
 func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 	if err := replicaapi.CheckDirect(c); err != nil {
 		return err
@@ -146,7 +147,7 @@ func (a *access) member(from netip.Addr) bool {
 	return slices.ContainsFunc(members, has)
 }
 
-// adminHandler is the handler of the port admin.
+// adminHandler is the handler of the admin port.
 func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 	if h.answerHealth(c, true) {
 		return
@@ -207,7 +208,7 @@ func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
 	return name, password, strings.EqualFold(string(scheme), "Basic") && err == nil && whole
 }
 
-// operator authenticates a request on the port admin, and returns the caller's name. The caller is
+// operator authenticates a request on the admin port, and returns the caller's name. The caller is
 // either a replica with its certificate, or an operator with a password. An operator's login is
 // stored in the request under loginKey.
 func (h *Server) operator(c *fasthttp.RequestCtx) (string, error) {

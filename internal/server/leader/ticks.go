@@ -14,17 +14,17 @@ type clockWatch struct {
 }
 
 const (
-	// clockEvery is how often the leader checks whether a Tick is due, in ns. A Tick is late by at
-	// most this time plus one sleep of the loop.
+	// clockEvery is how often the leader checks whether a Tick is due, in ns. It does not check
+	// while the market has unfinished work.
 	clockEvery = int64(1_000_000)
 	// timeMarkEvery is how old the market's time may get before the leader proposes a Tick, in ns.
 	timeMarkEvery = int64(1_000_000_000)
 )
 
 // due reports whether a Tick has to be proposed now, because an order expires or the market's time
-// is older than timeMarkEvery. The arguments are the earliest expiry time of an order, the
-// timestamp of the market's last command, and the time of day. All three are in ns since the Unix
-// epoch.
+// is older than timeMarkEvery. It returns true only once for the same due time. The arguments are
+// the earliest expiry time of an order, the timestamp of the market's last command, and the
+// wall-clock time. All three are in ns since the Unix epoch.
 func (c *clockWatch) due(next, last, wall int64) bool {
 	next = min(next, last+timeMarkEvery)
 	if wall < next || c.asked == next {
@@ -46,8 +46,9 @@ func (c *clockWatch) silent(appliedAt, now int64) bool {
 	return true
 }
 
-// WatchClock queues a Tick when one is due. While the market has unfinished work, it paces the
-// pieces of that work instead (pieces.go). No new piece becomes due while mayAddOutput is false.
+// WatchClock queues a Tick when one is due. The market does a large job, such as a mass cancel, in
+// batches of one command each. While such a job is unfinished, WatchClock instead decides when the
+// next batch is due (pieces.go). No new batch becomes due while mayAddOutput is false.
 func (l *Leader) WatchClock(m *book.Market, now int64, mayAddOutput bool) {
 	if !l.active {
 		return

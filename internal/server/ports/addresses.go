@@ -24,8 +24,8 @@ func Elsewhere(cfg *config.Config, address func(config.Member) string) string {
 	return " (" + strings.Join(others, ", ") + ")"
 }
 
-// MarketAddress returns the address at which the public gets a member's market data: its port
-// http_public, or else its port http.
+// MarketAddress returns the address at which the public gets a member's market data: the member's
+// port "http_public", or else its port "http".
 func MarketAddress(m config.Member) string { return cmp.Or(m.HTTPPublic, m.HTTP) }
 
 // Page describes a kind of port that serves the public web page.
@@ -33,7 +33,7 @@ type Page struct {
 	scheme  string
 	address func(config.Member) string
 	// Roles is true if the port may reveal the replica's role and progress. The page shows them
-	// only to clients that may use the routes below /v1/ on the port http.
+	// only to clients that may use the routes below /v1/ on the port "http".
 	Roles bool
 }
 
