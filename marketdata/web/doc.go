@@ -4,6 +4,7 @@
 //	serve.go      New: creates a replica's web server from its feed and a few callbacks
 //	market.go     reads the feed while there are clients, and distributes the frames
 //	subscribe.go  subscriptions, which begin with a snapshot or after a sequence number
+//	resume.go     checks that a request can resume at its sequence number
 //	rewind.go     rebuilds events that are no longer kept from the feed
 //	end.go        ends a feed session, or the whole service
 //	client.go     one WebSocket connection, with its queue, reader and writer

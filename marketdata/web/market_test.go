@@ -142,6 +142,24 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	}
 }
 
+func TestEachProductResumesAtItsOwnSequence(t *testing.T) {
+	v := openWebVenue(t)
+	v.order(book.Buy, 1, 1000) // sequence numbers 1 and 2
+	c := v.replica(nil).dial()
+	const request = `{"type":"subscribe","product_ids":[%s],"channels":[%q],"from_sequence":%d}`
+	const both = `"ABC-USD","XYZ-USD"`
+	for _, channel := range []string{"full", "matches", "level2"} {
+		c.say(fmt.Sprintf(request, both, channel, 2))
+		if m := c.expect("error")[0]; m.Message != "too many products" {
+			t.Errorf("%s: %s", channel, m.text)
+		}
+	}
+	c.say(fmt.Sprintf(request, both, "matches", 0)) // all products begin at 0
+	c.expect("subscriptions")
+	c.say(fmt.Sprintf(request, `"ABC-USD"`, "full", 1))
+	c.expect("subscriptions", "open")
+}
+
 // This test never runs the client's writer, as could happen on an overloaded machine. The events
 // must still begin with the answer to the subscription.
 func TestEventsBeginWithTheAnswerToASubscription(t *testing.T) {

@@ -93,13 +93,9 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	if bad != nil {
 		return bad
 	}
-	if q.Resume && q.Session != "" && q.Session != w.Session {
-		return &refusal{"other_session", fmt.Sprintf("this is session %s, not %s: take a snapshot", w.Session,
-			q.Session)}
-	}
-	if q.Resume && q.Session == "" && q.After > 0 && w.NeedsSession {
-		return &refusal{"other_session", fmt.Sprintf("another site has taken over or the market was reset, "+
-			"and this is session %s: name the session of from_sequence, or take a snapshot", w.Session)}
+	bad = w.checkResume(q, entries)
+	if bad != nil {
+		return bad
 	}
 	waits := make([]bool, len(entries))
 	for i := range entries {
