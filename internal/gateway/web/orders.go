@@ -42,7 +42,7 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 // only while the instrument has the same tick.
 func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, first *book.WebOrder) ([]byte, *refusal) {
 	asked := g.product(command.Instrument)
-	limitOrders := command.Type == book.Limit && first.Type == book.Limit && command.Instrument == first.Instrument
+	sameTick := command.Instrument == first.Instrument
 	var field string
 	switch {
 	case asked.id != g.product(first.Instrument).id:
@@ -51,7 +51,9 @@ func (g *Gateway) appendRepeated(dst []byte, c *call, command *book.Command, fir
 		field = "side"
 	case typeOf(command.Type) != typeOf(first.Type):
 		field = "type"
-	case limitOrders && command.Price*asked.Tick != first.Price:
+	case sameTick && command.StopPrice*asked.Tick != first.StopPrice:
+		field = "stop_price"
+	case sameTick && command.Price != 0 && command.Price*asked.Tick != first.Price:
 		field = "price"
 	default:
 		return g.appendOrder(dst, first, c.key.Participant), nil

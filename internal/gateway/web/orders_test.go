@@ -68,6 +68,34 @@ func TestAnotherOrderWithAUsedClientOIDIsRefused(t *testing.T) {
 	}
 }
 
+func TestTheTermsOfARepeatedStopAreCompared(t *testing.T) {
+	r := newReplica(t)
+	orders := []string{
+		`"price":"12","stop_price":"11"`, `"price":"13","stop_price":"11"`, `"price":"12","stop_price":"12"`,
+		`"price":"12"`, `"type":"market","stop_price":"11"`, `"type":"market"`,
+	}
+	order := func(terms string, oid int) string {
+		return post(fmt.Sprintf(`"side":"buy","size":"1","client_oid":"%d",%s`, oid, terms))
+	}
+	r.expect(r.bob, post(`"side":"sell","price":"10","size":"2"`), 200)
+	for oid, terms := range orders {
+		r.expect(r.ann, order(terms, oid), 200)
+	}
+	for _, price := range []string{"20", "12"} { // the second price triggers the stops
+		r.expect(r.bob, post(`"side":"sell","size":"10","price":"`+price+`"`), 200)
+		r.expect(r.ann, post(`"side":"buy","size":"1","time_in_force":"IOC","price":"12"`), 200)
+		for oid, first := range orders {
+			for _, terms := range orders {
+				if terms == first {
+					r.expect(r.ann, order(terms, oid), 200, idOf(uint64(oid+2)))
+				} else {
+					r.expect(r.ann, order(terms, oid), 400, "client_oid is in use")
+				}
+			}
+		}
+	}
+}
+
 func TestARepeatAfterANewTick(t *testing.T) {
 	r := newReplica(t)
 	order := post(`"side":"buy","price":"9.01","size":"1","client_oid":"a"`)
