@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"time"
@@ -18,6 +19,9 @@ var oneDigitHour = regexp.MustCompile(`^\d:`)
 func checkTyped(settings map[string]string) error {
 	if zone := settings["time_zone"]; schedule.IsLocal(zone) {
 		return fmt.Errorf("time_zone: %s means another zone on each host; use a name like Europe/Berlin, or UTC", zone)
+	}
+	if role, given := settings["role"]; given && role == "" {
+		return errors.New("role is empty, which would give all rights; use viewer, market, treasury or admin")
 	}
 	var before time.Time
 	for _, key := range []string{"opening_call", "continuous", "closing_call", "close"} {
