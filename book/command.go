@@ -3,8 +3,8 @@ package book
 import "exchange/book/internal/session"
 
 // This file defines Command, which is the input of the state machine. The comment of each kind says
-// which fields that kind uses. A Code is a letter from command_codes.go, unless the comment names
-// another file. A constant such as VenueBehaviour is a cluster version (rules_version.go).
+// which fields that kind uses. Most values of the field Code are letters from command_codes.go. A
+// constant such as VenueBehaviour is a cluster version (rules_version.go).
 
 // Side says whether an order buys or sells.
 type Side uint8
@@ -75,8 +75,8 @@ type Conditions uint8
 const (
 	// PostOnly rejects the order, or its replacement, if it would trade on entry.
 	PostOnly Conditions = 1 << iota
-	// PostOnlySlide is like PostOnly, but does not reject the order. It moves the order to the best
-	// price at which it does not trade.
+	// PostOnlySlide is like PostOnly, but moves the order to the best price at which it does not
+	// trade. The order is rejected only if no such price is valid.
 	PostOnlySlide
 	// AllOrNone orders trade their whole quantity in one step or not at all, also while they rest.
 	AllOrNone
@@ -112,8 +112,8 @@ const (
 	// ListInstrument adds an instrument under the next instrument number, which counts from 1.
 	// ClientID is the symbol (at most 8 bytes), Price is the tick size in units of 1/10,000, and
 	// Qty is the lot size in shares. The command changes nothing if the symbol is already listed, a
-	// value is invalid, or the market has no room. The record Listing does the same, but also
-	// reports why a listing is refused.
+	// value is invalid, or the market has no room. A Record of the type Listing does the same, but
+	// also reports why a listing is refused.
 	ListInstrument CommandKind = 1 + iota
 	// AddParticipant adds a participant under the next participant number, which counts from 1.
 	// ClientID is its name. If OrigID names another participant, the new participant joins that
@@ -141,7 +141,8 @@ const (
 	// Cancel cancels an order. OrigID is any client order id that the order has had, and ClientID
 	// is the request's own id. If Instrument is not 0, Instrument and Side must match the order. So
 	// must the order id (SetOrderID), if it is not 0. If OrigID is empty, the order id alone
-	// identifies the order. See also order_request.go.
+	// identifies the order. See also order_request.go. An OUCH Cancel with a Qty other than 0 only
+	// lowers the order's total quantity to Qty.
 	Cancel
 	// Replace gives an order a new Price and a new total Qty, which includes the filled quantity.
 	// It identifies the order as a Cancel does. Display changes the display size of an iceberg, and
@@ -152,13 +153,14 @@ const (
 	// quantity does not rise, unless Flags has Requeue.
 	Replace
 	// Reduce subtracts Qty from the open quantity of the order that OrigID names. The order keeps
-	// its time priority. If no quantity would be left, the order is cancelled.
+	// its time priority. If no quantity would be left, the order is cancelled. With OUCH, Qty is
+	// instead the order's new total quantity, including its fills.
 	Reduce
-	// Logon opens a connection for a session. InSeq is the Logon's MsgSeqNum, Flags may have
-	// ResetNumbers, and view_logon.go has the other fields. An accepted Logon gets a MsgLogon with
-	// the session's new Epoch. If InSeq is too high, a ResendRequest may follow. If it is too low
-	// and the Logon has no PossDup, the answer is a Logout. A Logon with the Reason LogonOutdated
-	// is dropped.
+	// Logon opens a connection for a session. For FIX, InSeq is the Logon's MsgSeqNum, Flags may
+	// have ResetNumbers, and view_logon.go has the other fields. An accepted Logon gets a MsgLogon
+	// with the session's new Epoch. If InSeq is too high, a ResendRequest may follow. If it is too
+	// low and the Logon has no PossDup, the answer is a Logout. A Logon with the Reason
+	// LogonOutdated is dropped.
 	Logon
 	// SessionMessage consumes the inbound sequence number InSeq, unless that is 0. If Code is not
 	// 0, the market then sends the session a message with that FIX MsgType, such as '0' or '5'. The
@@ -207,7 +209,7 @@ const (
 	NewDay
 	// Operate is an operator's action, and Code says which one (operator.go). ClientID is the
 	// operator's name, and OrigID names the participant or session that the action applies to. If
-	// Instrument is not 0, only orders in that instrument are affected. InSeq is a request id, by
+	// Instrument is not 0, only orders in that instrument are cancelled. InSeq is a request id, by
 	// which the sender can find the action in Market.Actions.
 	Operate
 	// SetBounds puts new Bounds into effect. Bounds.Command creates this command.
@@ -220,9 +222,10 @@ const (
 	// Recall brings one client order id of a Session back from disk, for the command that follows.
 	// IDRecord.Command creates a Recall.
 	Recall
-	// RecordPart carries up to MaxText bytes of a Record in ClientID and OrigID. Code is the
-	// record's kind, Qty is its length, and Price is the offset of this part. InSeq is a request id
-	// that the sender chooses.
+	// RecordPart carries one part of a Record, which is a request that is too large for one
+	// command, such as a change of reference data. The part has up to MaxText bytes, in ClientID
+	// and OrigID. Code is the Record's kind, Qty is its length, and Price is the offset of this
+	// part. InSeq is a request id that the sender chooses.
 	RecordPart
 	// Gateway reports a change at a gateway, which is a replica that passes its clients' commands
 	// to the leader. GatewayCommand creates this command, and session_gateway.go has its Codes.
@@ -247,7 +250,8 @@ const (
 	// Requeue on a Replace makes the order lose its time priority, whatever the Replace changes.
 	Requeue uint8 = 1 << iota
 	// ResetNumbers on a Logon or SessionMessage first resets the session's inbound and outbound
-	// sequence numbers to 1 (FIX 141=Y). The session must have MayReset.
+	// sequence numbers to 1 (FIX 141=Y). The session must have MayReset. The command kinds NewDay
+	// and Tick use this bit too, with their own meanings.
 	ResetNumbers
 	// CancelOnDisconnect on AddSession means that the session's orders are cancelled when it has
 	// been disconnected for its grace period.
@@ -256,7 +260,8 @@ const (
 	MayReset
 	// PossDup means that the client's message had PossDupFlag (FIX 43=Y).
 	PossDup
-	// OneSide on a MassCancel or a Status selects only the orders on the command's Side.
+	// OneSide on a MassCancel or a Status selects only the orders on the command's Side. On a
+	// Describe, it continues the previous Describe.
 	OneSide
 	// PossResend means that the client's message had FIX 97=Y. If such an Enter, Cancel or Replace
 	// repeats a client order id, it gets the order's status instead of a reject.
@@ -275,10 +280,11 @@ const (
 )
 
 // Command is one committed input of the state machine. It has a fixed size and no pointers. The
-// comment of each CommandKind says which fields that kind uses, and the other fields are zero.
+// comment of each CommandKind says which fields that kind uses. Some kinds give a field another
+// meaning than its usual one, which is described below.
 //
-// To pass a new value, add a field at the end or use a Record. Never give an existing field another
-// meaning.
+// To pass a new value, add a field at the end or use a Record. Do not give an existing field yet
+// another meaning.
 type Command struct {
 	Kind     CommandKind
 	Side     Side
@@ -306,18 +312,22 @@ type Command struct {
 	Conditions Conditions
 	SelfTrade  SelfTrade
 	// Epoch identifies a connection of the session, and rises with each Logon. The market drops a
-	// command that comes from an earlier connection.
+	// client's request that comes from an earlier connection.
 	Epoch uint32
-	// InSeq is the inbound sequence number that the command consumes, or 0 if it consumes none. The
-	// market drops the command if the session expects another sequence number.
+	// InSeq is the inbound sequence number that a client's message consumes, or 0 if it consumes
+	// none. Except for a Logon, the market drops a FIX command if the session expects another
+	// sequence number. Operate, RecordPart and ForgetIDs use the field for an id.
 	InSeq  uint64
 	NextIn uint64
-	// Time is the time at which the leader sequenced the command, in ns since the Unix epoch. Only
-	// the command SetTime makes the market's time go back.
+	// Time is the time at which the leader sequenced the command, in ns since the Unix epoch. The
+	// market's time never goes back, except with a command that the function SetTime has created.
 	Time int64
-	// Price is the limit price in ticks. For a Budget order, it is the budget in ticks times lots.
+	// Price is an order's limit price in ticks. For a Budget order, it is the budget in ticks times
+	// lots. An OUCH Replace has other units (session_ouch.go), and kinds that are not about an
+	// order may use the field for other values.
 	Price int64
-	// Qty is the quantity in lots.
+	// Qty is an order's quantity in lots. An OUCH Replace, Cancel or Reduce has other units
+	// (session_ouch.go), and kinds that are not about an order may use the field for other values.
 	Qty int64
 	// StopPrice is in ticks. For a trailing stop it is the initial stop price, and 0 means that the
 	// stop price starts Trail ticks from the last trade price.
@@ -330,10 +340,12 @@ type Command struct {
 	// Display is the quantity in lots that an iceberg order displays at a time. It is 0 for other
 	// orders.
 	Display int64
-	// Expire is the expiry time of a GoodTillDate order, in ns since the Unix epoch.
+	// Expire is the expiry time of a GoodTillDate order, in ns since the Unix epoch. Other kinds,
+	// such as SetPhase and CallTimer, use it for their own values.
 	Expire   int64
 	ClientID ClientID
-	// OrigID is the client order id of the order that a request is about (FIX OrigClOrdID).
+	// OrigID is the client order id of the order that a request is about (FIX OrigClOrdID). Other
+	// kinds use it for a name or a text.
 	OrigID ClientID
 	// Credentials identifies the API key that signed a REST request, or the session settings
 	// against which the gateway checked a Logon (session_credentials.go). It is 0 if there is

@@ -19,15 +19,16 @@ func appliesOrIsOutgrown(m *Market, c Command) (applied bool) {
 		}
 	}()
 	m.Apply(&c, make([]Event, 0, 16))
-	m.details.limit = math.MaxInt32 // the oracle removes this limit too
+	m.details.limit = math.MaxInt32 // no limit on optional fields, as in the comparison with the naive book
 	return true
 }
 
-// Raising and lowering the bounds has the same effects as in the naive book, whatever the size of
-// the tables. A market whose tables are too small behaves the same until it panics with ErrTables.
+// Raising and lowering the limits with SetBounds has the same effects as in the naive reference
+// book, whatever the size of the tables. A market whose tables are too small behaves the same until
+// it panics with ErrTables.
 func TestBoundsHoldWhateverTheTables(t *testing.T) {
 	reasons, outgrown := map[Reason]int{}, 0
-	for _, seed := range []uint64{1, 2, 3, 17, 18, 19} { // these seeds have rules with SetBounds
+	for _, seed := range []uint64{1, 2, 3, 17, 18, 19} { // these seeds select cluster versions that have SetBounds
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			o := newOracle(t, seed)
 			bounds := func() Command {
@@ -97,7 +98,8 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 	}
 }
 
-// Price nodes that are already in use count against a bound that is lowered later.
+// Nodes of the price trees that are already in use count against a limit that SetBounds lowers
+// later.
 func TestLowerBoundsCountTheNodesInUse(t *testing.T) {
 	for orders := range uint64(2) {
 		m, _ := openMarket(t, oracleLimits, 1, 1)

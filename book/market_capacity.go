@@ -8,20 +8,24 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// Limits are the capacities of a market. The market sizes all its tables for them at the start. It
-// never enlarges a table: it rejects a request that does not fit, with a Reason. All replicas must
-// have the same Limits, except for the values that SetBounds has made part of the state
-// (market_bounds.go).
+// Limits are the capacities of a market. The market sizes its tables for them at the start, and
+// rejects a request that exceeds a limit, with a Reason. All replicas must have the same Limits.
+//
+// Orders, ClientIDs and PriceNodes are an exception once the command SetBounds has made these
+// limits part of the state (market_bounds.go). The three fields then only give the sizes of the
+// tables, and a market whose tables are too small panics with ErrTables.
 type Limits struct {
-	// Orders is how many orders may be open at one time, in all instruments together. Further
-	// orders are rejected with BookFull. Each participant has a share of this limit
-	// (order_quota.go). The market also remembers up to this many former UserRefNums of replaced
-	// OUCH orders. A former UserRefNum beyond that limit identifies no order.
+	// Orders is how many orders may be open at one time, in all instruments together, unless
+	// SetBounds has set another limit. Further orders are rejected with BookFull. Each participant
+	// has a share of this limit (order_quota.go). The market also remembers up to this many former
+	// UserRefNums of replaced OUCH orders. A former UserRefNum beyond that limit identifies no
+	// order.
 	Orders int
-	// ClientIDs is how many client order ids the market remembers for all sessions together, in one
-	// day or until a SealIDs. An id takes 75 to 120 bytes with the outcome of its order. When the
-	// table is full, new ids are rejected with ClientIDsFull, but cancels are still accepted. Each
-	// session has a share of the table (session_id_quota.go). The maximum is 33 million.
+	// ClientIDs is how many client order ids the market remembers for all sessions together, unless
+	// SetBounds has set another limit. The count starts again each day, and when SealIDs moves the
+	// ids to disk. An id takes 75 to 120 bytes with the outcome of its order. When the table is
+	// full, new ids are rejected with ClientIDsFull, but cancels are still accepted. Each session
+	// has a share of the table (session_id_quota.go). The maximum is 33 million.
 	ClientIDs int
 	// PriceNodes is how many nodes the price trees of all instruments may have together. A node
 	// covers 64 neighbouring prices or 64 neighbouring nodes, and an isolated price level needs at
@@ -29,7 +33,8 @@ type Limits struct {
 	// trailing stop that cannot move to its new price is cancelled.
 	PriceNodes int
 	// Instruments, Participants and Sessions are the maximum numbers of each, at most 65,535. A
-	// retired session and its participant still count for daysRetired days.
+	// session that was removed or replaced, and its participant, still count for daysRetired
+	// trading days.
 	Instruments  int
 	Participants int
 	Sessions     int
@@ -48,7 +53,8 @@ type Limits struct {
 	// ReferenceBehaviour. A value of 0 means that the usual limit applies.
 	EarlierInstruments, EarlierParticipants int
 	// EndAtOnce is the size of a batch: how many orders one command cancels when many orders must
-	// end, as in a mass cancel (order_sweep.go). 0 selects the default of 128.
+	// end, as in a mass cancel (order_sweep.go). 0 selects the default of 128. Orders that reach
+	// their expiry time have separate limits (order_expiry.go).
 	EndAtOnce int
 }
 
@@ -64,8 +70,9 @@ const (
 	MaxIcebergParts = 1000
 	// MaxSymbol is the longest symbol in bytes.
 	MaxSymbol = 8
-	// maxDetails is how many different sets of order details (optional fields) a day may have. Each
-	// set takes up to a kilobyte.
+	// maxDetails is an upper limit for the different sets of an order's optional fields that the
+	// market stores. Each set takes up to a kilobyte. Bounds.ClientIDs limits them too, and is the
+	// only limit in the oldest cluster versions.
 	maxDetails = 1 << 21
 )
 

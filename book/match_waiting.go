@@ -7,19 +7,20 @@ import (
 	"exchange/book/internal/state"
 )
 
-// This file stores the requests that wait for their turn in a busy instrument (match_turn.go). A
-// line is a linked list of such requests, in the order of their arrival. Each request is in two
-// lines: its instrument's and its participant's.
+// This file stores the requests that wait because their instrument is busy, which means that it has
+// unfinished matching from an earlier command (match_turn.go). Each request is in two queues of the
+// type line, in the order of arrival: its instrument's and its participant's.
 
 const (
-	// mostWaiting is how many requests may wait in the whole market. A participant may add a
-	// request only while its own count is below waitingPerFirm, and below the count of free places.
+	// mostWaiting is how many requests may wait in the whole market because their instruments have
+	// unfinished matching. A participant may add a request only while its own count is below
+	// waitingPerFirm, and below the count of free places.
 	mostWaiting    = 1 << 16
 	waitingPerFirm = 1 << 12
 )
 
-// waitingRequest is a command that waits for a busy instrument. Its sequence number has been
-// consumed, but it has not been answered yet.
+// waitingRequest is a command that waits because its instrument has unfinished matching from an
+// earlier command. Its sequence number has been consumed, but it has not been answered yet.
 type waitingRequest struct {
 	Command
 	// index is the command's index in the log, which gives the order of arrival.
@@ -40,11 +41,13 @@ type waitingRequest struct {
 	links       [lineKinds]struct{ before, behind *waitingRequest }
 }
 
-// chainOfWaiting returns a temporary chain for a waiting order, from the index of its command. The
-// highest bit is set, so the value cannot be a real order id.
+// chainOfWaiting returns a temporary substitute for the order id of a new order that still waits,
+// from the index of its command (see waitingRequest.chain). The highest bit is set, so the value
+// cannot be a real order id.
 func chainOfWaiting(index uint64) uint64 { return 1<<63 | index }
 
-// These constants index a request's links in the two lines that it belongs to.
+// These constants index a waiting request's links in its instrument's queue and in its
+// participant's queue.
 const (
 	ofInstrument = iota
 	ofFirm
@@ -102,7 +105,7 @@ func keyOf(session uint16, id *ClientID) requestKey {
 // the requests, so snapshots store only the requests.
 type waitingRequests struct {
 	len int
-	// ofFirm holds each participant's line of requests. ofSession counts each session's requests.
+	// ofFirm holds each participant's queue of requests. ofSession counts each session's requests.
 	ofFirm    []line
 	ofSession []int
 	// byID holds the new orders and the replacements, by their own client order ids.
@@ -143,7 +146,7 @@ func (r *waitingRequest) givesID() bool {
 	return (r.Kind == Enter || r.Kind == Replace) && r.ClientID[0] != 0 && r.Reason != DuplicateClientID
 }
 
-// addWaiting appends a request to its instrument's and its participant's lines, and indexes it.
+// addWaiting appends a request to its instrument's and its participant's queues, and indexes it.
 func (m *Market) addWaiting(r *waitingRequest) {
 	all := &m.waiting
 	r.participant = m.sessions.All[r.Session].Participant
@@ -159,7 +162,8 @@ func (m *Market) addWaiting(r *waitingRequest) {
 	}
 }
 
-// removeWaiting removes a request from its two lines and from the indexes.
+// removeWaiting removes a request from its instrument's and its participant's queues, and from the
+// indexes.
 func (m *Market) removeWaiting(r *waitingRequest) {
 	all := &m.waiting
 	m.venue.of[r.instrument].backlog.line.remove(ofInstrument, r)
@@ -179,8 +183,8 @@ func (m *Market) removeWaiting(r *waitingRequest) {
 	}
 }
 
-// rechain moves the waiting requests about an order from its temporary chain to the order id that
-// it got when it was accepted.
+// rechain is called when a new order that had to wait is accepted. It files the waiting requests
+// about that order under its order id, instead of the temporary key from chainOfWaiting.
 func (all *waitingRequests) rechain(from, to uint64) {
 	requests := all.byChain[from]
 	if len(requests) == 0 {
@@ -194,8 +198,8 @@ func (all *waitingRequests) rechain(from, to uint64) {
 }
 
 // waitingSection returns the snapshot section of the waiting requests, in the order of their
-// arrival. It must come after the section of the backlogs, because reading checks that each
-// request's instrument is busy.
+// arrival. It must come after the section with the instruments' unfinished matching (their
+// backlogs), because reading checks that each request's instrument has such work.
 func (m *Market) waitingSection() state.Section {
 	return state.Section{Name: "waiting", Empty: m.waiting.len == 0, Code: func(c *state.Codec) {
 		var all []*waitingRequest

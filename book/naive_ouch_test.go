@@ -17,7 +17,8 @@ type naiveChain struct {
 	trimmed  bool
 }
 
-// naiveOUCH translates OUCH requests for the naive market, in which one lot is one share.
+// naiveOUCH translates OUCH requests for the naive market, which is the tests' simple reference
+// model. There, one lot is one share.
 type naiveOUCH struct {
 	*naive
 	chains map[naiveID]*naiveChain // indexed by every UserRefNum that a chain has had

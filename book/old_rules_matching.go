@@ -2,9 +2,9 @@ package book
 
 import "exchange/book/internal/levels"
 
-// Only cluster versions 1 to 13 reach this file. They have no work budget (match_budget.go), so a
-// command triggers all its stops and tries all all-or-none orders before it ends. Later versions
-// put that work into the instrument's backlog (match_backlog.go).
+// Only cluster versions 1 to 13 reach this file. They do not limit the work of one command
+// (match_budget.go). So a command triggers all its stops and tries all all-or-none orders before it
+// ends. Later versions can leave that work to later commands (match_backlog.go).
 
 // followTradeAtOnce moves the trailing stops after a trade, and queues the stops that the trade's
 // price reaches. The argument last is the price of the previous trade.
@@ -16,9 +16,10 @@ func (m *Market) followTradeAtOnce(instrument uint16, price, last int64) {
 	m.elect(instrument, levels.Stopped+uint8(Sell), price)
 }
 
-// elect moves all stops that the price has reached from their ladder to a list. runElected executes
-// them when the current order has finished matching. From IsolationBehaviour on, followPrice does
-// this work in batches.
+// elect moves all stops that the price has reached to a list of triggered stops. The argument
+// ladder selects the buy stops or the sell stops. runElected executes them when the current order
+// has finished matching. From the cluster version IsolationBehaviour on, followPrice does this work
+// in batches.
 func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	for {
 		slot := m.orders.firstReached(instrument, ladder, price)
@@ -37,8 +38,8 @@ func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	}
 }
 
-// runElected executes the stops that elect has listed, including the stops that their own trades
-// trigger.
+// runElected executes the triggered stops that Market.elect has listed, including the stops that
+// their own trades trigger.
 func (m *Market) runElected() {
 	for m.electedFirst != 0 {
 		if len(m.out) >= m.parts.from {
@@ -61,9 +62,8 @@ func (m *Market) runElected() {
 	}
 }
 
-// holdElected adds (sign 1) or removes (sign -1) the hold on funds of a triggered stop that waits
-// for runElected. Without the hold, a market order earlier in the list could spend the stop's
-// buying power.
+// holdElected reserves (sign 1) or frees (sign -1) the funds for a triggered stop that waits for
+// runElected. Without that, a market order earlier in the list could spend the stop's buying power.
 func (m *Market) holdElected(slot uint32, sign int64) {
 	if o := m.order(slot); m.accountOf(o.Session).funded {
 		m.accountOf(o.Session).hold(m.product(o.Instrument), o, m.orders.Terms(slot).Stop, sign)
@@ -73,8 +73,8 @@ func (m *Market) holdElected(slot uint32, sign int64) {
 // retryEachOnce tries once to fill each all-or-none order, beginning with the order in the given
 // slot. It stops at the first order that does not cross the other side.
 func (m *Market) retryEachOnce(slot uint32) {
-	// The slot in the variable next stays valid. An attempt can remove only the tried order from
-	// this ladder.
+	// The slot in the variable next stays valid, because an attempt removes no all-or-none order of
+	// this side other than the one that it tries.
 	for slot != 0 && m.orders.crossesAny(m.order(slot)) {
 		next := m.orders.After(slot)
 		m.tryAgain(slot)

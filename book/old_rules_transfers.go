@@ -2,12 +2,12 @@ package book
 
 import "exchange/book/internal/state"
 
-// Only the transfers of cluster versions 13 and 14 reach this file. Those versions remember only
-// the newest transfer ids (keepsTransferIDs). Under later versions, the market and its snapshots
-// still keep that list, but new ids go into the table in ledger_ids.go.
+// Only the transfers of cluster versions 13 and 14 are added to the list in this file. Those
+// versions remember only the newest transfer ids. Under later versions, the market and its
+// snapshots still keep the list, but new ids go into the table in ledger_ids.go.
 
-// bookedTransfers holds the newest transfers from before TurnsBehaviour, oldest first. The map
-// terms is an index that is derived from the list.
+// bookedTransfers holds the newest transfers from before the cluster version TurnsBehaviour, oldest
+// first. The field terms is an index that is derived from the list.
 type bookedTransfers struct {
 	all   []bookedTransfer
 	terms map[transferID][8]byte

@@ -13,7 +13,8 @@ import (
 //  1. Each action is an Operate command with the operator's name.
 //  2. The action is added to the audit log. The log is part of the replicated state, so every
 //     replica has it, also after a restart.
-//  3. If the action cancels orders, a sweep ends them in batches (order_sweep.go).
+//  3. If the action cancels orders, they end in batches, possibly over several commands
+//     (order_sweep.go).
 //  4. An Operated event reports that the action is done.
 
 // These are the Codes of an Operate command.
@@ -34,8 +35,8 @@ const (
 	OperateDisconnect byte = 'D'
 )
 
-// operations holds the audit log and the blocked participants. count is the number of actions so
-// far, and so also the Number of the newest action.
+// operations holds the audit log and the blocked participants. The field count is the number of
+// actions so far, and so also the Number of the newest action.
 type operations struct {
 	actions []Action               // the newest actions, oldest first
 	routine [routineKinds][]Action // the same for transfers and sign-ups (operator_audit_routine.go)

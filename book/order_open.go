@@ -15,19 +15,19 @@ type openOrders struct{ levels.Store }
 func (orders *openOrders) order(slot uint32) *order { return (*order)(orders.At(slot)) }
 
 // waiting reports whether an order is a stop whose stop price has not been reached. The order must
-// be in a ladder.
+// be linked into one of its instrument's lists of orders.
 func (orders *openOrders) waiting(slot uint32) bool {
 	return levels.IsStopped(orders.Level(orders.order(slot).Level).Ladder)
 }
 
-// held reports whether an order waits outside the book: for an auction, or in a queue of a busy
-// instrument. The order must be in a ladder.
+// held reports whether an order waits outside the book, either for an auction or for its matching
+// in a later command. The order must be linked into one of its instrument's lists of orders.
 func (orders *openOrders) held(slot uint32) bool {
 	return orders.Level(orders.order(slot).Level).Ladder >= levels.AtMarket
 }
 
-// queued reports whether an order waits in a queue of a busy instrument. The order must be in a
-// ladder.
+// queued reports whether an order waits to be matched in a later command, because its instrument
+// has unfinished work. The order must be linked into one of its instrument's lists of orders.
 func (orders *openOrders) queued(o *order) bool { return orders.Level(o.Level).Ladder >= levels.Paused }
 
 // visible reports whether an open order is displayed on the feed.
@@ -57,8 +57,9 @@ func (orders *openOrders) termsOf(slot uint32) *levels.Terms {
 	return t
 }
 
-// valued returns the minimum price at which an order counts towards its participant's open value,
-// in the units of Decimals. It returns 0 if keepValuation has stored no such price.
+// valued returns the minimum price at which an order counts towards the value of its participant's
+// open orders. The result is a price in ticks times the tick size. It is 0 if Market.keepValuation
+// has stored no such price.
 func (orders *openOrders) valued(o *order) int64 {
 	if o.Marks&levels.HasTerms == 0 {
 		return 0
@@ -98,13 +99,14 @@ func (orders *openOrders) show(e *Event, slot uint32) {
 }
 
 // conceals reports whether answers must not reveal a resting order, because it is hidden or
-// all-or-none. Before IsolationBehaviour, the result is always false.
+// all-or-none. Before the cluster version IsolationBehaviour, the result is always false.
 func (orders *openOrders) conceals(rules rulesVersion, slot uint32) bool {
 	return rules.hidesOrders() && orders.order(slot).Marks&levels.Unseen != 0
 }
 
-// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced, from
-// answersBehaviour on. It is for events that do not answer a request, such as Triggered.
+// flagIfAmended sets the flag Amended in an event if the order was ever replaced or reduced. It is
+// for events that do not answer a request, such as Triggered. It does nothing before the cluster
+// version answersBehaviour.
 func (orders *openOrders) flagIfAmended(rules rulesVersion, e *Event, slot uint32) {
 	if rules.flagsUnaskedAsAmended() {
 		e.Flags = amendedFlag(orders.order(slot).Number)
@@ -126,9 +128,9 @@ func (orders *openOrders) holdsOrders(instrument uint16) bool {
 	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
 }
 
-// firstHeld returns the slot of the first order in a pair of ladders, or 0 if both are empty. The
-// argument pair is the index of the buy ladder, which is searched first. The sell ladder has the
-// next index.
+// firstHeld returns the slot of the first order in two of an instrument's lists of orders
+// (ladders), or 0 if both are empty. The argument pair is the index of the list of buys, which is
+// searched first. The list of sells has the next index.
 func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	ladders := orders.Of(instrument)
 	if slot := orders.First(&ladders[pair]); slot != 0 {
@@ -137,8 +139,8 @@ func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	return orders.First(&ladders[pair+1])
 }
 
-// firstQueued returns the slot of the first order in a busy instrument's queues, or 0 if they are
-// empty.
+// firstQueued returns the slot of an instrument's first order that waits to be matched in a later
+// command, or 0 if there is none.
 func (orders *openOrders) firstQueued(instrument uint16) uint32 {
 	for queue := levels.Paused; queue < levels.Ladders; queue++ {
 		if slot := orders.First(&orders.Of(instrument)[queue]); slot != 0 {
@@ -148,8 +150,8 @@ func (orders *openOrders) firstQueued(instrument uint16) uint32 {
 	return 0
 }
 
-// firstReached returns the slot of the first stop in a ladder that a trade at price triggers. It
-// returns 0 if there is no such stop.
+// firstReached returns the slot of the first stop order that a trade at the given price triggers,
+// or 0 if there is none. The argument ladder selects the list of buy stops or of sell stops.
 func (orders *openOrders) firstReached(instrument uint16, ladder uint8, price int64) uint32 {
 	l := &orders.Of(instrument)[ladder]
 	if l.Best == 0 || levels.KeyOf(ladder, orders.Level(l.Best).Price) > levels.KeyOf(ladder, price) {

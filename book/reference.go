@@ -7,9 +7,9 @@ import (
 	"exchange/book/internal/state"
 )
 
-// From cluster version 12 on, change records add, change and remove the reference data: instruments
-// (reference_instruments.go), participants and sessions (reference_participants.go), and operators
-// (this file).
+// From cluster version 12 on, commands that carry a Record add, change and remove the reference
+// data: instruments (reference_instruments.go), participants and sessions
+// (reference_participants.go), and operators (this file).
 //
 // The market identifies each instrument, participant and session by a number. Stored reports,
 // outcomes of orders and commands in flight contain these numbers, so a number must keep its
@@ -17,8 +17,8 @@ import (
 // session that moves to another participant. The old number, like the number of a removed entry, is
 // retired: it is out of use, but can still be looked up.
 
-// Op says whether a record adds, changes or removes an entry of the reference data. Except with
-// OpRemove, the record must contain the whole entry.
+// Op says whether a Record, such as an OperatorChange, adds, changes or removes an entry of the
+// reference data. Except with OpRemove, the Record must contain the whole entry.
 type Op string
 
 const (
@@ -45,9 +45,10 @@ func (op Op) rejectReason(exists bool) Reason {
 
 // These are the limits of the reference data. Lengths are in bytes.
 const (
-	// MaxName is the maximum length of the name of an instrument, a currency or a group.
+	// MaxName is the maximum length of the name of an instrument, a currency, a calendar or a
+	// group.
 	MaxName = 20
-	// MaxSettings is the maximum length of the Settings of a session or an operator.
+	// MaxSettings is the maximum length of the Settings of a session, an operator or an API key.
 	MaxSettings  = 3584
 	MaxOperators = 1024
 	MaxNotes     = 1 << 17
@@ -67,37 +68,38 @@ const (
 // reference holds the reference data that is not in package refdata. It is used from cluster
 // version 12 on.
 type reference struct {
-	// changes counts the changes of reference data, and days counts the changes of the trading day.
+	// The field changes counts the changes of reference data. The field days counts the changes of
+	// the trading day.
 	changes, days uint64
 	halted        bool
 	sessions      []sessionEntry // indexed by session number
 	operators     refdata.Texts
 	notes         refdata.Texts
-	// named maps a session name to its newest session number. accounts maps the upper-case name of
-	// each OUCH account that is not retired to its session number. Both are rebuilt after a
-	// restore.
+	// The map named gives the newest session number for a session name. The map accounts gives the
+	// session number for the upper-case name of each OUCH account that is still in use. Both are
+	// rebuilt after a restore.
 	named, accounts map[string]uint16
 }
 
-// Preview describes what a record would do if it were applied now.
+// Preview describes what a change of the reference data (a Record) would do if it were applied now.
 type Preview struct {
-	// Reason says why the record would be refused, or is NoReason.
+	// Reason says why the change would be refused, or is NoReason.
 	Reason Reason
-	// Orders is how many open orders the record would cancel at once. Pending is true if a new tick
+	// Orders is how many open orders the change would cancel at once. Pending is true if a new tick
 	// or lot size would take effect only on the next day. OrdersNextDay is then how many good-till
 	// orders would be cancelled on that day, because they do not fit the new tick or lot size.
 	Orders, OrdersNextDay int
 	Pending               bool
 }
 
-// checkedRecord is a Record with a separate check. The record is applied only if check returns no
-// Reason.
+// checkedRecord is a Record that can be checked without being applied. It is applied only if the
+// method check returns no Reason.
 type checkedRecord interface {
 	check(m *Market) Preview
 }
 
-// Preview returns what a record would do now, without applying it. It takes time in proportion to
-// the open orders of the instrument, participant or session that the record changes.
+// Preview returns what a change of the reference data would do now, without applying it. It takes
+// time in proportion to the open orders of the instrument, participant or session that r changes.
 func (m *Market) Preview(r Record) (p Preview) {
 	if !m.rules.changesReferenceData() {
 		return Preview{Reason: UnknownRecord}
@@ -231,8 +233,8 @@ func (m *Market) codeReference(c *state.Codec) {
 	m.operations.codeActions(c)
 }
 
-// hashReference adds the reference data and the audit log to the hash h. It calls stop from time to
-// time, and gives up with ok false if stop returns true.
+// hashReference adds the reference data and the audit log to the hash h. It calls the function stop
+// from time to time. If that returns true, hashReference gives up, and ok is false.
 func (m *Market) hashReference(h uint64, stop func() bool) (_ uint64, ok bool) {
 	r := &m.reference
 	h = state.HashWords(h, r.changes, r.days, state.Flag(r.halted), r.operators.Sum, r.notes.Sum)

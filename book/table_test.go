@@ -11,9 +11,10 @@ import (
 // The tests in this file check every cell of the two tables under "Each order in each phase and
 // event" in docs/book.md.
 
-// tableOrder is the order of one table row. terms describes a buy in the syntax of a story, with
-// the placeholders P for the limit price and LIFE for the time in force. openIn is a phase in which
-// the order can be open, or "busy" if it is open only while its instrument is busy.
+// tableOrder is the order of one table row. The field terms describes a buy in the syntax of the
+// test scripts (the type story). It has the placeholders P for the limit price and LIFE for the
+// time in force. openIn is a phase in which the order can be open, or "busy" if it is open only
+// while its instrument has unfinished matching.
 type tableOrder struct{ terms, openIn string }
 
 var tableOrders = map[string]tableOrder{
@@ -101,7 +102,8 @@ func (c *cell) enter(o tableOrder, price int, life string) {
 	c.do("A enter x buy 10@" + strings.NewReplacer("P", fmt.Sprint(price), "LIFE", life).Replace(o.terms))
 }
 
-// finish applies the story lines, and then Ticks until the market has no unfinished work.
+// finish applies the lines of a test script, and then Ticks until the market has no unfinished
+// work.
 func (c *cell) finish(lines ...string) {
 	for c.do(lines...); c.m.Unfinished() != 0; {
 		c.do("tick")
@@ -182,8 +184,8 @@ func opened(t *testing.T, o tableOrder, life string) *cell {
 	return c
 }
 
-// fate applies the story lines and finishes all work. It returns "ends" if order x was cancelled,
-// and otherwise "stays".
+// fate applies the lines of a test script, and finishes all work. It returns "ends" if the order
+// under test was cancelled, and otherwise "stays".
 func (c *cell) fate(lines ...string) string {
 	c.finish(lines...)
 	if c.had(Cancelled) {

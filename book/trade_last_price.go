@@ -13,8 +13,8 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// The last price is the price of the latest trade that has not been cancelled. From
-// IsolationBehaviour on, these rules apply too:
+// The last price is the price of the latest trade that has not been cancelled. From the cluster
+// version IsolationBehaviour on, these rules apply too:
 //
 //  1. A correction counts at the position of the trade that it corrects (trades.Store.Standing).
 //  2. After a cancel or a correction, the stop prices of trailing stops are computed again from the
@@ -75,13 +75,15 @@ type anchor struct {
 	floor int64
 }
 
-// noFloor is the floor of a trailing stop that has started from the last price.
+// noFloor is the value of anchor.floor for a trailing stop that was entered without a stop price,
+// and so has started from the last price.
 const noFloor = math.MinInt64
 
-// anchors holds the anchor of each open trailing stop, by order id.
+// anchors holds the starting points of open trailing stops, by order id.
 type anchors map[uint64]anchor
 
-// set stores an order's anchor, if the order is a trailing stop.
+// set stores the starting point from which an order's stop price is computed again after a trade
+// cancel. It does nothing unless the order is a trailing stop.
 func (all anchors) set(o *order, floor int64, lastMatch uint64) {
 	if trailing.has(o.typ()) {
 		all[o.ID] = anchor{lastMatch, floor}
@@ -100,8 +102,8 @@ func (all anchors) code(c *state.Codec, orders int) {
 	}
 }
 
-// anchorWaiting gives each waiting trailing stop an anchor at its current stop price. It is called
-// when the cluster version reaches IsolationBehaviour.
+// anchorWaiting records the current stop price of each untriggered trailing stop as its starting
+// point (see the type anchor). It is called when the cluster version reaches IsolationBehaviour.
 func (m *Market) anchorWaiting() {
 	for i := range m.trails {
 		for _, slot := range m.trails[i].oldest {
@@ -116,8 +118,8 @@ func (m *Market) anchorWaiting() {
 // oldest first.
 type priceHistory struct {
 	points []pricePoint
-	// older sums up the trades that came before the first element of points. Its Last is 0 only if
-	// the instrument had no last price at that time.
+	// The field older sums up the trades that came before the first element of points. Its Last is
+	// 0 only if the instrument had no last price at that time.
 	older     trades.Prices
 	set       refdata.SetPrice
 	reference int64
@@ -153,7 +155,7 @@ func (ve *venue) historyOf(ref *catalog, number uint16) *priceHistory {
 }
 
 // stopOf returns the stop price that a trailing stop would have if it had followed only the trades
-// in the history, starting from its anchor.
+// in h, from the starting point a.
 func (h *priceHistory) stopOf(side Side, t *levels.Terms, a anchor) int64 {
 	next := sort.Search(len(h.points), func(i int) bool { return h.points[i].match > a.since })
 	stop := a.floor
@@ -216,7 +218,7 @@ func (m *Market) retrail(number uint16) {
 		if stop == t.Stop || m.sweepOf(slot, 0) != nil {
 			continue
 		}
-		rise := stop - t.Stop // the rise of the price at which the order's hold is computed
+		rise := stop - t.Stop // the rise of the price at which buying power is reserved for the order
 		if o.typ() == TrailingStopLimit {
 			rise = trailedLimit(&m.ref, o, rise) - o.Price
 		}

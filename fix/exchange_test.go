@@ -428,7 +428,7 @@ func replaceWord(fields, old, new string) string {
 	return strings.TrimSpace(strings.ReplaceAll(fields+" ", old+" ", new+" "))
 }
 
-// Depth and the methods below it make the hall a TradeView.
+// Depth and the methods below it let the test's market (the type hall) implement TradeView.
 func (h *hall) Depth(instrument uint16, side book.Side, n int, dst []book.PriceLevel) []book.PriceLevel {
 	return h.market.Depth(instrument, side, n, dst)
 }

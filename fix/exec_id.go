@@ -12,10 +12,10 @@ type HistoryTable interface {
 }
 
 // appendExecID appends the value of ExecID (17). It consists of the command's index in the log, the
-// session's number, the report's sequence number, and the suffix of the history.
+// session's number, the report's sequence number, and the suffix from the HistoryTable, if any.
 //
-// The result is unique. Within one history an index never repeats, even after a change of leader or
-// a reset of the sequence numbers. One command never gives a session the same sequence number
+// The result is unique. With the same suffix, an index never repeats, even after a change of leader
+// or a reset of the sequence numbers. One command never gives a session the same sequence number
 // twice. A drop copy has the ExecID of its original, and a status report has the ExecID 0.
 func appendExecID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if ev.Kind == book.Told {

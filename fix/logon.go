@@ -10,11 +10,12 @@ import (
 
 // A Logon takes these steps:
 //
-//  1. firstMessage checks the fields and the credentials, and claims the session.
-//  2. submitLogon submits a Logon command. The book checks the sequence numbers, and answers with
-//     an event for a Logon or a Logout.
+//  1. firstMessage checks the fields and the credentials, and claims the session for this
+//     connection.
+//  2. submitLogon submits a Logon command. The state machine (package book) checks the sequence
+//     numbers, and answers with an event for a Logon or a Logout.
 //  3. Deliver passes that event to onAnswer, which activates the session or ends the connection.
-//  4. Deliver passes each later event to send, which encodes it for the client.
+//  4. Deliver passes each later event to the method send, which encodes it for the client.
 
 // firstMessage handles the first message of a connection, which must be a Logon. If the message is
 // invalid, it closes the connection without an answer.
@@ -93,9 +94,9 @@ func (c *SessionConfig) invalidLogonTag(m *Message) int32 {
 	return 0
 }
 
-// submitLogon submits the Logon command, and pauses the input until the answer arrives. The book
-// checks the sequence numbers when it applies the command (book/session.go). submitLogon also
-// handles a Logon that resets the sequence numbers within a session.
+// submitLogon submits the Logon command, and pauses the input until the answer arrives. The state
+// machine checks the sequence numbers when it applies the command (book/session.go). submitLogon
+// also handles a Logon that resets the sequence numbers within a session.
 func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	heartbeat, _ := parseUint(m.get(tagHeartBtInt))
 	next, _ := parseUint(m.get(tagNextExpectedMsgSeqNum))
@@ -140,7 +141,8 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	case ev.Kind == book.CommandDropped:
 		a.onCommandDropped(ev)
 	case ev.OutSeq == 0 && a.logon.inSeq != 0 && a.answersLogon(ev):
-		// The book has refused our Logon with a Logout that gets no new sequence number.
+		// The state machine has refused our Logon command with a Logout that gets no new sequence
+		// number.
 		refusal := *ev
 		refusal.OutSeq = ev.LastOutbound()
 		a.onAnswer(now, &refusal)
@@ -161,9 +163,9 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	}
 }
 
-// resumeAfterAnswer resumes the input if the event completes the long answer that paused it. That
-// is the last report of a mass status, the reject of that request, or the last message of a list of
-// instruments.
+// resumeAfterAnswer resumes reading the client's messages, if that was paused for a mass status or
+// a list of instruments and the event completes it. Such an event is the last report of the mass
+// status, the reject of that request, or the last message of the list.
 func (a *Acceptor) resumeAfterAnswer(now int64, ev *book.Event) {
 	if a.answering == 0 {
 		return
@@ -195,8 +197,9 @@ func (a *Acceptor) onSessionClosed(now int64, ev *book.Event) {
 	}
 }
 
-// onCommandDropped closes the connection if the book has dropped one of its commands. The acceptor
-// and the book then disagree about the sequence numbers, and only a new Logon can correct that.
+// onCommandDropped closes the connection if the state machine has dropped the connection's Logon
+// command, or a command of its running session. The acceptor and the state machine then disagree
+// about the sequence numbers, and only a new Logon can correct that.
 func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	switch {
 	case a.logon.inSeq != 0 && ev.InSeq == a.logon.inSeq:
@@ -211,15 +214,16 @@ func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	}
 }
 
-// answersLogon reports whether the event is the book's answer to the Logon command that we
+// answersLogon reports whether the event is the state machine's answer to the Logon command that we
 // submitted.
 func (a *Acceptor) answersLogon(ev *book.Event) bool {
 	return ev.Kind == book.SessionMessageSent && (ev.Code == book.MsgLogon || ev.Code == book.MsgLogout) &&
 		ev.InSeq == a.logon.inSeq && ev.Epoch > a.epoch
 }
 
-// onAnswer handles the book's answer to our Logon command. If the answer is a Logon, the session
-// becomes active. If it is a Logout, the acceptor sends it and closes the connection.
+// onAnswer handles the state machine's answer to our Logon command. Unless the client has
+// disconnected meanwhile, a Logon makes the session active, and a Logout is sent and closes the
+// connection.
 func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	seen := a.logon
 	a.logon.inSeq = 0
@@ -227,8 +231,8 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.lastOut = ev.OutSeq - 1
 	a.receipts = receipts{from: ev.OutSeq}
 	if a.state == stateClosed {
-		// The client disconnected while the Logon was pending. The book needs a Disconnect command
-		// only if it has accepted the Logon.
+		// The client disconnected while the Logon was pending. The state machine needs a Disconnect
+		// command only if it has accepted the Logon.
 		a.sessionClosed = ev.Code == book.MsgLogout
 		a.disconnect()
 		return
@@ -244,7 +248,8 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.state = stateActive
 	a.expected = ev.NextInbound()
 	a.resetAt = ev.FIXLogon().ResetAt
-	// There may be unconfirmed reports from an earlier connection, or from before the reset.
+	// The client may not have confirmed the receipt of reports from an earlier connection, or from
+	// before the reset of the sequence numbers.
 	if ev.OutSeq > 1 || seen.reset {
 		a.receipts.written(now, ev.OutSeq)
 	}
@@ -257,8 +262,8 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.send(now, ev)
 	if seen.inSeq >= ev.NextInbound() {
 		// The Logon's MsgSeqNum was too high, so there is a gap. The acceptor need not submit a
-		// ResendRequest. Either the client resends because of our tag 789, or the book's next event
-		// is a ResendRequest.
+		// ResendRequest. Either the client resends because of our tag 789, or the state machine's
+		// next event is a ResendRequest.
 		a.gap.ask(seen.inSeq)
 		if seen.nextExpected != 0 && a.session.SendNextExpected {
 			a.gap.logon = seen.inSeq

@@ -16,7 +16,8 @@ type arena struct {
 	all   []*corner
 }
 
-// corner is one of these connections. It is also the Directory of its own acceptor.
+// corner is one of the connections that compete for the session in an arena. It is also the
+// Directory of its own acceptor.
 type corner struct {
 	*floor
 	arena    *arena

@@ -66,7 +66,8 @@ func presentStatus(ev *book.Event, v *Version) byte {
 		return '8'
 	case ended != book.NoReason:
 		return endedStatus(ended)
-	case ev.Qty == 0 && ev.Instrument != 0: // trade cancels have reduced the order's quantity to 0
+	// all of the order's trades were cancelled, which has reduced its quantity to 0
+	case ev.Qty == 0 && ev.Instrument != 0:
 		return '4'
 	case v.isFIX42 && ev.Flags&book.Amended != 0 && ev.Cum == 0:
 		return '5'

@@ -619,8 +619,9 @@ func TestAReportKeepsItsFieldsOverAResetInsideTheSession(t *testing.T) {
 	d.sell(10)
 	v.seq = 1
 	v.logon("141=Y").drop()
-	// Let the drop-copy session confirm its reports. Unconfirmed copies would keep the carried
-	// fields stored, and the test could then not notice if the book dropped them too early.
+	// Let the drop-copy session confirm its reports. Unconfirmed copies would keep the order's
+	// optional fields, such as Account, stored. The test could then not notice if the market
+	// dropped those fields too early.
 	d.logon(ownersCopy, 1).send("2", "7=1|16=0").leave()
 	for day := range 20 {
 		d.newDay(book.ResetNumbers)

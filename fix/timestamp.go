@@ -101,8 +101,8 @@ func daysOf(year, month, day int) int64 {
 	return era*146097 + doe - 719468
 }
 
-// twoDigits parses two digits. If they are not digits, it returns 1000, which fails the caller's
-// range check.
+// twoDigits parses two digits. If they are not digits, it returns 1000, which is not a valid month,
+// day, hour, minute or second.
 func twoDigits(b []byte) int {
 	hi, lo := b[0]-'0', b[1]-'0'
 	if hi > 9 || lo > 9 {

@@ -42,7 +42,8 @@ func TestACaptureNamesItsOldestTime(t *testing.T) {
 	}
 }
 
-// restoredAt is a HistoryTable whose second history begins at this log index and this match number.
+// restoredAt is a HistoryTable for a cluster that was restored from a backup. Ids get a suffix from
+// this log index and this match number on.
 type restoredAt struct{ index, match uint64 }
 
 func (r restoredAt) ExecIDSuffix(index uint64) string {

@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// directWriter writes to a socket without blocking, so that the store's writer can use it.
+// directWriter writes to a socket without blocking, so that the goroutine which publishes the feed
+// can send to a client itself.
 type directWriter struct {
 	raw   syscall.RawConn // nil if the connection has no plain socket, as with TLS
 	write func(fd uintptr)

@@ -160,7 +160,7 @@ func TestWhatIsPublishedWakesTheConnections(t *testing.T) {
 	d := &dialed{t: t, conn: ours, core: &core}
 	d.want(soupbin.LoginWasAccepted)
 	for n := uint64(1); n < 5000; n += 1 + n%3 {
-		// Wait until the connection is armed, because only then does it need a wake-up.
+		// Wait until the connection has asked for a wake-up, because only then does it need one.
 		for deadline := time.Now().Add(patience); !c.armed.Load(); runtime.Gosched() {
 			if time.Now().After(deadline) {
 				t.Fatal("the connection does not wait for messages")

@@ -16,7 +16,7 @@ type cursor struct {
 	from int64 // file offset of the first byte in buf
 	buf  []byte
 	size int   // size of a new buffer
-	end  int64 // size of the file, which does not grow
+	end  int64 // size of the file, which does not grow; toEnd if the size is unknown
 }
 
 const cursorBytes = 256 << 10
@@ -122,7 +122,7 @@ func (c *cursor) find(from int64, after consensus.Position, until uint64) (s sto
 }
 
 // nextHeader returns the offset in b of the first valid record header whose index is in the range
-// [after, until]. It returns -1 if there is none.
+// [after, until], and at most farAhead above its start. It returns -1 if there is none.
 func nextHeader(b []byte, after, until uint64) int {
 	for i := 0; i+recordBytes <= len(b); i++ {
 		if i%zeroBlock == 0 && i+zeroBlock <= len(b) && bytes.Equal(b[i:i+zeroBlock], zeros[:zeroBlock]) {

@@ -15,9 +15,9 @@ import (
 // SystemDisk returns the operating system's file system, which is the default of Options.Disk.
 func SystemDisk() Disk { return osDisk{} }
 
-// ReservingDisk is like SystemDisk, but only reserves the space of new files, and does not fill it
-// with zeros. It writes half as much, but its syncs are slower. Use it if no client waits for the
-// journal's syncs.
+// ReservingDisk is like SystemDisk, but only reserves the space of new files where the file system
+// supports that, and does not fill it with zeros. It writes half as much, but its syncs are slower.
+// Use it if no client waits for the journal's syncs.
 func ReservingDisk() Disk { return osDisk{reserves: true} }
 
 // ReadOnlyDisk is like SystemDisk, but opens files read-only, because a backup may be
@@ -72,10 +72,10 @@ func (osDisk) List(dir string) (names []string, err error) {
 	return names, err
 }
 
-// zeros is written to new files. If their space were only reserved, each sync would have to mark it
-// as written, which needs a write to the file system's own journal. The slice is short, because the
-// kernel caches a file in pieces as large as the writes that created it, and each sync processes a
-// whole piece.
+// zeros is written to new files, and is also used to recognize unused space. If a file's space were
+// only reserved, each sync would have to mark it as written, which needs a write to the file
+// system's own journal. The slice is short, because the kernel caches a file in units as large as
+// the writes that created it, and each sync processes a whole unit.
 var zeros = make([]byte, 32<<10)
 
 // zerosPerSync limits the unsynced zeros of a new file. The journal's writer would wait for all of
@@ -158,14 +158,15 @@ func (osDisk) Memory(dir string, size int) (Memory, error) {
 	}
 	return Memory{Bytes: m, Close: func(remove bool) error {
 		if remove {
-			_ = os.Remove(name) // a failure only leaves a ring without records, which does no harm
+			_ = os.Remove(name) // a failure only leaves an empty ring buffer in shared memory, which does no harm
 		}
 		return errors.Join(unix.Munmap(m), f.Close())
 	}}, nil
 }
 
 // mapFile maps a file into memory, and creates it unless size is 0. An existing file keeps its size
-// and content. Sweep does not remove the file while the returned f is open.
+// and content, unless that size is implausible. The function Sweep, which removes abandoned files,
+// leaves this file alone while the returned f is open.
 func mapFile(name string, size int) (m []byte, f *os.File, err error) {
 	flags := os.O_RDWR | unix.O_NOFOLLOW
 	if size > 0 {
@@ -199,8 +200,8 @@ func mapFile(name string, size int) (m []byte, f *os.File, err error) {
 	return m, f, err
 }
 
-// openInUse opens a file and takes a shared lock on it, which protects it from Sweep until it is
-// closed.
+// openInUse opens a file and takes a shared lock on it. Until the file is closed, the lock keeps
+// the function Sweep from removing it as abandoned.
 func openInUse(name string, flags int) (*os.File, error) {
 	for {
 		f, err := os.OpenFile(name, flags, 0o600)

@@ -178,8 +178,8 @@ func TestPrune(t *testing.T) {
 	expect(t, j, 5500, 8000)
 }
 
-// With fewer snapshots than it should keep, Prune removes no record. If the only snapshot is
-// damaged, the records are needed to rebuild the state.
+// Prune removes no record while the journal has fewer snapshots than it should keep. If the only
+// snapshot is damaged, the records are needed to rebuild the state.
 func TestPruneKeepsAllWithOneSnapshot(t *testing.T) {
 	j := open(t, t.TempDir())
 	e := &entries{}

@@ -26,7 +26,7 @@ type Reader struct {
 	after   consensus.Position // position after the last record that was read
 	offsets *offsets
 	noted   int64 // file offset that was last passed to offsets.note
-	ring    int   // number of records of files.tail that have been read
+	ring    int   // how many of the records in files.tail, which come from shared memory, have been read
 }
 
 // Read returns a reader of the records after the index.
@@ -140,8 +140,8 @@ func (r *Reader) damage(why error) error {
 		r.segment.name, r.cursor.at, why)
 }
 
-// fromRing returns the next of the unsynced records that a View has copied from the ring, or
-// io.EOF.
+// fromRing returns the next of the unsynced records that a View has copied from the journal's ring
+// buffer in shared memory. It returns io.EOF if there is none.
 func (r *Reader) fromRing() (Record, error) {
 	for _, next := range r.f.tail[min(r.ring, len(r.f.tail)):] {
 		r.ring++

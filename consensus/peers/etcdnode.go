@@ -11,8 +11,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// etcdNode is one member that uses the library in the usual way. The raft.Node has its own
-// goroutine and channels. A second goroutine handles each Ready, and proposals come from a third.
+// etcdNode is one member that uses etcd's Raft library in the usual way. The raft.Node has its own
+// goroutine and channels. A second goroutine handles each raft.Ready, and proposals come from a
+// third.
 type etcdNode struct {
 	node      raft.Node
 	storage   *raft.MemoryStorage
@@ -144,7 +145,8 @@ func (e *etcdNodesEngine) stop() {
 	}
 }
 
-// etcdConfig returns the configuration that the members of all etcd engines use.
+// etcdConfig returns the configuration of a member, for all benchmark variants that use etcd's Raft
+// library.
 func etcdConfig(id uint64, storage *raft.MemoryStorage) *raft.Config {
 	return &raft.Config{
 		ID: id, ElectionTick: etcdElectionTicks, HeartbeatTick: 1, Storage: storage, Applied: 1,

@@ -8,7 +8,8 @@ import (
 	"exchange/consensus"
 )
 
-// room is a Paced whose answer the test sets.
+// room implements the interface Paced. The test sets whether the application has room for more
+// payloads.
 type room bool
 
 func (r *room) Room() bool { return bool(*r) }

@@ -116,8 +116,8 @@ func (r *Replica) Card() (device string, problems []string) {
 	return card.Device(), problems
 }
 
-// memoryName returns the cluster's name together with the current epoch. The transport compares
-// this name, so it never connects replicas of different epochs.
+// memoryName returns the cluster's name, with the current epoch added from the second epoch on. The
+// transport verbs compares this name, so it never connects replicas of different epochs.
 func (c *Config) memoryName() string {
 	if c.epoch > 1 {
 		return fmt.Sprintf("%s epoch %d", c.Cluster, c.epoch)

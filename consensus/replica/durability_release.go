@@ -17,13 +17,13 @@ import (
 // anything that results from the entry. The application does not wait for that: it applies the
 // entry at once, and only its output waits.
 //
-//  1. take passes a committed entry to the journal, before the application gets it. The journal
-//     copies the entry and never blocks. While the journal has no room, nothing is applied.
+//  1. Replica.take passes a committed entry to the journal, before the application gets it. The
+//     journal copies the entry and never blocks. While the journal has no room, nothing is applied.
 //  2. The journal's thread writes and syncs the entry, and wakes the loop.
 //  3. The loop reports to the cluster what this disk has (Node.SetStored), and learns what is on
 //     enough disks (Node.Durable). From that and the policy it computes the limit, which is the
 //     highest index that may be released.
-//  4. release notifies the application when applied entries are within the limit.
+//  4. Replica.release notifies the application when applied entries are within the limit.
 //
 // All replicas release the same entries in the same order. The limit of a non-voter is the index
 // that the leader has released. So the voters alone meet the policy. That also matters for
@@ -55,55 +55,56 @@ type entryJournal interface {
 	Append(journal.Record) bool
 	// Stored returns the index up to which this replica could restore its state from disk.
 	Stored() uint64
-	// Answerable reports whether entries may be released before a disk has them.
+	// Answerable reports whether the output of entries may be sent before a disk has them.
 	Answerable() bool
 	Err() error
 }
 
-// gate is the loop's state for writing entries to the journal, and for releasing them under the
-// durability policy.
+// gate is the loop's state for writing entries to the journal, and for releasing them. To release
+// an entry means to let the application send its output, once the durability policy is met.
 type gate struct {
 	journal entryJournal // nil without a journal
 	epoch   uint64       // the epoch number that is written into each record
 	app     Releaser     // nil if the application is no Releaser
 	rules   Versioned    // nil if the application is not Versioned
 
-	relies bool // set if this replica releases only what the leader has released
+	relies bool // set if only the leader's progress lets output be sent, as on a non-voter
 
 	policyState
-	own   policy // the policy that this replica names in its entries as the leader
+	own   policy // the durability policy that this replica records in its entries as the leader
 	first byte   // the first byte of the last applied entry; reset to 0 by putInEffect
 
 	aside      aside
 	next       consensus.Entry // the entry that was last taken from the node
 	full       bool            // set if the journal had no room for the entry in the field next
 	fullAt     int64           // since when the journal has been full; 0 if it has room
-	limit      uint64          // the highest index that the policy allows to be released
-	released   uint64          // the highest index that has been released
+	limit      uint64          // the highest index whose output the durability policy allows to be sent
+	released   uint64          // the highest index whose output the application has been allowed to send
 	backlog    backlog
 	late       bool  // set if entries have waited too long for the disks
 	reportedAt int64 // when Node.SetStored was last called
 }
 
 const (
-	// releaseNap is the longest sleep of a leader while entries wait for disks, and of a follower
-	// whose disk the leader waits for. It is short because a follower's report of a sync does not
-	// wake the leader.
+	// releaseNap is the loop's longest sleep while output waits for the durability policy, or is
+	// likely to wait soon. Replica.nap has the exact conditions. It is short because a follower's
+	// report of a sync does not wake the leader.
 	releaseNap = 50 * time.Microsecond
-	// busyFor is for how many ns after an entry a replica expects another one, and keeps its sleeps
-	// short.
+	// busyFor is for how many ns after an entry a replica expects another one. If output has to
+	// wait for disks, the replica keeps its sleeps short during that time.
 	busyFor = int64(5 * time.Millisecond)
-	// lateAfter is how long entries may wait for disks before Status.Held gives the reason, in ns.
+	// lateAfter is how long the output of entries may wait for disks before Status.Held gives the
+	// reason, in ns. On a voter with DurabilityMemory, Config.MaxBehind applies instead.
 	lateAfter = int64(100 * time.Millisecond)
 	// reportStoredEvery is how often a replica reports its synced index to the cluster while no
-	// answer waits for it, in ns.
+	// output depends on that report, in ns.
 	reportStoredEvery = int64(5 * time.Millisecond)
 	// stuckAfter is how long a leader's journal may be full before the leader hands over, in ns.
 	stuckAfter = int64(500 * time.Millisecond)
 )
 
-// beginRelease resets the gate for a log that begins at the given position. All entries up to there
-// count as released.
+// beginRelease resets r.gate for a log that begins at the given position. The output of all entries
+// up to there may be sent.
 func (r *Replica) beginRelease(at consensus.Position) {
 	g := gate{journal: r.gate.journal, epoch: r.gate.epoch, limit: math.MaxUint64}
 	g.app, _ = r.app.(Releaser)
@@ -115,17 +116,17 @@ func (r *Replica) beginRelease(at consensus.Position) {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
-		// The journals that end at the epoch's base may name any policy, so the first entry of the
-		// epoch must meet the strongest policy.
+		// The journals that end where this epoch begins may have recorded any durability policy. So
+		// the first entry of the epoch must meet the strongest policy.
 		g.policy, g.logged = policyDisk, r.storage.lastPolicy()
 	}
 	r.gate = g
 	r.release(r.now)
 }
 
-// relies reports whether this replica releases only what the leader has released, because its own
-// journal does not count. That is so for a non-voter, and for a follower whose promotion to a voter
-// is not durable yet.
+// relies reports whether this replica sends an entry's output only when the leader has allowed
+// that, because its own journal does not count for the durability policy. That is so for a
+// non-voter, and for a follower whose promotion to a voter is not durable yet.
 func (r *Replica) relies() bool {
 	if !r.node.Seats().Has(r.cfg.ID) {
 		return !planted.Bug("non-voter releases by its own journal")
@@ -133,8 +134,8 @@ func (r *Replica) relies() bool {
 	return r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) && !r.node.Leading()
 }
 
-// chooseReliance updates gate.relies after this replica has become a voter or a non-voter. If the
-// flag changes, the limit is computed afresh.
+// chooseReliance updates gate.relies after this replica has become a voter or a non-voter. If that
+// flag changes, gate.limit is computed afresh.
 func (r *Replica) chooseReliance() {
 	if g := &r.gate; g.relies != r.relies() {
 		g.relies = !g.relies
@@ -145,9 +146,9 @@ func (r *Replica) chooseReliance() {
 	}
 }
 
-// take appends the next committed entry to the journal, and returns it for the application. It
-// returns nil if there is no entry, or if the journal is full. The entry is valid until the next
-// call.
+// take returns the next committed entry for the application, after appending it to the journal, if
+// there is one. It returns nil if there is no entry, or if the journal is full. The entry is valid
+// until the next call.
 func (r *Replica) take() *consensus.Entry {
 	g, e := &r.gate, &r.gate.next
 	for !g.full || e.Index <= r.applied.Index {
@@ -192,8 +193,9 @@ func (g *gate) stored() uint64 {
 	return g.journal.Stored()
 }
 
-// updateReleaseLimit reports this replica's synced index to the cluster, and updates gate.limit
-// according to the policy. It stops the replica if the journal has failed.
+// updateReleaseLimit updates gate.limit, the highest index whose output the durability policy
+// allows to be sent. When needed, it reports this replica's synced index to the cluster. It stops
+// the replica if the journal has failed.
 func (r *Replica) updateReleaseLimit(now int64) {
 	g := &r.gate
 	if r.members.voting.Promoted != 0 {
@@ -240,7 +242,8 @@ func (r *Replica) updateReleaseLimit(now int64) {
 	}
 }
 
-// permit releases the entries up to index and notifies the application, if the limit allows that.
+// permit tells the application that it may send the output of the entries up to index. It does
+// nothing if index is above g.limit, or was permitted before.
 func (g *gate) permit(index uint64) {
 	if index <= g.limit && index > g.released {
 		g.released = index
@@ -250,8 +253,8 @@ func (g *gate) permit(index uint64) {
 	}
 }
 
-// release releases the applied entries that are within the limit. It also lets a new leader begin
-// to serve once its first entry is released.
+// release lets the application send the output of the applied entries up to gate.limit. It also
+// lets a new leader begin to serve once its first entry meets the durability policy.
 func (r *Replica) release(now int64) (worked bool) {
 	g := &r.gate
 	if to := min(r.applied.Index, g.limit); to > g.released {
@@ -266,11 +269,12 @@ func (r *Replica) release(now int64) (worked bool) {
 }
 
 // becomeCurrent takes the next step for a new leader whose first entry is applied. When that entry
-// is released, the leader either calls Application.Lead, or first needs a second entry to lower the
-// policy.
+// meets the durability policy, the leader calls Application.Lead. If the leader has to lower the
+// policy, it first proposes a second entry.
 func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	g, l := &r.gate, &r.lead
-	// Entries of earlier leaders may have raised the policy after this leader chose its own.
+	// Entries of earlier leaders may have raised the durability policy after this leader chose its
+	// own.
 	if !l.applied {
 		l.applied = true
 		g.own = max(g.own, r.firstPolicy())
@@ -295,8 +299,8 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	return true
 }
 
-// nap returns how long the loop may sleep. It shortens the given duration while answers wait for
-// this replica's disk, or for news of the other replicas' disks.
+// nap returns how long the loop may sleep. It shortens the given duration while output waits for
+// this replica's disk or for news from the other replicas, and when that is likely to happen soon.
 func (r *Replica) nap(longest time.Duration) time.Duration {
 	g := &r.gate
 	if g.relies && g.released < r.applied.Index && !g.late {
@@ -311,14 +315,14 @@ func (r *Replica) nap(longest time.Duration) time.Duration {
 	return longest
 }
 
-// held returns the reason why applied entries are not released. It returns "" unless they have
-// waited longer than usual.
+// held returns the reason why the output of applied entries may not be sent yet. It returns ""
+// unless that output has waited longer than usual.
 func (r *Replica) held() string {
 	g := &r.gate
 	if !g.late || g.released >= r.applied.Index && !g.full {
 		return ""
 	}
-	if g.relies { // This is a non-voter, or a voter on probation.
+	if g.relies { // This is a non-voter, or a voter whose promotion is not durable yet.
 		return fmt.Sprintf("the leader has not released entry %d, and this replica's disk does not count", g.released+1)
 	}
 	durable := r.node.Durable()
@@ -342,8 +346,9 @@ func (r *Replica) disksText() string {
 	return strings.Join(all, ", ")
 }
 
-// disks lists how far each member's journal is synced, as far as this replica knows. It returns nil
-// if this replica does not wait for disks.
+// disks lists how far the members' journals are synced, as far as this replica knows. A follower
+// leaves out the members about which it knows nothing. The result is nil if this replica does not
+// wait for disks.
 func (r *Replica) disks() (all []Disk) {
 	if !r.waitsForDisks() {
 		return nil

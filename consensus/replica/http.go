@@ -43,8 +43,8 @@ func (r *Replica) answer(w http.ResponseWriter, q *http.Request) {
 }
 
 const (
-	// dialTimeout bounds the time to connect to the leader. leaderTimeout bounds the wait for a
-	// leader.
+	// When a client is forwarded to the leader, dialTimeout limits the time to connect, and
+	// separately the time for the HTTP upgrade. After leaderTimeout, no new attempt begins.
 	dialTimeout   = time.Second
 	leaderTimeout = 5 * time.Second
 	leaderPause   = time.Millisecond
@@ -107,7 +107,9 @@ func upgrade(c net.Conn, cfg *Config) (rest io.Reader, err error) {
 	return in, nil
 }
 
-// splice copies data in both directions between a client and the leader, until one side ends.
+// splice copies data in both directions between a client and the leader. It returns when the
+// leader's side ends, or a write to the client fails. If the client's side ends first, it only
+// passes that end on to the leader.
 func splice(client, leader net.Conn, rest io.Reader) {
 	done := make(chan struct{})
 	go func() {

@@ -26,15 +26,16 @@ import (
 // The checksums of the neighbouring records prove that the copies are the right records.
 
 const (
-	// repairTimeout is how long a replica keeps asking other members for records. Before its
-	// journal is open, it waits longer, for as long as any member does not answer.
+	// repairTimeout is how long a replica keeps asking other members for journal records or a
+	// snapshot that it needs. A repair before the journal is open continues beyond that time while
+	// any member does not answer. The background verification asks each member only once.
 	repairTimeout = 30 * time.Second
 	// repairsAtOnce is how many damaged places are repaired in a row before the replica gives up.
 	repairsAtOnce = 1000
 
 	verifyFirst = 10 * time.Second // the time from the start to the first verification
 	verifyEvery = 24 * time.Hour
-	verifyAgain = time.Minute // the time until the next attempt after a failed repair
+	verifyAgain = time.Minute // the time until the next verification after a segment's check or repair failed
 	// verifyRest is the ratio of pauses to reading during a verification.
 	verifyRest = 20
 )
@@ -102,11 +103,12 @@ func (s *storage) mend(err error, timeout time.Duration) error {
 	return s.repair(d, timeout, func(from journal.Source) error { return s.journal.Repair(d, from) })
 }
 
-// repair asks the other members in turn for the damaged records, and repeats that until a repair
-// succeeds or the timeout has passed. While the journal is not open and some member does not
-// answer, it continues after the timeout.
+// repair asks the other members one after another for the damaged records. It repeats that until a
+// repair succeeds, the timeout has passed or the replica stops. While the journal is not open and
+// some member does not answer, it continues after the timeout.
 func (s *storage) repair(d *journal.Damage, timeout time.Duration, repair func(journal.Source) error) error {
-	// No record is missing. Only a header or a mark is damaged, which needs no other member.
+	// No entry is missing. The damage is only in a segment's header or in a record without an
+	// entry, so no other member is needed.
 	if d.Last < d.First {
 		err := repair(nil)
 		if err == nil {
@@ -208,8 +210,8 @@ type otherRecords struct {
 	client *http.Client
 	member Member
 	after  uint64
-	// If one is true, the request asks for a single record. Earlier versions of the program send
-	// several MiB anyway.
+	// If the field "one" is true, the request asks for a single record. Earlier versions of the
+	// program send several MiB anyway.
 	one  bool
 	rest []byte // the unread part of the last answer
 }

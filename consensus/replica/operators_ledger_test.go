@@ -13,30 +13,31 @@ import (
 )
 
 // ledger is the simulation's application: a list of orders. An order's place in the list is its
-// sequence number. The ledger reports that sequence number to the site when the order's entry is
-// released.
+// sequence number. The ledger reports that sequence number to the simulation (the type site) when
+// the order's entry meets the durability policy.
 type ledger struct {
 	site    *site
 	process *process
 	limit   int
 
 	orders  []string
-	entries []uint64 // the entry of each order that is applied but not released
-	upTo    uint64   // the last released entry
+	entries []uint64 // the entry of each order that is applied, but does not meet the durability policy yet
+	upTo    uint64   // the last entry that meets the durability policy
 
 	leads   bool
 	waiting []string // orders that are still to be proposed
 
-	streams  [rdmaio.MaxNodes + 1]Stream // each member's stream, as the applied orders describe it
+	streams  [rdmaio.MaxNodes + 1]Stream // each member's stream of orders to the leader, as applied so far
 	sent     string                      // the order that a client of this member waits for
 	sentAt   time.Time
-	closedAt time.Time // when its stream closed last
+	closedAt time.Time // when this member's stream of orders to the leader last closed
 	closed   uint64    // the number of the stream that closed last
 	opened   uint64
 }
 
-// recordFormat encodes a stream record's member and Record.After. In the ledger's list of orders,
-// this text is appended to the record's order, after an "@".
+// recordFormat encodes the member that has sent an order to the leader, and the position in that
+// member's stream after the order (Record.After). In the ledger's list of orders, this text is
+// appended to the order, after an "@".
 const recordFormat = "%d:%d:%d:%t"
 
 // afterChecks is for the race detector. Its atomic load shows that a goroutine which a timer has

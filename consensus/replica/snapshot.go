@@ -16,13 +16,14 @@ import (
 
 // Snapshots are taken while the cluster runs, normally by followers. To take one, a replica either
 // stops applying entries while it copies its state, or builds a second state from its journal
-// (state_rebuild.go). The leader takes a snapshot itself only if no other replica can. Otherwise it
-// copies a follower's snapshot (snapshot_copy.go).
+// (state_rebuild.go). The leader takes a regular snapshot itself only if no other replica can.
+// Otherwise it copies a follower's snapshot (snapshot_copy.go).
 //
 // The goroutine storage.snapshots takes these steps every 100 ms:
 //
-//  1. If the journal does not lead to the state, it restarts the journal (snapshot_begin.go).
-//  2. Otherwise it checks whether a snapshot is due, and then saves or copies one.
+//  1. If the state came from another replica, so that a replay of the journal would not give it,
+//     the journal restarts at a new snapshot (snapshot_begin.go).
+//  2. Otherwise the goroutine checks whether a snapshot is due, and then saves or copies one.
 //  3. After a new snapshot, it removes the old snapshots and entries that nobody needs.
 
 // Defaults of the snapshot settings in Config.
@@ -34,15 +35,17 @@ const (
 	DefaultAwayBytes       = 8 << 30
 
 	snapshotLook = 100 * time.Millisecond
-	// A snapshot that is due only because of SnapshotBytes keeps a distance from the last snapshot.
-	// The distance is snapshotRest times as long as the last snapshot took, but at most
+	// A snapshot that is due only because of SnapshotBytes waits for some time after the last
+	// snapshot. That time is snapshotRest times as long as the last snapshot took, but at most
 	// snapshotPause. Otherwise a replica with a large state would save snapshots all the time under
 	// full load.
 	snapshotRest  = 5
 	snapshotPause = time.Minute
-	// savingRest is the ratio of pauses to work while a snapshot is saved.
+	// savingRest is the usual ratio of pauses to work while a snapshot is saved. storage.pacedFrom
+	// has the exceptions.
 	savingRest = 9
-	// awayFor is how long the journal keeps entries for a member that does not answer.
+	// awayFor is the longest time for which the journal keeps entries for a member that does not
+	// answer.
 	awayFor = time.Hour
 )
 
@@ -70,7 +73,7 @@ func (s *storage) snapshots() {
 	if all := s.journal.Snapshots(); len(all) > 0 {
 		last = all[0].At
 	}
-	var took time.Duration // how long the last snapshot took to save; 0 if it was copied
+	var took time.Duration // how long the last snapshot took to save; 0 if it was copied, snapshotPause if it failed
 	from := last.Offset    // the journal's end when the last snapshot was begun
 	seen := map[int]memberSeen{}
 	// Until a member answers, assume that it needs all entries.
@@ -95,7 +98,7 @@ func (s *storage) snapshots() {
 		if s.gap.Load() {
 			if at, err := s.beginAnew(); err == nil {
 				last, from, taken = at, at.Offset, time.Now()
-				s.keep(at.Index) // lets the Keeper record the gap in its entries at once
+				s.keep(at.Index) // lets Config.Keeper record at once that the journal skips some entries
 			} else if !errors.Is(err, errCopying) && !errors.Is(err, ErrStopping) {
 				s.failed(err)
 			}
@@ -128,12 +131,12 @@ func (s *storage) snapshots() {
 		s.due.Store(false)
 		if err == nil {
 			last, from = at, end.Offset
-			s.rebuildFailed.Store(false) // the next rebuild can start from the new snapshot
+			s.rebuildFailed.Store(false) // the next state that is built from the journal can start here
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
 			}
 		} else {
-			took = snapshotPause // after a failure, such as a full disk, do not retry at once
+			took = snapshotPause // after a failure, such as a full disk, delay a retry that is due to SnapshotBytes
 		}
 		s.failed(err)
 	}
@@ -193,8 +196,8 @@ type memberSeen struct {
 }
 
 // updateSeen records in the given map where the other members' journals end. It also adds the
-// position of a state that was sent to another member (see lend), until all members' journals have
-// reached that position.
+// position of a state that was sent to another member (see storage.lend). That position stays in
+// the map until all members' journals have reached it.
 func (s *storage) updateSeen(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -284,7 +287,7 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 // pacedFrom wraps the state at a position, so that it is written with pauses. The pauses stop if
 // the journal urgently needs the snapshot. They get shorter if the journal has grown so much
 // meanwhile that a restart would take longer. A replica that leaves its epoch abandons a snapshot
-// that is not urgent, because a takeover would have to wait for it.
+// that is not urgent, because the start of the next epoch would have to wait for it.
 func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
 	rest := func(d time.Duration) bool { return !s.r.leaving.Load() && s.rest(d) }
 	return &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: state,
@@ -308,9 +311,10 @@ func (s *storage) firstSnapshot(base consensus.Position) error {
 	return err
 }
 
-// join makes this journal count for the cluster. It does so once the journal has synced everything
-// that was committed when the replica became a voter. Before that, the journal might lack entries
-// that this member had on disk before it lost its state.
+// join records that this journal is part of the cluster's history. It does so once the journal has
+// synced everything that was committed when the cluster admitted the replica, as a voter or a
+// non-voter. Before that, the journal might lack entries that this member had on disk before it
+// lost its state.
 func (s *storage) join(m *epoch.Member, status *Status) {
 	record := m.Record()
 	admitted := status.Voter || status.NonVoter && status.Role == consensus.Follower.String()

@@ -2,8 +2,9 @@ package replica
 
 import "testing"
 
-// An answer that was cut off at pieceBytes must not look like the last answer. Otherwise the
-// replica would try to continue from the log while it still lacks many entries.
+// A replica fetches missing entries from another member in answers of at most pieceBytes. An answer
+// that was cut off at that size must not look like the last answer. Otherwise the replica would try
+// to continue from the log while it still lacks many entries.
 func TestAnAnswerThatWasCutOffIsNotTheLast(t *testing.T) {
 	const releasedLimit = 70 << 20 // the longest answer that earlier releases read
 	for c := (Config{LogBytes: 1 << 12}); c.LogBytes <= 1<<30; c.LogBytes *= 2 {

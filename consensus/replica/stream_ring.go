@@ -13,10 +13,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// Streams use a memory region in a third protection domain, which every member may write at any
-// time. For each possible member id, the region has a cache line of control words and a ring
-// buffer. Only the member with that id writes them. A change of leader revokes no permission here.
-// That is safe, because a deposed leader can still read records, but cannot commit them.
+// A stream carries a member's requests to the leader, with one record for each request. Streams use
+// a memory region in a third protection domain, which every member may write at any time. For each
+// possible member id, the region has a cache line of control words and a ring buffer. Only the
+// member with that id writes them. A change of leader revokes no permission here. That is safe,
+// because a deposed leader can still read records, but cannot commit them.
 //
 // A record lies in the ring at its stream offset modulo the ring's size, and may wrap around:
 //
@@ -37,14 +38,15 @@ const (
 	// A member's control words begin at its id times controlBytes. The next four constants are
 	// offsets from there.
 	controlBytes = 64
-	wordWish     = 0  // the member's wish
+	wordWish     = 0  // whether the member wants its stream open: see the type wish
 	wordEnd      = 8  // the stream offset after the last record that the member has written
 	wordPushed   = 16 // written by a leader: the last commit index that it has pushed
-	wordBeat     = 24 // the member's beat (stream_beat.go)
+	wordBeat     = 24 // a counter that shows that the member can reach the leader (stream_beat.go)
 
 	ringsStart = 4096
-	// defaultRingBytes is chosen so that the whole region fits into one large page. It limits how
-	// many bytes of unapplied records a member can have.
+	// defaultRingBytes is the usual size of a member's ring buffer, chosen so that the whole region
+	// fits into one large page. The size limits how many bytes of requests the member can have sent
+	// that are not applied yet.
 	defaultRingBytes = 124 << 10
 
 	recordHeader = 8
@@ -55,9 +57,9 @@ const (
 	writesPerLink = 16
 )
 
-// wish is a member's request to the leader. It holds the newest stream number that the member has
-// chosen, and whether the member wants that stream to be open. It is a single word, so the leader
-// never reads half of it.
+// wish is a member's request to the leader about its stream, which carries its clients' requests to
+// the leader. It holds the newest stream number that the member has chosen, and whether the member
+// wants that stream to be open. It is a single word, so the leader never reads half of it.
 type wish uint64
 
 func wishOpen(number uint64) wish   { return wish(number<<1 | 1) }
@@ -65,7 +67,7 @@ func wishClosed(number uint64) wish { return wish(number << 1) }
 func (w wish) number() uint64       { return uint64(w >> 1) }
 func (w wish) open() bool           { return w&1 != 0 }
 
-// ring holds the records of one stream.
+// ring is a ring buffer with the requests that one member sends to the leader, each in one record.
 type ring []byte
 
 func recordSize(length int) uint64 { return uint64(recordHeader+length+7) &^ 7 }
@@ -77,8 +79,8 @@ func (r ring) piece(from, to uint64) (at uint64, b []byte) {
 	return at, r[at:min(at+to-from, uint64(len(r)))]
 }
 
-// put writes a record without its CRC. seal adds the CRC later, only if the record is sent to
-// another replica.
+// put writes a record into the ring, without its CRC. The method seal adds the CRC later, only if
+// the record is sent to another replica.
 func (r ring) put(offset uint64, data []byte) {
 	at := offset % uint64(len(r))
 	binary.LittleEndian.PutUint32(r[at:], uint32(len(data)))
@@ -87,8 +89,8 @@ func (r ring) put(offset uint64, data []byte) {
 	}
 }
 
-// peek returns the data of a record that put has written. The result points into the ring, or into
-// scratch if the record wraps around.
+// peek returns the data of a record that ring.put has written. The result points into the ring, or
+// into scratch if the record wraps around.
 func (r ring) peek(offset uint64, scratch []byte) []byte {
 	at := offset % uint64(len(r))
 	length, rest := int(binary.LittleEndian.Uint32(r[at:])), r[at+recordHeader:]
@@ -98,7 +100,7 @@ func (r ring) peek(offset uint64, scratch []byte) []byte {
 	return r.copyOut(at, scratch[:length])
 }
 
-// seal adds the CRC to a record that put has written, and returns the offset after the record.
+// seal adds the CRC to a record that ring.put has written, and returns the offset after the record.
 // scratch must have room for checkedBytes and the data.
 func (r ring) seal(number, offset uint64, scratch []byte) uint64 {
 	at := offset % uint64(len(r))
@@ -143,11 +145,12 @@ func checksum(number, offset uint64, b []byte) uint32 {
 	return crc32.Checksum(b, castagnoli)
 }
 
-// rings holds this replica's memory for streams, and its connections to the same memory at the
-// other members. It is valid until the transport is closed.
+// rings holds the memory through which members send their clients' requests to the leader, and this
+// replica's connections to the same memory at the other members. It is valid until the transport is
+// closed.
 type rings struct {
 	region []byte
-	own    ring // this member's own records, kept until they are applied
+	own    ring // the requests that this member has sent, until they are applied
 	cq     rdmaio.CompletionQueue
 	// links is indexed by member id. The element is nil for this replica, and for ids that were
 	// never members.
@@ -161,22 +164,23 @@ type rings struct {
 	completions [writesPerLink]rdmaio.Completion
 }
 
-// streamLink is the connection to another member's memory for streams.
+// streamLink is the connection to the memory in which another member receives this replica's
+// requests.
 type streamLink struct {
 	id     rdmaio.NodeID
 	pair   rdmaio.QueuePair
-	ringer rdmaio.Ringer // nil if the transport cannot wake the member with a bell
+	ringer rdmaio.Ringer // wakes the member after a WRITE; nil if the transport cannot do that
 	posted int
 	copy   remoteCopy
 }
 
-// remoteCopy records how much of this replica's stream was written to one incarnation of a member.
-// It is reset when a WRITE fails, so that everything is written again.
+// remoteCopy records how much of this replica's stream of requests was written to one incarnation
+// of a member. It is reset when a WRITE fails, so that everything is written again.
 type remoteCopy struct {
 	incarnation uint64
 	wish        wish
-	// sent is the offset after the last record that was written. end is the last value that was
-	// written to wordEnd.
+	// The field sent is the offset after the last record that was written. The field end is the
+	// last value that was written to the control word wordEnd.
 	sent, end uint64
 	beat      uint64
 }
@@ -288,7 +292,7 @@ func (g *rings) post(l *streamLink, at uint64, b []byte) bool {
 }
 
 // postWords starts a WRITE of one or two control words, and then wakes the member if the transport
-// has bells.
+// can do that (rdmaio.Ringer).
 func (g *rings) postWords(l *streamLink, at uint64, words ...uint64) bool {
 	for i, w := range words {
 		binary.NativeEndian.PutUint64(g.words[8*i:], w)

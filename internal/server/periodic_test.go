@@ -56,8 +56,8 @@ func (l *sharedLog) String() string {
 	return string(l.text)
 }
 
-// decidingLoop is a fake loop that reports that the replica has a state. It fails the test if the
-// replica fails.
+// decidingLoop is a fake loop that reports that the replica has loaded the replicated state. It
+// fails the test if the replica fails.
 type decidingLoop struct {
 	*testLoop
 	t *testing.T
@@ -140,7 +140,7 @@ func (d *defaultDay) trade(orders int) {
 		}
 		d.submit(numberedOrder(d.orders))
 		d.orders++
-		if d.orders%2500 == 0 { // stay below a firm's share of the inbox, which is 4,096 commands
+		if d.orders%2500 == 0 { // stay below the 4,096 commands that one participant may have queued
 			d.pass(5 * time.Millisecond)
 		}
 	}

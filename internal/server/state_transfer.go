@@ -10,9 +10,9 @@ import (
 )
 
 // This file connects snapshots and state transfers with the rest of the replica. Package
-// consensus/replica moves a state to disk or to another replica, and package state encodes and
-// loads it. The sender calls Piece and State. The receiver loads the state into a staged copy
-// (Stage), and then replaces its own state with that copy (Install).
+// consensus/replica moves a state to disk or to another replica. The package internal/state encodes
+// and loads it. The sender calls the methods Piece and State. The receiver loads the state into a
+// separate copy (Stage), and then replaces its own state with that copy (Install).
 
 // State returns the current state, for a snapshot or for another replica. The argument describes
 // the reports and feed messages that the receiver already has, and State leaves them out.
@@ -28,8 +28,9 @@ func (r *Replica) State(has string) (replica.State, error) {
 	return copied, nil
 }
 
-// Piece returns the next part of the report store and the feed store. The argument describes the
-// messages that the receiver already has, and the part begins after them.
+// Piece returns the next batch of stored reports and feed messages, for a replica that is fetching
+// the state. The argument describes the messages that this receiver already has, and the batch
+// begins after them.
 func (r *Replica) Piece(has string) (io.WriterTo, error) { return r.source().Piece(has) }
 
 func (r *Replica) source() state.Source {
@@ -49,15 +50,15 @@ type staged struct {
 	r *Replica
 }
 
-// Stage creates a staged state, which begins with the reports and feed messages that the replica
-// already has. To save memory, the first state is loaded into the tables of the replica's empty
-// market.
+// Stage creates a separate state, into which a snapshot or another replica's state is loaded. It
+// begins with the reports and feed messages that the replica already has. To save memory, the first
+// state after a start is loaded into the tables of the replica's empty market.
 func (r *Replica) Stage() replica.Staged {
 	o := state.StageOptions{Limits: r.host.limits, Memory: &r.memory, IDs: r.ids.store,
 		Gateways: outboxGateways{r: r, history: new(r.history), staged: true},
 		// The replica may wait for a long time before it installs the state from its journal,
 		// possibly for an operator's action. So operators must be able to log in with the passwords
-		// of the staged state.
+		// in the state that is being loaded.
 		Restored: r.operators.follow, Applied: r.followStaged}
 	if r.placeholder == nil && r.market.Index() == 0 {
 		r.placeholder = book.NewMarket(book.Limits{})
@@ -70,8 +71,8 @@ func (r *Replica) Stage() replica.Staged {
 	return &staged{r.outbox.Stage(o), r}
 }
 
-// followStaged is called after a staged state has applied a command. It keeps the operators' logins
-// up to date.
+// followStaged is called after a command was applied to a state that is still being loaded. It
+// keeps the operators' logins up to date.
 func (r *Replica) followStaged(m *book.Market, c *book.Command, events []book.Event) {
 	if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
 		r.operators.follow(m)
@@ -81,7 +82,8 @@ func (r *Replica) followStaged(m *book.Market, c *book.Command, events []book.Ev
 	}
 }
 
-// Install replaces the replica's state with the staged state. Only the loop calls it.
+// Install replaces the replica's state with the state that was loaded into s. Only the loop calls
+// it.
 func (s *staged) Install() error {
 	r := s.r
 	if err := s.MoveTo(&r.outbox); err != nil {

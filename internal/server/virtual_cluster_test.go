@@ -158,13 +158,13 @@ func (c *virtualCluster) cutOff(id int) {
 	}
 }
 
-// propose makes the leader queue a command as its own.
+// propose makes the leader propose a command itself, as it does with a Tick, and not for a client.
 func (c *virtualCluster) propose(command book.Command) {
 	queue(c.t, c.all[c.leader()].r, command)
 }
 
-// connection is a simulated client's socket. The replica calls only the methods that connection
-// defines, so the embedded net.Conn is nil.
+// connection is a simulated client's socket. The embedded net.Conn is nil, because the replica
+// calls only the methods that this type defines.
 type connection struct {
 	net.Conn
 	at         int

@@ -28,8 +28,8 @@ const (
 	stepsPerClockRead = 64
 )
 
-// budget limits work to a share of the processor time. The share is used up to the time in the
-// field until, and callers must pause until that time.
+// budget limits work to a share of the processor time. Each piece of work moves the time in the
+// field until forward, and callers must pause until that time.
 type budget struct {
 	processors int
 	mu         sync.Mutex
@@ -88,8 +88,8 @@ func (w *Work) Pace() {
 	if now := time.Now(); w.since.IsZero() {
 		w.since = now
 	} else if took := now.Sub(w.since); took >= slice {
-		// Charge at most five slices. Any time beyond that was probably spent waiting for a
-		// processor.
+		// Charge at most five times the constant slice. Any time beyond that was probably spent
+		// waiting for a processor.
 		time.Sleep(process.spend(min(took, 5*slice), now))
 		w.since = time.Now()
 	}

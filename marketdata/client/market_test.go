@@ -228,7 +228,8 @@ func (v *venue) followingAfter(publishing chan struct{}, m *Market, last uint64)
 }
 
 // TestALateJoinerOnLinesThatLosePackets starts a Market in the middle of the feed. The Market
-// subscribes to two lines and then fetches a snapshot. Each line loses a tenth of its packets.
+// subscribes to two MoldUDP64 streams of the same feed, and then fetches a snapshot. Each stream
+// loses a tenth of its packets.
 func TestALateJoinerOnLinesThatLosePackets(t *testing.T) {
 	v := openVenue(t, 2, 1<<30)
 	v.publish(3000)

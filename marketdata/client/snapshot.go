@@ -27,8 +27,8 @@ type Snapshot struct {
 	// RetryAfter is the pause after Take has tried every address (default 50 ms). The pause doubles
 	// with each round, up to RetryAtMost (default 1 s).
 	RetryAfter, RetryAtMost time.Duration
-	// GiveUpAfter makes Take return an error if no replica has sent a snapshot within this time. By
-	// default, Take never gives up.
+	// GiveUpAfter makes Take return an error when an attempt fails after this much time has passed.
+	// It does not interrupt an attempt. By default, Take never gives up.
 	GiveUpAfter time.Duration
 	// Notice, if not nil, is called for each failed attempt, and when the snapshot is complete.
 	Notice func(Notice)

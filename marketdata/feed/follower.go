@@ -20,14 +20,15 @@ import (
 //
 // No wake-up is lost, but a wake-up may come for messages that the goroutine has already read.
 type Follower struct {
-	// C receives a value when messages are published after Arm.
+	// C receives a value when messages are published after Arm, unless the follower was registered
+	// with a function that replaces C.
 	C     chan struct{}
 	store *Store
 	armed atomic.Bool
 	// direct is an optional function that the store calls instead of sending to C.
 	direct func()
-	// express, if not nil, is the fast path that the store's writer tries before a wake-up. See
-	// FollowExpress.
+	// The function express, if not nil, may handle new messages on the publishing goroutine, so
+	// that no wake-up is needed. See FollowExpress.
 	express func() bool
 }
 
@@ -80,9 +81,9 @@ func (f *Follower) Close() {
 // cost of waking the followers. Call PassOn before the first Append.
 func (s *Store) PassOn(raise func()) { s.raise = raise }
 
-// wake tries the fast path of each armed follower. If any follower still needs a wake-up, it calls
-// Wake or the function that was given to PassOn. A follower that is not armed costs only one atomic
-// load.
+// wake calls the function express of each follower that has called Arm. If any follower still needs
+// a wake-up, wake calls Store.Wake or the function that was given to PassOn. A follower that has
+// not called Arm costs only one atomic load.
 func (s *Store) wake() {
 	waiting := false
 	for _, f := range *s.followers.Load() {

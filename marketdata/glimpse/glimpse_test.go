@@ -82,7 +82,8 @@ func session(t *testing.T) soupbin.Session {
 	return s
 }
 
-// port starts a keeper and a snapshot server for the store, on a free port.
+// port starts a glimpse.Keeper, which builds the books from the store, and a snapshot server on a
+// free port.
 func port(t *testing.T, store *feed.Store, k glimpse.KeeperConfig, c glimpse.ServerConfig) (string, *glimpse.Keeper, *glimpse.Server) {
 	t.Helper()
 	keeper := glimpse.NewKeeper(store, k)
@@ -382,8 +383,8 @@ func TestWhoIsLetIn(t *testing.T) {
 	}
 }
 
-// TestSlowReadersShareImages checks that the Keeper makes no new image while MaxImages are in use.
-// After they are released, it must make a new image.
+// TestSlowReadersShareImages checks that the Keeper makes no new image (encoded snapshot) while
+// MaxImages are in use. After their readers have finished, it must make a new image.
 func TestSlowReadersShareImages(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(6, 100)
 	publish(store, d, 100)
@@ -440,8 +441,8 @@ func (p pipes) Accept() (net.Conn, error) {
 func (p pipes) Close() error   { return nil }
 func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// TestWhoReadsTooSlowlyIsCut checks that a client cannot hold an image forever by reading a few
-// bytes at a time.
+// TestWhoReadsTooSlowlyIsCut checks that a client cannot keep a snapshot in the server's memory
+// forever by reading a few bytes at a time.
 func TestWhoReadsTooSlowlyIsCut(t *testing.T) {
 	store, d := feed.NewStore(1<<30), newDay(7, 20_000)
 	publish(store, d, 60_000)

@@ -13,21 +13,22 @@ import (
 	"exchange/marketdata/feed"
 )
 
-// A Publisher sends the feed in these steps:
+// A Publisher sends the feed as one stream of packets, which is called a line. It takes these
+// steps:
 //
-//  1. When the store publishes a few messages, the store's writer sends them itself, without
-//     blocking. This is the fast path.
-//  2. Otherwise the line's goroutine is woken, and sends the messages in bursts of packets.
-//  3. When the line is idle, the goroutine sends heartbeats. After EndSession it sends End of
-//     Session packets instead.
+//  1. When the store publishes a few messages, the goroutine that writes to the store sends them
+//     itself, without blocking. This is the fast path.
+//  2. Otherwise the Publisher's goroutine is woken, and sends the messages in bursts of packets.
+//  3. When there is nothing to send, that goroutine sends heartbeats. After EndSession it sends End
+//     of Session packets instead.
 
-// PublisherConfig holds the settings of a line. A zero field selects its default.
+// PublisherConfig holds the settings of a Publisher. A zero field selects its default.
 type PublisherConfig struct {
 	Session Session
 	// Destinations receive every packet. They are one multicast group, or a list of unicast
 	// addresses.
 	Destinations []netip.AddrPort
-	// AllowNoDestination lets a line start without Destinations. SetDestinations can add them
+	// AllowNoDestination lets a Publisher start without Destinations. SetDestinations can add them
 	// later.
 	AllowNoDestination bool
 	// Interface is the name of the network interface for multicast. If it is empty, the system
@@ -36,36 +37,36 @@ type PublisherConfig struct {
 	// TTL is the time to live of multicast packets. The default is 1, with which a packet passes no
 	// router.
 	TTL int
-	// From is the feed number of the first message to send. If it is 0, the line starts with the
-	// store's next message.
+	// From is the feed number of the first message to send. If it is 0, the Publisher starts with
+	// the store's next message.
 	From uint64
 	// MaxPacket is the maximum packet size in bytes (default DefaultMaxPacket). A message that does
 	// not fit is sent alone, in a longer packet.
 	MaxPacket int
-	// Heartbeat is how long the line may be idle before it sends a heartbeat (default 1 s).
+	// Heartbeat is how long the Publisher may be idle before it sends a heartbeat (default 1 s).
 	Heartbeat time.Duration
 }
 
 const (
-	// burstPackets is the number of packets after which the line pauses for burstPause. A
-	// receiver's socket buffer holds not many more packets than that.
+	// burstPackets is the number of packets in a row after which the Publisher's goroutine pauses
+	// for burstPause. A receiver's socket buffer holds not many more packets than that.
 	burstPackets = 64
 	burstPause   = time.Millisecond
 	// endRepeats is how many End of Session packets Finish sends. Close sends as many if the
 	// session has ended.
 	endRepeats = 3
-	// unheardPause is how long a line pauses after a packet that had no receiver. A receiver that
-	// opens its port may get its first packet up to this much later.
+	// unheardPause is how long a Publisher pauses after a packet that is known to have had no
+	// receiver. A receiver that opens its port may get its first packet up to this much later.
 	unheardPause = 5 * time.Millisecond
 )
 
-// Publisher sends one line of the feed. It reads the store in its own goroutine, but the store's
-// writer sends small batches itself.
+// Publisher sends the feed as one stream of MoldUDP64 packets (a line). It reads the store in its
+// own goroutine, but the goroutine that writes to the store sends small batches itself.
 //
 // A packet to a closed port on this host costs more than a delivered packet, because the kernel
-// answers with an error. If all destinations are closed local ports, the line therefore skips the
-// messages published so far, and pauses briefly before it tries again. A receiver still gets every
-// message that is published after it has opened its port.
+// answers with an error. If all destinations are closed local ports, the Publisher therefore skips
+// the messages published so far, and pauses briefly before it tries again. A receiver still gets
+// every message that is published after it has opened its port.
 type Publisher struct {
 	config   PublisherConfig
 	store    *feed.Store
@@ -73,8 +74,8 @@ type Publisher struct {
 	ended    atomic.Bool
 	quiet    atomic.Bool // true while Suspend has stopped the heartbeats
 
-	// sending guards the fields sender, reader and buf. The line's goroutine or the store's writer
-	// holds this mutex while it reads the store and sends.
+	// The mutex sending guards the fields sender, reader and buf. The Publisher's goroutine, or the
+	// goroutine that writes to the store, holds it while it reads the store and sends.
 	sending sync.Mutex
 	sender  *sender
 	reader  feed.Reader
@@ -96,21 +97,23 @@ type Publisher struct {
 	lastSent            atomic.Int64 // time of the last packet, in nanoseconds since start
 }
 
-// PublisherStatus holds the counters of a line.
+// PublisherStatus holds the counters of a Publisher.
 type PublisherStatus struct {
 	// Packets is the number of packets sent, each of which goes to all destinations. SendErrors
 	// counts the failed sends to a destination. Receivers must request such lost packets.
 	Packets, SendErrors uint64
-	// Skipped is the number of messages that the store dropped before the line could send them.
+	// Skipped is the number of messages that the store dropped before the Publisher could send
+	// them.
 	Skipped uint64
-	// Unheard is the number of messages that were sent or skipped while no receiver had its port
-	// open.
+	// Unheard is the number of messages that were sent or skipped while the Publisher knew that it
+	// had no receiver. It knows that only if it has no destination, or only closed ports on this
+	// host.
 	Unheard uint64
 	// Next is the feed number of the next message to send.
 	Next uint64
 }
 
-// NewPublisher opens the line's sockets and starts publishing. It registers one follower with the
+// NewPublisher opens the sockets and starts publishing. It registers one feed.Follower with the
 // store, which counts towards feed.MaxFollowers.
 func NewPublisher(store *feed.Store, config PublisherConfig) (*Publisher, error) {
 	config.MaxPacket = cmp.Or(config.MaxPacket, DefaultMaxPacket)
@@ -156,9 +159,9 @@ func openLine(config PublisherConfig, destinations []netip.AddrPort) (*sender, e
 	return s, nil
 }
 
-// SetDestinations sends all further packets to other destinations. If the list is empty, the line
-// discards its messages. After an error the old destinations stay in effect. Do not call it after
-// Close.
+// SetDestinations sends all further packets to other destinations. If the list is empty, the
+// Publisher discards its messages. After an error the old destinations stay in effect. Do not call
+// it after Close.
 func (p *Publisher) SetDestinations(destinations []netip.AddrPort) error {
 	next, err := openLine(p.config, destinations)
 	if err != nil {
@@ -171,13 +174,13 @@ func (p *Publisher) SetDestinations(destinations []netip.AddrPort) error {
 	return nil
 }
 
-// Status returns the line's counters.
+// Status returns the Publisher's counters.
 func (p *Publisher) Status() PublisherStatus {
 	return PublisherStatus{Packets: p.packets.Load(), SendErrors: p.sendErrors.Load(), Skipped: p.skipped.Load(),
 		Unheard: p.unheard.Load(), Next: p.next.Load()}
 }
 
-// EndSession makes the line send its remaining messages. The line then sends End of Session packets
+// EndSession makes the Publisher send its remaining messages. It then sends End of Session packets
 // instead of heartbeats, until Close. The caller must not append to the store afterwards.
 func (p *Publisher) EndSession() {
 	p.ended.Store(true)
@@ -188,7 +191,7 @@ func (p *Publisher) EndSession() {
 }
 
 // Finish is like EndSession, but returns only after the last message and End of Session have been
-// sent. So a line for the next session that starts afterwards cannot overtake them.
+// sent. So a Publisher for the next session that starts afterwards cannot overtake them.
 func (p *Publisher) Finish() {
 	p.EndSession()
 	p.finish()
@@ -201,7 +204,7 @@ func (p *Publisher) Suspend() { p.quiet.Store(true) }
 // Resume restarts the heartbeats after Suspend.
 func (p *Publisher) Resume() { p.quiet.Store(false) }
 
-// Close sends the messages that are already published, and then closes the line.
+// Close sends the messages that are already published, and then closes the sockets.
 func (p *Publisher) Close() {
 	p.once.Do(func() {
 		close(p.done)
@@ -213,8 +216,8 @@ func (p *Publisher) Close() {
 	})
 }
 
-// publish is the loop of the line's goroutine. It sends new messages, and heartbeats when the line
-// is idle.
+// publish is the loop of the Publisher's goroutine. It sends new messages, and heartbeats when
+// there are none.
 func (p *Publisher) publish() {
 	idle := time.NewTimer(p.config.Heartbeat)
 	defer idle.Stop()
@@ -271,13 +274,13 @@ func (p *Publisher) sendControl(appendTo func(dst []byte, session Session, numbe
 	p.send(appendTo(p.buf[:0], p.config.Session, p.reader.Number()), 0)
 }
 
-// maxDirectMessages is the highest number of new messages that the store's writer sends itself, on
-// the fast path. They fill one or two packets.
+// maxDirectMessages is the highest number of new messages that sendDirect sends on the goroutine
+// that writes to the store. They fill one or two packets.
 const maxDirectMessages = 64
 
-// sendDirect is the fast path, which sends a few new messages on the thread of the store's writer.
-// That is cheaper than the two wake-ups that are needed to run the line's goroutine. It reports
-// whether it sent all new messages.
+// sendDirect is the fast path, which sends a few new messages on the goroutine that writes to the
+// store. That is cheaper than the two wake-ups that are needed to run the Publisher's goroutine. It
+// reports whether no new message is left to send.
 func (p *Publisher) sendDirect() bool {
 	if !p.sending.TryLock() {
 		return false
@@ -296,7 +299,7 @@ func (p *Publisher) sendDirect() bool {
 		}
 		sent, failed := p.sender.express(packet)
 		if !sent {
-			p.reader = before // the line's goroutine will send this packet
+			p.reader = before // the Publisher's goroutine will send this packet
 			return false
 		}
 		p.sendErrors.Add(uint64(failed))
@@ -323,8 +326,8 @@ func (p *Publisher) noteSent(next uint64) {
 	p.next.Store(p.reader.Number())
 }
 
-// pause returns how much longer the line must pause because its last packet had no receiver. The
-// caller holds p.sending.
+// pause returns how much longer the Publisher must pause because its last packet had no receiver.
+// The caller holds p.sending.
 func (p *Publisher) pause() time.Duration {
 	if p.quietUntil == 0 {
 		return 0
@@ -333,8 +336,8 @@ func (p *Publisher) pause() time.Duration {
 }
 
 // drain sends all messages below the given feed number, and returns 0. It skips messages that the
-// store has dropped. If the line has no receiver, drain stops, and returns how long to wait before
-// the next attempt.
+// store has dropped. If a packet has had no receiver, drain stops, and returns how long to wait
+// before the next attempt.
 func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	for sent := 1; ; sent++ {
 		p.sending.Lock()
@@ -360,7 +363,7 @@ func (p *Publisher) drain(next uint64) (pause time.Duration) {
 	}
 }
 
-// send sends a packet to all destinations. If the packet has no receiver, the line skips all
+// send sends a packet to all destinations. If the packet has no receiver, the Publisher skips all
 // messages below the given feed number, which must already be published. The caller holds
 // p.sending.
 func (p *Publisher) send(packet []byte, next uint64) {

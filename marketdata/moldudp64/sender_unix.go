@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sender holds the sockets of a line, one for each destination. They are raw sockets of the system,
-// not those of package net. Go's poller watches its sockets for free buffer space, so each sent
-// packet would wake a thread.
+// sender holds the sockets of a Publisher, one for each destination. They are plain file
+// descriptors, not sockets of package net. Go's poller watches its sockets for free buffer space,
+// so each sent packet would wake a thread.
 type sender struct {
 	to []destination // empty after close
 }
@@ -24,8 +24,9 @@ type sender struct {
 type destination struct {
 	fd      int
 	address unix.Sockaddr // nil if the socket is connected
-	// unheard is true if the destination's port was closed when the last packet was sent. For a
-	// connected socket it starts as true. For any other socket it is always false.
+	// unheard is true if the kernel has reported that the destination's port is closed, until a
+	// packet arrives there again. For a connected socket it starts as true. For any other socket it
+	// is always false.
 	unheard bool
 }
 
@@ -101,9 +102,9 @@ func (s *sender) send(packet []byte) (failed int) {
 	return failed
 }
 
-// express is like send, but never blocks. If the send to the first destination fails, it tries no
-// other destination and returns false, so that the caller can send the packet again later. It also
-// returns false if there is no destination.
+// express is like sender.send, but never blocks. If the send to the first destination fails, it
+// tries no other destination and returns false, so that the caller can send the packet again later.
+// It also returns false if there is no destination.
 func (s *sender) express(packet []byte) (sent bool, failed int) {
 	for i := range s.to {
 		switch err := s.to[i].send(packet, unix.MSG_DONTWAIT); {

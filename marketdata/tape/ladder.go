@@ -160,7 +160,8 @@ func (l *Ladder) trade(t *depth.Trade, places int) (color string) {
 	return color
 }
 
-// columns writes the ladder's five columns, which are 60 characters wide in total.
+// columns writes one row of the price ladder. Its five columns are 60 characters wide in total,
+// unless a value is too long for its column.
 func (l *Ladder) columns(bidOrders, bid, price, ask, askOrders string) {
 	l.right(bidOrders, 8)
 	l.right(bid, 14)

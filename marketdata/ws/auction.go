@@ -6,12 +6,13 @@ import (
 	"exchange/marketdata/depth"
 )
 
-// auctionState is a product's state for the channel Auction.
+// auctionState is a product's state for the WebSocket channel "auction".
 type auctionState struct {
 	wanted bool
 	frames []byte
-	// changed is true if the current command has changed the phase, the indicative price or the
-	// price band, or has ended an auction. cross is the command's Cross Trade, or nil.
+	// The field changed is true if the current command may have changed the phase, the indicative
+	// price or the price band, or has ended an auction. The field cross is the command's ITCH Cross
+	// Trade, or nil.
 	changed bool
 	cross   *depth.Change
 }

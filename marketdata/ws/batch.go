@@ -21,8 +21,9 @@ func (b *levelBatch) add(touched []priceLevel) {
 	b.touched = append(b.touched, touched...)
 }
 
-// AppendBatch appends one level2 update that covers all commands since the last call, or since Want
-// enabled Level2Batch. It appends nothing if the product had no event in that time.
+// AppendBatch appends one level2 update that covers all commands since the last call, or since the
+// channel Level2Batch was enabled for the product. It appends nothing if that channel is not
+// enabled, or if the product had no event in that time.
 func (m *Market) AppendBatch(dst []byte, p *Product) []byte {
 	b := &p.batch
 	if !b.wanted || b.sequence == p.level2 {

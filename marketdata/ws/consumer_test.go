@@ -37,15 +37,15 @@ func read(t testing.TB, text []byte) (m message) {
 	return m
 }
 
-// levels is a client's book of price levels, built only from the channel level2.
+// levels is a client's book of price levels, built only from the WebSocket channel "level2".
 type levels struct {
 	sequence uint64
 	sides    map[string]map[string]string
 	again    bool // true if the next update may repeat the last one
 }
 
-// resumed tells the book that the client resumes after a sequence number. The update of that
-// event's command may then come again.
+// resumed records that the client resumes its subscription after the given sequence number. The
+// update for the command with that sequence number may then come again.
 func (l *levels) resumed(behind uint64) { l.sequence, l.again = behind, true }
 
 func (l *levels) take(t testing.TB, m message) {
@@ -104,7 +104,7 @@ func (l *levels) checksum() uint64 {
 	return uint64(crc32.ChecksumIEEE([]byte(text.String())))
 }
 
-// orders is a client's book of orders, built from the channel full.
+// orders is a client's book of orders, built from the WebSocket channel "full".
 type orders struct {
 	sequence uint64
 	queue    []resting
@@ -194,8 +194,8 @@ func (o *orders) side(side string) (all []resting) {
 }
 
 // TestConsumersHaveTheEnginesBook runs random orders of all kinds through the engine. One client
-// reads only the channel full, and another reads only level2. Their books must match the engine's,
-// in the priority of the orders and in the price levels.
+// reads only the WebSocket channel "full", and another reads only "level2". Their books must match
+// the engine's, in the priority of the orders and in the price levels.
 func TestConsumersHaveTheEnginesBook(t *testing.T) {
 	for seed := range uint64(4) {
 		v := openVenue()

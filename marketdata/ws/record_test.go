@@ -2,8 +2,8 @@ package ws
 
 import "testing"
 
-// A ring must keep exactly its newest records, also across the boundaries of its pieces. No record
-// may move in memory while the ring grows.
+// A ring must keep exactly its newest elements, also across the boundaries of the blocks in which
+// it allocates them (ringPiece). No element may move in memory while the ring grows.
 func TestRingKeepsTheLastRecords(t *testing.T) {
 	for _, bound := range []uint64{1, ringPiece - 1, ringPiece, ringPiece + 1, 3*ringPiece + 7} {
 		r := makeRing(int(bound))

@@ -7,25 +7,26 @@ import (
 )
 
 const (
-	// TradesLogged is how many of a session's newest trades the log keeps, for all instruments
-	// together. If an older trade is cancelled, its price may remain in its candles. Each logged
-	// trade takes about 8 bytes.
+	// TradesLogged is roughly how many of a feed session's newest trades are remembered for
+	// recomputing candles, for all instruments together. If an older trade is cancelled, its price
+	// may remain in its candles. Each remembered trade takes about 8 bytes.
 	TradesLogged = 1 << 21
-	// pieceTrades is the maximum number of trades in one piece of the log. logPieces is the maximum
-	// number of pieces.
+	// A tradeLog stores its trades in batches of the type logPiece. pieceTrades is the maximum
+	// number of trades in one batch, and logPieces is the maximum number of batches.
 	pieceTrades = 1 << 12
 	logPieces   = 1 << 14
 )
 
-// tradeLog holds the session's trades in the order of their ids, divided into pieces. When a trade
-// is cancelled, its candle is recomputed from the other trades of that minute.
+// tradeLog holds the feed session's newest trades in the order of their ids, in batches. When a
+// trade is cancelled, its candle is recomputed from the other trades of that minute.
 type tradeLog struct {
-	// pieces is ordered oldest first. The rows of a finished piece never change, but the oldest
-	// pieces drop their rows when the log is full. The rows of the last piece are in writer.
+	// pieces has the batches of trades, oldest first. The encoded trades (rows) of a finished batch
+	// never change, but the oldest batches drop their rows when the log is full. The rows of the
+	// last batch are in the field writer.
 	pieces []logPiece
 	writer rowWriter
-	logged int // number of trades in all rows
-	oldest int // index of the first piece that still has its rows
+	logged int // the number of trades that the log still has
+	oldest int // the index of the first element of pieces that still has its trades
 }
 
 // logPiece holds consecutive trades of the same minute.
@@ -73,9 +74,9 @@ func (l *tradeLog) minuteOf(id uint64) int64 {
 	return l.pieces[i].minute
 }
 
-// pieceOf returns the index of the piece with the last trade whose id is at most the given id, or
-// -1 if there is none. It searches by id, because the minutes are not sorted if the market's time
-// was set back.
+// pieceOf returns the index in l.pieces of the batch with the last trade whose id is at most the
+// given id, or -1 if there is none. It searches by id, because the minutes are not sorted if the
+// market's time was set back.
 func (l *tradeLog) pieceOf(id uint64) int {
 	return sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].first > id }) - 1
 }
@@ -119,8 +120,8 @@ func (l *tradeLog) clone() *tradeLog {
 	return &c
 }
 
-// restore appends a piece that was read from a snapshot. It returns false if the piece's rows are
-// damaged.
+// restore appends a batch of trades that was read from a snapshot. It returns false if the encoded
+// trades are damaged.
 func (l *tradeLog) restore(p logPiece) (whole bool) {
 	var last row
 	whole = p.rows.each(func(r row) bool {

@@ -17,16 +17,16 @@ import (
 // which permissions it has granted, and which revocations it has acknowledged. Only that process
 // writes the page, and its peers map it read-only.
 type lifePage struct {
-	// word is a robust futex. While the process lives, it holds the id of the holder thread and the
-	// bit futexWaiters. The kernel sets the bit ownerDied when that thread dies. Close also sets
-	// it.
+	// word is a robust futex. While the process lives, it has the bit futexWaiters and the id of a
+	// thread that exists only for this purpose (see the type holder). The kernel sets the bit
+	// ownerDied when that thread dies. Provider.Close also sets it.
 	word uint32
 	_    [60]byte
 	// mayRead is 1 if the peer may READ this process's region. It is indexed by peer and domain.
 	mayRead [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint32
 	// mayWrite identifies the peer's current grant of RemoteWrite, and is 0 if there is none. Each
-	// grant has a new value. The field only informs the peer: the fence enforces the permission. It
-	// is indexed by peer and domain.
+	// grant has a new value. The field only informs the peer: the write protection of the peer's
+	// mapping enforces the permission. It is indexed by peer and domain.
 	mayWrite [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
 	// revoked counts, for each peer, how often this process has revoked its RemoteWrite in any
 	// domain.
@@ -37,12 +37,12 @@ type lifePage struct {
 	// ackedIncarnation has, for each peer, the incarnation whose revocations this process is
 	// acknowledging.
 	ackedIncarnation [rdmaio.MaxNodes + 1]uint64
-	// served has each peer's last window request that this process has served. A window request
-	// asks for a part of the region to be unprotected. The array is indexed by peer and domain.
+	// served has each peer's last request that this process has served. Such a request asks for a
+	// part of the region to be made writable. The array is indexed by peer and domain.
 	served [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
-	// wants has this process's newest window request for a peer's region. The low 32 bits are the
-	// part that it needs, and the high 32 bits count the requests. It is indexed by peer and
-	// domain.
+	// wants has this process's newest request to make a part of a peer's region writable. The low
+	// 32 bits are the part that it needs, and the high 32 bits count the requests. It is indexed by
+	// peer and domain.
 	wants [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]uint64
 }
 
@@ -58,22 +58,23 @@ func lifeIn(mem []byte) *lifePage { return (*lifePage)(unsafe.Pointer(&mem[0])) 
 // robustList is the list of futexes that the kernel marks when a thread dies. It consists of a
 // struct robust_list_head and one struct robust_list. It is allocated outside Go's heap.
 type robustList struct {
-	next    uintptr // in the head: points to entry
-	offset  int64   // the distance from entry to the futex word
+	next    uintptr // in the list's head: points to the field entry
+	offset  int64   // the distance from the field entry to the futex word
 	pending uintptr
 	entry   uintptr // the only list element: points back to the head
 }
 
-// holder is the thread that owns the life word. The thread is locked and does nothing else, so it
-// ends only when the process dies or the transport closes.
+// holder is the thread that owns the robust futex lifePage.word, which shows that the process is
+// alive. The thread is locked and does nothing else, so it ends only when the process dies or the
+// transport closes.
 type holder struct {
 	list    []byte
 	release chan struct{}
 	gone    chan struct{}
 }
 
-// holdLife starts the holder. It returns when the life word is registered with the kernel and shows
-// that the process is alive.
+// holdLife starts the thread that owns the robust futex page.word. It returns when the futex is
+// registered with the kernel and shows that the process is alive.
 func holdLife(page *lifePage) (*holder, error) {
 	list, err := unix.Mmap(-1, 0, pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
@@ -107,7 +108,8 @@ func (h *holder) hold(page *lifePage, started chan<- error) {
 	list.next = head // empty the list, because the page may be unmapped before the thread exits
 }
 
-// markDead marks the life page as dead, and stops the holder.
+// markDead marks the process as dead in the page that its peers watch, and stops the thread that
+// owns the page's futex.
 func (h *holder) markDead(page *lifePage) {
 	atomic.StoreUint32(&page.word, ownerDied)
 	// Wake one waiter, as the kernel does at a death. That waiter wakes the others.

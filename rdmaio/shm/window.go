@@ -12,26 +12,29 @@ import (
 	"exchange/rdmaio"
 )
 
-// This file has the owner's side of a write permission. A part of the peer's mapping is "open" if
-// it is not write-protected.
+// This file has the side of a write permission that belongs to the region's owner. A part of the
+// peer's mapping is "open" if it is not write-protected. In a large region only a few parts are
+// open at a time, and these are called the window.
 //
 //  1. fence.grant records the permission. It opens the mapping only if the peer has acknowledged
-//     the last revocation. Otherwise slide opens the mapping later.
-//  2. In a region with a window, only a few parts are open at a time. The peer publishes a window
-//     request (a "want") with the part that it needs. slide opens that part and the next parts, and
-//     protects the least recently requested parts again.
+//     the last revocation. Otherwise fence.slide opens the mapping later.
+//  2. In a region with a window, the peer publishes a request (a "want") with the part that it
+//     needs. fence.slide opens that part and the next parts, and protects the least recently
+//     requested parts again.
 //  3. fence.revoke protects everything that is open.
 
-// A window has at most windowParts open parts. When the writer asks for a part, the next partsAhead
-// parts are opened too, so that a sequential writer rarely waits. The remaining parts of the window
-// are those used most recently, such as a header that is written now and then.
+// A peer can write to at most windowParts parts of a large region at a time. These parts are its
+// window. When the peer asks for a part, the next partsAhead parts are made writable too, so that a
+// sequential writer rarely waits. The rest of the window has the parts that were requested most
+// recently, such as a header that is written now and then.
 const (
 	windowParts = 8
 	partsAhead  = 3
 )
 
-// partSize returns the size in bytes of one part of the region's window, or 0 if the region has no
-// window. A region with huge pages needs no window, because it has few pages to protect.
+// partSize returns the size in bytes of the parts in which a region is made writable for a peer. It
+// returns 0 if the region is made writable as a whole. That is always so with huge pages, because
+// there are few pages to protect.
 func (cfg *Config) partSize(r *region) uint64 {
 	window := cfg.Window
 	if window == 0 && r.size > WholeRegion {
@@ -43,7 +46,8 @@ func (cfg *Config) partSize(r *region) uint64 {
 	return uint64(pages((window + windowParts - 1) / windowParts))
 }
 
-// slideWindows serves the new window requests of all peers that have write permission.
+// slideWindows serves the peers' new requests to make another part of a region writable. It ignores
+// peers without write permission.
 func (p *Provider) slideWindows() {
 	for _, q := range p.windowed {
 		if want, acked, ok := q.readPeerPage(); ok && want != q.slidTo && q.fence.slide(want, acked) {
@@ -52,8 +56,8 @@ func (p *Provider) slideWindows() {
 	}
 }
 
-// openDeferred puts each deferred grant into effect if its peer has acknowledged the last
-// revocation. It drops the grants that have been revoked meanwhile.
+// openDeferred puts into effect each grant that waits for the peer to acknowledge the last
+// revocation, if the peer has done so. It drops the grants that have been revoked meanwhile.
 func (p *Provider) openDeferred() {
 	p.deferred = slices.DeleteFunc(p.deferred, func(q *queuePair) bool {
 		want, acked, ok := q.readPeerPage()
@@ -61,8 +65,10 @@ func (p *Provider) openDeferred() {
 	})
 }
 
-// readPeerPage reads the peer's window request, and its count of acknowledged revocations, from its
-// life page. ok is false if the peer has no write permission or is not connected.
+// readPeerPage reads two values from the shared page in which the peer publishes its state
+// (lifePage). The result want is the peer's request to make a part of the region writable, and
+// acked is its count of acknowledged revocations. ok is false if the peer has no write permission
+// or is not connected.
 func (q *queuePair) readPeerPage() (want, acked uint64, ok bool) {
 	l := q.owner.peers[q.peer].link
 	if q.access&rdmaio.RemoteWrite == 0 || l == nil || q.incarnation != l.incarnation {
@@ -80,18 +86,19 @@ func (p *Provider) ackedBy(l *link) uint64 {
 	return atomic.LoadUint64(&l.life.acked[p.cfg.Local])
 }
 
-// fence controls the write protection of one peer's mapping of a local region. The owner loop
-// grants and revokes the permission. Both the owner loop and the listener may move the window.
+// fence controls the write protection of one peer's mapping of a local region. The goroutine that
+// owns the Provider grants and revokes the permission. Both that goroutine and the one that listens
+// to peers may change which parts of the region are writable.
 type fence struct {
 	uffd            int
 	address, length uint64 // the mapping's range in the peer's address space
 	incarnation     uint64 // the peer's incarnation
 	inbound         *inbound
-	part            uint64 // the size of one part in bytes, or 0 if there is no window
-	// written is the part, other than part 0, that any peer requested last. A new grant opens the
-	// window there.
+	part            uint64 // the size in bytes of the parts that are unprotected separately, or 0
+	// The field written has the part of the region that any peer last asked to write, other than
+	// part 0. A new grant unprotects the region from that part on.
 	written *atomic.Uint32
-	served  *uint64 // the word in the life page that shows the last request served
+	served  *uint64 // the word in lifePage.served that shows the peer its last served request
 
 	mu       sync.Mutex
 	closed   bool
@@ -99,20 +106,21 @@ type fence struct {
 	acked    uint64 // the count of revocations that the peer has acknowledged
 	granted  bool
 	writable bool // the grant is in effect: the peer has acknowledged, and its mapping has been unprotected
-	// open lists the parts that may be unprotected, with the least recently requested part first.
-	// All other parts are protected.
+	// The field open lists the parts of the mapping that may be unprotected, with the least
+	// recently requested part first. All other parts are protected. It is not used if the field
+	// part is 0.
 	open []uint32
-	done uint64 // the last window request that was served
+	done uint64 // the peer's last served request to unprotect a part
 }
 
 // revoke revokes the write permission. Its argument is the count of revocations that the peer must
 // acknowledge before a new grant takes effect. revoke returns the errors of the function protect.
 // After an error, f.open still lists every part that may be unprotected.
 //
-// With a window, revoke protects only the parts in f.open. Protecting the whole mapping would take
-// about 60 ns for each page that was ever written, even if the page is already protected. All other
-// parts are protected already: arm protected the whole mapping, and a part leaves f.open only after
-// it is protected again.
+// If the mapping is divided into parts, revoke protects only the parts in f.open. Protecting the
+// whole mapping would take about 60 ns for each page that was ever written, even if the page is
+// already protected. All other parts are protected already: the whole mapping was protected at the
+// start, and a part leaves f.open only after it is protected again.
 func (f *fence) revoke(revocation uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -124,8 +132,8 @@ func (f *fence) revoke(revocation uint64) error {
 	return f.closeAll()
 }
 
-// closeAll protects all open parts. It protects adjacent parts with one ioctl, because each ioctl
-// flushes the TLB of every processor that runs the peer.
+// closeAll write-protects all parts of the mapping that f.open lists. It protects adjacent parts
+// with one ioctl, because each ioctl flushes the TLB of every processor that runs the peer.
 func (f *fence) closeAll() error {
 	slices.Sort(f.open)
 	for len(f.open) > 0 {
@@ -173,9 +181,9 @@ func (f *fence) recordAck(acked uint64) (open bool) {
 	return f.writable
 }
 
-// openUp puts the grant into effect. Without a window, it unprotects the whole mapping. With a
-// window, it unprotects part 0 and the parts where the last writer stopped. After an error, it
-// protects the mapping again.
+// openUp puts the grant into effect. If the mapping is not divided into parts, it unprotects the
+// whole mapping. Otherwise it unprotects part 0 and the parts where the last writer stopped. After
+// an error, it protects the mapping again.
 func (f *fence) openUp() error {
 	var err error
 	if f.part == 0 {
@@ -199,9 +207,9 @@ func (f *fence) openUp() error {
 	return nil
 }
 
-// slide first puts a deferred grant into effect, if the peer has acknowledged the last revocation.
-// It then serves the peer's window request, by moving the window to the requested part. It reports
-// whether the grant is in effect and the request has been served.
+// slide first puts a waiting grant into effect, if the peer has acknowledged the last revocation.
+// It then serves the peer's request in the argument want, by unprotecting the requested part of the
+// mapping. It reports whether the grant is in effect and the request has been served.
 func (f *fence) slide(want, acked uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -226,17 +234,18 @@ func (f *fence) slide(want, acked uint64) bool {
 	return true
 }
 
-// isNewer reports whether the first window request is newer than the second. 0 means no request.
-// The owner loop and the listener may see requests in any order. If an older request were served
-// last, the peer would wait for ever to see its newest request served.
+// isNewer reports whether a peer's first request to unprotect a part is newer than the second. 0
+// means no request. Two goroutines serve these requests, and may see them in any order. If an older
+// request were served last, the peer would wait for ever to see its newest request served.
 func isNewer(want, done uint64) bool {
 	return done == 0 && want != 0 || int32(want>>32-done>>32) > 0
 }
 
 func (f *fence) parts() uint32 { return uint32((f.length + f.part - 1) / f.part) }
 
-// openFrom opens a part and the partsAhead parts after it, wrapping around at the region's end. It
-// opens the requested part last, so that this part stays in the window longest.
+// openFrom unprotects a part of the mapping and the partsAhead parts after it, wrapping around at
+// the region's end. It unprotects the requested part last, so that this part stays writable
+// longest.
 func (f *fence) openFrom(part uint32) error {
 	count := f.parts()
 	for ahead := min(partsAhead+1, count); ahead > 0; ahead-- {
@@ -247,8 +256,8 @@ func (f *fence) openFrom(part uint32) error {
 	return nil
 }
 
-// openPart opens one part. If the window is full, it first protects the least recently requested
-// part.
+// openPart unprotects one part of the mapping. If windowParts other parts are already writable, it
+// first protects the least recently requested part.
 func (f *fence) openPart(part uint32) error {
 	if i := slices.Index(f.open, part); i >= 0 {
 		f.open = append(slices.Delete(f.open, i, i+1), part)
@@ -260,7 +269,7 @@ func (f *fence) openPart(part uint32) error {
 		}
 		f.open = f.open[:copy(f.open, f.open[1:])]
 	}
-	f.open = append(f.open, part) // before the ioctl, so that f.open lists every part that may be open
+	f.open = append(f.open, part) // before the ioctl, so that f.open lists every part that may be writable
 	return f.protectPart(part, false)
 }
 

@@ -14,7 +14,8 @@ import (
 //  3. When the answer arrives, answerHead completes the request.
 //  4. If no answer arrives in time, retryExpired fails the pair.
 //
-// A WRITE that is in flight when the pair fails may still take effect: see the type stray.
+// With Config.Overtaking, a WRITE may be placed before an earlier one. A WRITE that is in flight
+// when the pair fails may still take effect: see the type stray.
 
 func (n *Network) schedulePlacing(q *QueuePair, at int64) {
 	if !q.refused {
@@ -50,7 +51,7 @@ func (n *Network) placeHead(q *QueuePair) {
 	}
 	dst := q.target(r.opcode, r.grant, r.remote, len(r.local))
 	switch {
-	case r.early: // The WRITE was placed early, and must not be placed a second time.
+	case r.early: // The WRITE has overtaken an earlier one, and must not be copied a second time.
 	case dst == nil:
 		r.status = rdmaio.RemoteAccessError
 		q.refused = true
@@ -148,10 +149,10 @@ func (n *Network) retryExpired(q *QueuePair) {
 }
 
 // stray is a WRITE that is still in flight after its pair has failed. It takes effect when it
-// arrives, unless the link is cut or the contract forbids the WRITE by then.
+// arrives, unless the link is cut or the rules of package rdmaio forbid the WRITE by then.
 type stray struct {
 	pair   *QueuePair
-	gen    uint64 // the failed pair's generation; the stray is dropped once the pair has reconnected
+	gen    uint64 // the failed pair's generation; the WRITE is dropped once the pair has reconnected
 	to     *Provider
 	grant  uint64
 	remote uint64
@@ -161,8 +162,8 @@ type stray struct {
 }
 
 // makeStrays decides which requests of a failing pair still reach the peer. It picks a random
-// number of the oldest requests in flight, and schedules the WRITEs among them as strays. The last
-// stray may write only some of its words. The remaining requests are lost.
+// number of the oldest requests in flight, and schedules the arrival of the WRITEs among them. The
+// last of these WRITEs may write only some of its words. The remaining requests are lost.
 func (n *Network) makeStrays(q *QueuePair) {
 	waiting := q.tail - q.placed
 	if waiting == 0 || q.remote == nil || q.remote.dead {
@@ -205,8 +206,8 @@ func (n *Network) placeStray(s *stray) {
 		return
 	}
 	if n.cut[writer.id][q.peer] || n.blocked[writer.id][q.peer] {
-		// The stray is lost. All later strays of this failure must be lost too, because the WRITEs
-		// of a pair take effect in order.
+		// This WRITE is lost. All later WRITEs that were in flight at the same failure must be lost
+		// too, because the WRITEs of a pair take effect in order.
 		q.strayLost = s.gen
 		return
 	}
@@ -249,9 +250,9 @@ func (t tear) early(word int) bool {
 	return (x^x>>29)*0xbf58476d1ce4e5b9>>63 == 0
 }
 
-// place copies 8-byte words from src to dst. set selects all words, or only those of the first or
-// second step of the torn WRITE. offset is the position of dst in the region, which determines the
-// word boundaries.
+// place copies 8-byte words from src to dst. The argument set selects all words, or only those of
+// the first or second step of the torn WRITE. offset is the position of dst in the region, which
+// determines the word boundaries.
 func place(dst []byte, offset uint64, src []byte, t tear, set wordSet) {
 	for from, word := 0, 0; from < len(src); word++ {
 		to := min(len(src), from+8-int((offset+uint64(from))%8))

@@ -43,10 +43,10 @@
 // acknowledgement by the peer's TCP stack is not a sign of life, because the kernel also sends
 // those for a stopped process.
 //
-// Poll and PollAsync both check the timeout. A gap between two checks counts for at most a sixth of
-// the timeout, so that a pause of this process's own loop is not mistaken for the peer's silence.
-// If the round trip to a peer takes 5 ms or more, the timeout grows by one second plus eight round
-// trips, and by at most 5 s.
+// Poll and PollAsync both check the timeout. The time between two checks counts for at most a sixth
+// of the timeout, so that a pause of this process's own loop is not mistaken for the peer's
+// silence. If the round trip to a peer takes 5 ms or more, the timeout grows by one second plus
+// eight round trips, and by at most 5 s.
 //
 // A pair's new connection replaces the old connection under the region's lock, before the pair
 // becomes ready. So a request that was posted before a Reset cannot take effect after the pair is

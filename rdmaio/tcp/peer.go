@@ -23,7 +23,7 @@ type peer struct {
 	inbound       int    // the number of open inbound connections from that incarnation
 	dialedAddress string // the address at which that incarnation accepted a connection, or ""
 	probing       bool
-	suspected     bool   // another probe must follow the probe in progress
+	suspected     bool   // the check in progress of whether the peer is dead must be repeated
 	lastNotice    string // the last text passed to Config.Notice
 }
 
@@ -125,8 +125,8 @@ func (p *Provider) suspect(peer id) {
 	}
 }
 
-// probeAgain is called at the end of a probe. It reports whether another probe is needed, because
-// the peer was suspected again meanwhile.
+// probeAgain is called at the end of a probe, which dials a peer to find out whether it has died.
+// It reports whether another probe is needed, because the peer was suspected again meanwhile.
 func (p *Provider) probeAgain(peer id) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -230,7 +230,7 @@ func (p *Provider) handleRefusal(peer id, incarnation uint64) {
 }
 
 // checkPeer is called when an inbound connection from a peer has ended. It checks the outbound
-// connections to that peer, and starts a probe.
+// connections to that peer, and starts to dial the peer to find out whether it has died.
 func (p *Provider) checkPeer(peer id) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {

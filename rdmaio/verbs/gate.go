@@ -21,8 +21,8 @@ type gate struct {
 	rc     *rcPair
 	region *block
 	live   bool
-	// open is true if the peer may connect. It is false from the peer's death until the pair's
-	// Reset.
+	// open is true if the peer may connect. The peer's death clears it. It is set when this process
+	// begins to connect its own queue pair to the peer, as in Reset.
 	open     bool
 	access   rdmaio.Access // the permissions of the peer's current incarnation
 	orphaned bool          // g.access still has a dead incarnation's permissions, because closing the gate failed
@@ -33,8 +33,9 @@ type gate struct {
 	attempt    uint32 // the newest connection attempt of the current incarnation that was admitted
 }
 
-// admit closes the gate's old connection, and connects the gate to the peer's queue pair that m
-// describes. It returns the answer for the peer.
+// admit closes the old connection of the queue pair that receives the peer's requests. It then
+// connects that queue pair to the peer's queue pair that m describes, and returns the answer for
+// the peer.
 func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
 	if err := g.close(); err != nil {
 		return answer, err
@@ -54,9 +55,10 @@ func (g *gate) admit(m *message, timeout uint8) (answer message, err error) {
 	}, nil
 }
 
-// close ends the gate's connection, so that no request that was posted on it can take effect any
-// more. This is the slow path of a revocation. It moves the queue pair to ERROR, waits for copies
-// in progress, and moves the queue pair to RESET. The peer must then ask to be admitted again.
+// close ends the connection on which the peer's requests arrive, so that no request that was posted
+// on it can take effect any more. This is the slow path of a revocation. It moves the queue pair to
+// ERROR, waits for copies in progress, and moves the queue pair to RESET. The peer must then ask
+// for a new connection.
 func (g *gate) close() error {
 	g.generation++
 	if g.rc.c == nil {
@@ -88,8 +90,8 @@ func (g *gate) markClosed() {
 }
 
 // setAccess sets the peer's permissions. It changes the queue pair's flags if that is enough, and
-// otherwise closes the gate. It returns true if it closed the peer's current connection, in which
-// case the peer must be notified.
+// otherwise closes the connection. It returns true if it closed the peer's current connection, in
+// which case the peer must be notified.
 func (g *gate) setAccess(a rdmaio.Access, alwaysCycle bool) (closed bool, err error) {
 	if g.orphaned {
 		if err := g.close(); err != nil {

@@ -12,19 +12,20 @@ import (
 	"exchange/rdmaio"
 )
 
-// inbound is a TCP connection from a peer. This process checks the peer's identity on it, and then
-// connects gates at the peer's request.
+// inbound is a TCP connection from a peer. This process checks the peer's identity on it. At the
+// peer's request, it then connects the queue pairs that receive the peer's RDMA requests (the
+// gates).
 type inbound struct {
 	owner       *Provider
 	conn        net.Conn
 	peer        *peer
 	incarnation uint64
-	wake        chan struct{} // signals that a gate was closed, so the peer must be notified
+	wake        chan struct{} // signals that a queue pair for the peer was closed, so the peer must be notified
 	left        chan struct{}
 	write       sync.Mutex
 }
 
-// serveInbound answers a peer's requests for gates until the connection ends.
+// serveInbound answers a peer's requests to connect queue pairs, until the TCP connection ends.
 func (p *Provider) serveInbound(conn net.Conn) {
 	v := &inbound{owner: p, conn: conn, wake: make(chan struct{}, 1), left: make(chan struct{})}
 	defer close(v.left)
@@ -107,8 +108,9 @@ func (v *inbound) recognize(g *greeting) error {
 	return v.peer.recordIncarnation(g.incarnation)
 }
 
-// sendGenerations sends the generations of all gates whenever a gate has been closed. It also sends
-// them at the start, because a notice on the previous connection may have been lost.
+// sendGenerations tells the peer whenever one of the queue pairs that receive its requests has been
+// closed. It sends each such queue pair's generation, which is a counter that rises at each close.
+// It also sends them at the start, because a notice on the previous connection may have been lost.
 func (v *inbound) sendGenerations() {
 	for {
 		for _, m := range v.peer.generations() {

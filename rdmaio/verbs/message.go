@@ -16,7 +16,8 @@ import (
 //  1. The process that dials sends kindHello, and the peer answers kindWelcome or kindRefusal.
 //  2. The same process sends kindConnect for each outgoing queue pair, and the peer answers
 //     kindAdmitted or kindNotYet.
-//  3. Whenever the peer has closed a gate, it sends kindGate with the gate's new generation.
+//  3. Whenever the peer has closed the queue pair that receives that process's requests (its gate),
+//     it sends kindGate with the gate's new generation.
 //
 // Every message is a little-endian frame of frameSize bytes:
 //
@@ -77,8 +78,8 @@ type endpoint struct {
 	needsGRH bool
 }
 
-// message is the content of any frame other than a greeting. The kind determines which fields are
-// used.
+// message is the content of any frame other than a hello, a welcome or a refusal. The kind
+// determines which fields are used.
 type message struct {
 	kind       kind
 	pd         rdmaio.PD
@@ -90,7 +91,8 @@ type message struct {
 	size       uint64
 }
 
-// greeting is a hello, a welcome or a refusal.
+// greeting is a frame of the handshake that begins a TCP connection: a hello, a welcome or a
+// refusal.
 type greeting struct {
 	kind        kind
 	from, to    rdmaio.NodeID
@@ -181,8 +183,8 @@ func readFrame(r io.Reader) (f frame, err error) {
 	return f, err
 }
 
-// piecesUpTo returns the total number of pieces that result if each of the lengths is split.
-// longest is the maximum length of a piece, in bytes.
+// piecesUpTo returns how many work requests are needed for ranges of the given lengths, if one work
+// request may have at most longest bytes.
 func piecesUpTo(lengths []int, longest int) (count int) {
 	for _, n := range lengths {
 		count += (n + longest - 1) / longest
@@ -190,10 +192,10 @@ func piecesUpTo(lengths []int, longest int) (count int) {
 	return count
 }
 
-// splitAtWords returns the lengths of the pieces in which a request at the remote offset is posted.
-// Each piece either lies within one aligned 8-byte word, or consists of whole aligned words. The
-// memory model promises that such words are never torn. But some cards, including Soft-RoCE, may
-// copy byte by byte if a request is not aligned.
+// splitAtWords divides a request at the remote offset into up to three work requests, and returns
+// their lengths. Each either lies within one aligned 8-byte word, or consists of whole aligned
+// words. The memory model promises that such words are never torn. But some cards, including
+// Soft-RoCE, may copy byte by byte if a request is not aligned.
 func splitAtWords(offset uint64, length int) (pieces [maxPieces]int, count int) {
 	add := func(n int) {
 		if n > 0 {

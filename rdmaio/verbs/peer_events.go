@@ -10,8 +10,9 @@ type life struct {
 	dead        bool
 }
 
-// takeNews updates the pairs with the news from the background goroutines: deaths, new
-// incarnations, answers to requests for gates, and closed gates.
+// takeNews updates the pairs with what the background goroutines have learned about the peers. That
+// includes deaths, new incarnations, answers to requests for a connection, and connections that a
+// peer has closed.
 func (p *Provider) takeNews() {
 	if !p.news.Load() || p.closing.Load() {
 		return
@@ -66,9 +67,9 @@ func (p *Provider) follow(id rdmaio.NodeID, now life) {
 	}
 }
 
-// applyNews connects the pair if the peer has answered its current request for a gate.
-// peerGeneration is the newest generation of that gate. If it is higher than that of the pair's
-// connection, the peer has closed the gate.
+// applyNews connects the pair if the peer has answered its current request for a connection.
+// peerGeneration is a counter that rises whenever the peer closes its receiving queue pair (its
+// gate). If the counter has risen since the pair connected, the pair's connection has ended.
 func (q *queuePair) applyNews(a *ask, peerGeneration uint32, incarnation uint64) {
 	if a.answered && q.state == rdmaio.StateInit && a.question.attempt == q.attempt {
 		q.join(&a.answer, incarnation)

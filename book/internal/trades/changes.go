@@ -14,8 +14,8 @@ type Change struct {
 	Price, Qty int64
 }
 
-// AddChange records a trade cancel or a correction. Older rules do not call it, and a correction
-// then counts as a new trade at its own position.
+// AddChange records a trade cancel or a correction. It is not called under older cluster versions.
+// There, a correction counts as a new trade at its own position in the sequence of trades.
 func (s *Store) AddChange(c Change) {
 	if s.changeOf == nil {
 		s.changeOf = map[uint64]int{}

@@ -17,10 +17,10 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// JSON clients and the operator's page may send changes to any replica. A follower passes such a
-// change on to the leader, encoded as a form. A form is never passed on, so a request cannot travel
-// in a circle. The command line also sends forms, and finds the leader itself. A follower refuses
-// those forms, and names the leader's address.
+// JSON clients and the operator's web page may send changes to any replica. A follower passes such
+// a change on to the leader, encoded as a plain form. No replica passes that form on again, so a
+// request cannot travel in a circle. The command line also sends plain forms, and finds the leader
+// itself. A follower refuses its changes, and names the leader's address.
 
 const (
 	jsonType = "application/json"

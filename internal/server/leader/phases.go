@@ -9,10 +9,11 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// The book stores the calendars and the end times of call phases, but it has no clock. So the
-// leader checks them ten times a second, and proposes the changes of phase that are due before the
-// clients' commands. Even after a change of leader or an outage, no order therefore arrives in a
-// phase that should have ended.
+// The market stores the calendars and the end times of call phases, but it has no clock. So the
+// leader checks them ten times a second. It proposes the changes of phase that are due before the
+// clients' commands. So even after a change of leader or an outage, no order arrives in a phase
+// that should have ended. There are two exceptions: the replicas' clocks disagree for too long, or
+// the schedule's time zone is unknown.
 
 const (
 	// phasesEvery is how often the leader checks the phases, in ns. It divides a second evenly, so
@@ -25,7 +26,7 @@ const (
 
 // phaseWatch has the state that a leader needs to propose changes of phase.
 type phaseWatch struct {
-	looked int64 // the time of day of the last check, in units of phasesEvery
+	looked int64 // the wall time of the last check, in units of phasesEvery; 0 forces a new check
 	// The field unconfirmed is the time at which a due change of phase began to wait for the other
 	// replicas' clocks, in monotonic ns. It is 0 if no change waits. holdsOrders is true while
 	// clients' commands wait too, which they do for at most clocksTimeout.
@@ -123,8 +124,8 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 }
 
 // awaitsAuctions reports whether the market has unfinished work for which a close has to wait. From
-// book.TurnsBehaviour on, a large order in continuous trading does not count, because the end of
-// the day stops it.
+// the cluster version book.TurnsBehaviour on, a large order in continuous trading does not count,
+// because the end of the day stops it.
 func awaitsAuctions(m *book.Market) bool {
 	if m.Behaviour() < book.TurnsBehaviour {
 		return m.Unfinished() != 0 && mayHaveCalls(m)

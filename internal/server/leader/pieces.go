@@ -9,45 +9,49 @@ import (
 // piece for each Tick that the leader proposes. The leader paces these Ticks, so that other
 // commands come first:
 //
-//  1. Take returns the leader's own commands before a piece: closes, cancels for disconnected
-//     sessions, and the next day.
+//  1. Leader.Take returns the leader's own commands before a piece: closes, cancels for
+//     disconnected sessions, and the next day.
 //  2. When a piece is due, one entry of clients' commands may still go before it.
-//  3. After a piece, the leader pauses for as long as the piece took, so that clients get their
-//     share of the loop.
-//  4. While clients' commands are held back, nobody can cancel an order. So a piece makes no trades
-//     in continuous trading during that time.
+//  3. After a piece, the leader normally pauses for about as long as the piece took, so that
+//     clients get their share of the loop.
+//  4. While the leader makes clients' commands wait, nobody can cancel an order. So from the
+//     cluster version book.TurnsBehaviour on, a piece makes no trades in continuous trading during
+//     that time.
 
 const (
-	// shortestPause and longestPause are the limits of the pause between two pieces, in ns. A piece
-	// that seems to take longer than longestPause has waited for a disk or for the other replicas.
+	// shortestPause and longestPause limit the pause between two Ticks that continue the market's
+	// unfinished work, in ns. A Tick that seems to take longer than longestPause has waited for a
+	// disk or for the other replicas. There is no pause while a new day is opening.
 	shortestPause, longestPause = int64(150_000), int64(20_000_000)
 )
 
-// pieceStage is the progress of the next piece. The stages follow each other in the order of the
-// constants.
+// pieceStage is the progress of the next piece, which is a Tick that continues the market's
+// unfinished work. The stages follow each other in the order of the constants.
 type pieceStage uint8
 
 const (
 	pausing pieceStage = iota
-	// A piece that is due is proposed as soon as no client's command waits. It becomes overdue
-	// after clients have had one entry, and then goes before their commands.
+	// In the stage due, the Tick for the next piece of work is proposed if no client's command
+	// waits. After clients have had one entry, the stage is overdue, and the Tick goes before their
+	// commands.
 	due
 	overdue
 	proposed
 	applied
 )
 
-// pieceWatch decides when the next piece is proposed.
+// pieceWatch decides when the leader proposes the next piece, which is a Tick that continues the
+// market's unfinished work.
 type pieceWatch struct {
 	stage pieceStage
-	// The field began is the time when the last piece was proposed, and nextAt is the time when the
-	// pause after that piece ends. Both are in monotonic ns.
+	// The field began is the time when the Tick for the last piece of work was proposed. nextAt is
+	// the time when the pause after that Tick ends. Both are in monotonic ns.
 	began, nextAt int64
 }
 
-// watch makes the next piece due when the pause has ended, but only if mayAddOutput is true. It is
-// called in each turn in which the market has unfinished work. There is no pause while a new day is
-// opening, because no client can be served then.
+// watch makes the Tick for the next piece of work due when the pause has ended, but only if
+// mayAddOutput is true. The leader calls it repeatedly while the market has unfinished work. There
+// is no pause while a new day is opening, because no client can be served then.
 func (p *pieceWatch) watch(now int64, mayAddOutput, opening bool) {
 	if p.stage == applied {
 		p.stage = pausing
@@ -58,25 +62,25 @@ func (p *pieceWatch) watch(now int64, mayAddOutput, opening bool) {
 	}
 }
 
-// rest resets the stage, unless a proposed piece is still to be applied. It is called in each turn
-// in which the market has no unfinished work.
+// rest sets the stage back to pausing, unless a proposed Tick is still to be applied. The leader
+// calls it repeatedly while the market has no unfinished work.
 func (p *pieceWatch) rest() {
 	if p.stage != proposed {
 		p.stage = pausing
 	}
 }
 
-// tickApplied is called for each applied Tick. Any Tick continues the market's work, so it counts
-// as the proposed piece.
+// tickApplied is called for each applied Tick. Any Tick continues the market's unfinished work, so
+// it counts as the Tick that was proposed for that purpose.
 func (p *pieceWatch) tickApplied() {
 	if p.stage == proposed {
 		p.stage = applied
 	}
 }
 
-// OfferPiece is called when the loop has taken all commands for an entry. If a piece is due and the
-// entry is empty, it puts the piece's Tick into c and returns true. If a piece is due and the entry
-// is not empty, Take returns the piece for the next entry.
+// OfferPiece is called when the loop has taken all commands for an entry. It does nothing unless a
+// Tick is due that continues the market's unfinished work. If the entry is empty, it puts that Tick
+// into c and returns true. Otherwise Leader.Take returns the Tick for the next entry.
 func (l *Leader) OfferPiece(emptyEntry bool, c *book.Command) bool {
 	if l.pieces.stage != due {
 		return false
@@ -88,7 +92,8 @@ func (l *Leader) OfferPiece(emptyEntry bool, c *book.Command) bool {
 	return emptyEntry
 }
 
-// takePiece puts the Tick for the next piece into c, and marks the piece as proposed.
+// takePiece puts the Tick for the next piece of the market's unfinished work into c, and records
+// that it is proposed.
 func (l *Leader) takePiece(c *book.Command) {
 	l.pieces.stage = proposed
 	l.pieces.began = l.r.Monotonic()
