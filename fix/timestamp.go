@@ -101,12 +101,12 @@ func daysOf(year, month, day int) int64 {
 	return era*146097 + doe - 719468
 }
 
-// twoDigits parses two digits. If they are not digits, it returns 1000, which is not a valid month,
-// day, hour, minute or second.
+// twoDigits parses two digits. If they are not digits, it returns 10000, which is too high for
+// every part of a date or a time, the year included.
 func twoDigits(b []byte) int {
 	hi, lo := b[0]-'0', b[1]-'0'
 	if hi > 9 || lo > 9 {
-		return 1000
+		return 10000
 	}
 	return int(hi)*10 + int(lo)
 }
