@@ -70,7 +70,12 @@ func (q *Query) Lives(ctx context.Context, id string) (*Lives, error) {
 	if len(found.lives) == 0 {
 		return nil, &NotFoundError{id, covered}
 	}
-	if slices.ContainsFunc(found.lives, func(l *life) bool { return !l.begins() || !l.ended() && !result.Open }) {
+	// The trades of an order that has ended can be cancelled or corrected until its day ends.
+	endsWithinDay := !q.span.To.IsZero()
+	mayHaveMore := func(l *life) bool {
+		return !l.begins() || l.orderID != 0 && !result.Open && (!l.ended() || endsWithinDay)
+	}
+	if slices.ContainsFunc(found.lives, mayHaveMore) {
 		whole, err := q.records.follow(ctx, found, result.Last, result.Last)
 		if err != nil {
 			return nil, err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/book"
 )
@@ -98,4 +99,37 @@ func TestALifeWithoutItsBeginningSaysSo(t *testing.T) {
 		!strings.Contains(strings.Join(missing, "\n"), "the beginning of order 1 is missing") {
 		t.Errorf("%s%q", words, missing)
 	}
+}
+
+func TestALifeHasTheTradeCancelsAfterTheSelectedTime(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	v.send(alice, order(name("a1"), book.Buy, abc, 10, 2000, book.Day))
+	v.send(bob, order(name("b1"), book.Sell, abc, 10, 2000, book.Day))
+	v.now = v.now.Add(15 * time.Hour) // the trading day goes on after midnight
+	v.record(book.TradeCancel{Match: 1, Price: 20_0000, Qty: 4})
+	for _, s := range []Selection{{To: "2021-03-01T10:00"}, {Day: "2021-03-01"}, {}} {
+		words, missing := v.tell(s, "a1")
+		if !strings.Contains(words, "It is filled: 4 of 4 traded, for 80.00.") || len(missing) > 0 {
+			t.Errorf("%+v: %s%q", s, words, missing)
+		}
+	}
+}
+
+func TestALifeTellsAChangeOfAccount(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	replace := func(id, old string, lots int64) book.Command {
+		return book.Command{Kind: book.Replace, ClientID: name(id), OrigID: name(old), Qty: lots, Price: 2000}
+	}
+	v.send(alice, order(name("a1"), book.Buy, abc, 10, 2000, book.Day), "1=OLD|")
+	v.send(alice, replace("a2", "a1", 10), "1=NEW|")
+	v.send(alice, replace("a3", "a2", 20))
+	v.send(alice, replace("a4", "a3", 30), "1=OLD|")
+	words, _ := v.tell(Selection{}, "a1")
+	var accounts []string
+	for line := range strings.Lines(words) {
+		if _, account, changes := strings.Cut(line, "; its account is now "); changes {
+			accounts = append(accounts, strings.TrimSpace(account))
+		}
+	}
+	expect(t, strings.Join(accounts, " "), "NEW OLD")
 }

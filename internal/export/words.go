@@ -26,14 +26,19 @@ func (all *Lives) Tell(out io.Writer) error {
 		if !l.begins() {
 			fmt.Fprintln(w, "  (its beginning is missing)")
 		}
-		day := ""
+		day, account := "", l.events[0].account
 		for i := range l.events {
 			e := &l.events[i]
 			if e.feedSession != day {
 				day = e.feedSession
 				fmt.Fprintf(w, "  day %s\n", day)
 			}
-			fmt.Fprintf(w, "    %s  %s\n", time.Unix(0, e.time).In(zone).Format(wordsTime), table.Printable(e.sentence(zone)))
+			sentence := e.sentence(zone)
+			if (e.kind == replaced || e.kind == reduced) && e.account != "" && e.account != account {
+				account = e.account
+				sentence += "; its account is now " + account
+			}
+			fmt.Fprintf(w, "    %s  %s\n", time.Unix(0, e.time).In(zone).Format(wordsTime), table.Printable(sentence))
 		}
 		if l.orderID != 0 {
 			fmt.Fprintf(w, "  %s\n", l.outcome(all.To))
