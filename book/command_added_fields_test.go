@@ -108,7 +108,7 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
 	NewMarket(Limits{}).Restrict(&c)
-	// clearing Credentials alone does not reject the order
+	// If Restrict clears only the field Credentials, the order is not rejected.
 	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) {
 		t.Errorf("under the first rules the log gets %+v", c)
 	}

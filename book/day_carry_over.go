@@ -1,8 +1,9 @@
 package book
 
 // Good-till orders stay open when a new day begins. The market registers each order's client order
-// id and details for the new day, and publishes each visible order in the new feed session. For a
-// million orders this takes more than a second, so each Tick does one batch.
+// id and details (optional order fields) for the new day, and publishes each visible order in the
+// new feed session. For a million orders this takes more than a second, so each Tick command
+// handles one batch of orders.
 //
 // The market can do nothing else during that time: any other command first finishes all remaining
 // batches. To avoid that delay, the leader proposes only Ticks while Market.Opening is true.
@@ -10,13 +11,13 @@ package book
 // opening is the progress of carrying the open orders into a new day.
 type opening struct {
 	busy bool
-	// pass is the position in a walk through all open orders. If an instrument has a new tick or
-	// lot size, a second walk may follow, during which pass.busy is true. It cancels the orders
-	// that do not fit the new sizes. The first walk cannot do that, because no order may end before
-	// the client order ids of all open orders are registered for the new day.
+	// The field pass is the position in a walk through all open orders. If an instrument has a new
+	// tick or lot size, a second walk may follow, during which pass.busy is true. The second walk
+	// cancels the orders that do not fit the new sizes. The first walk cannot do that, because no
+	// order may end before the client order ids of all open orders are registered for the new day.
 	pass pass
-	// kept is the first details number of the day that has ended. The DetailsTable keeps all
-	// details (optional order fields) from that number on.
+	// The field kept is the number of the first DetailsTable entry of the day that has ended. That
+	// table holds optional order fields, and keeps all entries from this number on.
 	kept uint32
 }
 
@@ -47,10 +48,10 @@ func (m *Market) continueOpening() {
 	}
 }
 
-// carryIntoDay handles one order of the walk. In the second walk, it cancels the order. In the
-// first walk, it registers and publishes the order, or moves it to the instrument's new revision
-// after a change of the tick or lot size. The new revision has a higher instrument number, so the
-// walk meets the order again there.
+// carryIntoDay handles one order of a walk through the open orders (see opening.pass). The first
+// walk registers and publishes the order. If the tick or lot size has changed, the instrument has a
+// new, higher number. The first walk then moves the order to that number if it fits, and visits it
+// again there. The second walk cancels the orders that did not fit.
 func (m *Market) carryIntoDay(slot uint32) {
 	switch retired := m.ref.Instruments[m.order(slot).Instrument].Retired; {
 	case m.opening.pass.busy:

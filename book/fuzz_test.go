@@ -36,7 +36,8 @@ func underNewestRules(commands []byte) []byte {
 }
 
 // TestCommandsWithAnyByte runs the checks of FuzzApply without the fuzzer. For each byte position
-// of a command, it plays a flow in which some commands have a random value at that position.
+// of an encoded command, it applies a random sequence of commands, some of which have a random
+// value at that position.
 func TestCommandsWithAnyByte(t *testing.T) {
 	r := rand.New(rand.NewPCG(26, 1))
 	for seed := range testnet.Share(uint64(8)) {

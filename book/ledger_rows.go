@@ -3,8 +3,9 @@ package book
 import "iter"
 
 // Each change of a balance produces a LedgerRow. The rows can be computed from the log, so they are
-// not part of the replicated state, and no snapshot or hash includes them. A market keeps the
-// newest rows in memory, but none from before its snapshot. Older rows need a replay of the log.
+// not part of the replicated state, and no snapshot or hash includes them. A market keeps its
+// newest rows in memory, and has none just after it is restored from a snapshot. Older rows need a
+// replay of the log.
 
 // LedgerKind says why a balance has changed.
 type LedgerKind uint8
@@ -58,12 +59,13 @@ const (
 // newestRows holds the newest ledger rows, oldest first. All chunks except the last are full.
 type newestRows struct {
 	chunks [][]LedgerRow
-	// Rows up to the command index in restored are missing, because the market was restored from a
-	// snapshot at that index. The slice lost says which rows were dropped since then. It is indexed
-	// by participant, and lost[0] is for all participants together.
+	// The field restored is the command index of the snapshot from which the market was restored.
+	// All rows up to that index are missing. The slice lost says which rows were dropped since
+	// then. It is indexed by participant, and lost[0] is for all participants together.
 	restored uint64
 	lost     []lostRows
-	// index and time belong to the last command that produced rows, and parts counts its rows.
+	// The fields index and time belong to the last command that produced rows. The field parts
+	// counts that command's rows.
 	index uint64
 	time  int64
 	parts uint32
@@ -111,8 +113,7 @@ func (n *newestRows) grow() {
 	n.chunks = append(n.chunks, chunk[:0])
 }
 
-// lose marks a row as dropped. From then on, readers get neither that row nor any older row of its
-// participant.
+// lose marks a row as dropped, so that the method newest no longer yields it.
 func (n *newestRows) lose(row *LedgerRow) {
 	for len(n.lost) <= int(row.Participant) {
 		n.lost = append(n.lost, lostRows{})
@@ -145,7 +146,7 @@ func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 
 // newest yields a participant's rows, newest first, or the rows of all participants if participant
 // is 0. If transfers is true, it leaves out the rows of trades and fees. The second result is a
-// command index, and the rows of all later commands are complete.
+// command index. No row of a later command is missing, and no other row is yielded.
 func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
 	after = n.restored
 	if int(participant) < len(n.lost) {

@@ -2,10 +2,11 @@ package book
 
 import "exchange/book/internal/table"
 
-// Bounds are the limits that decide whether an order is accepted. A new market takes its bounds
-// from its Limits. The command SetBounds makes the bounds part of the replicated state. From then
-// on, markets with different Limits give the same results, and a replay of the log gives the
-// original results. The Limits then only set the sizes of the tables.
+// Bounds are the capacity limits that decide whether an order is accepted. A new market takes its
+// bounds from its local configuration, the type Limits. The command SetBounds makes the bounds part
+// of the replicated state. From then on, markets with different Limits give the same results, and a
+// replay of the log gives the original results. For these three values, the Limits then only set
+// the sizes of the tables.
 type Bounds struct {
 	Orders     int `json:"orders"`
 	ClientIDs  int `json:"client_ids"`

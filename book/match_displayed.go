@@ -7,11 +7,12 @@ import (
 	"exchange/internal/planted"
 )
 
-// From IsolationBehaviour on, the answer to an order that does not trade depends only on the
-// displayed book. Otherwise a firm could find hidden orders without the risk of trading with them.
-// docs/security.md lists the exceptions.
+// From cluster version 14 (IsolationBehaviour) on, the answer to an order that does not trade
+// depends only on the displayed book. Otherwise a firm could find hidden orders without the risk of
+// trading with them. docs/security.md lists the exceptions.
 
-// maxKnownLevels is the maximum number of price levels that a check of one order examines.
+// maxKnownLevels is the maximum number of price levels that knownLevels yields. A check for
+// self-trades also uses it to limit the number of resting orders that it visits.
 const maxKnownLevels = 128
 
 // knownLevels yields the displayed price levels of a side, best first, but at most maxKnownLevels
@@ -31,8 +32,8 @@ func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Leve
 	}
 }
 
-// bestKnown returns the best displayed price of a side, or 0 if there is none. Before
-// IsolationBehaviour, hidden orders count too.
+// bestKnown returns the best displayed price of a side, or 0 if there is none. Before cluster
+// version 14 (IsolationBehaviour), hidden orders count too.
 func (m *Market) bestKnown(instrument uint16, side Side) int64 {
 	if !m.rules.hidesOrders() || planted.Bug("hidden prices are known") {
 		return m.orders.Level(m.orders.Of(instrument)[side].Best).Price

@@ -8,8 +8,9 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// An operator can set aside a command that crashes the replicas when they execute it. Ordinary
-// commands take its place in the log, so a replay needs no special case:
+// An operator can set aside a command that crashes the replicas when they execute it, so that it is
+// never executed. These ordinary commands take its place in the log, so a replay needs no special
+// case:
 //
 //  1. A halt of the whole market.
 //  2. The operator's ActionNote, for the audit log.
@@ -20,8 +21,9 @@ import (
 const SetAsideVerb = "set-aside"
 
 // SetAside takes the commands of the next log entry, and returns a copy in which commands[at] is
-// set aside. It changes neither the market nor its arguments. Before cluster version 12, the result
-// has no ActionNote, because the audit log cannot store it.
+// replaced. In its place come a halt of the market, the audit note, and a reject if the command is
+// a client's request that needs one. SetAside changes neither the market nor its arguments. Before
+// cluster version 12, the result has no note, because the audit log cannot store it.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)
@@ -108,7 +110,8 @@ func sessionReject(c *Command) Command {
 }
 
 // Explain describes a command of the next log entry for an operator: what the command asks for, and
-// who sent it. The text never contains a password or a field of a record.
+// who sent it. The text never contains a password, or the fields of a Record (a change of reference
+// data or settings).
 func (m *Market) Explain(c *Command) string {
 	switch {
 	case c.Session != 0 && int(c.Session) <= m.NumSessions() && c.Kind != Gateway:
@@ -128,7 +131,8 @@ func (m *Market) Explain(c *Command) string {
 	return fmt.Sprintf("the command %v%s %s", c.Kind, m.ref.explainInstrument(c), m.operations.explainAuthor())
 }
 
-// explainBacklog describes the order or request that a busy instrument processes next.
+// explainBacklog describes the order or request that an instrument with unfinished matching
+// processes next.
 func (m *Market) explainBacklog(number uint16) string {
 	name := m.InstrumentEntry(number).Name
 	if slot := m.orders.firstQueued(number); slot != 0 {

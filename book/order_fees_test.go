@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// feesRecord parses a story line with a record about fees or required buying power. It returns nil
-// for any other line. Rates are in millionths, and "-" as a participant's rate means that the
-// instrument's rate applies.
+// feesRecord parses a line of a test script that sets fees or requires buying power, and returns
+// its Record. It returns nil for any other line. Rates are in millionths, and "-" as a
+// participant's rate means that the instrument's rate applies.
 func (s *story) feesRecord(words []string) Record {
 	rate := func(word string) int32 {
 		n, err := strconv.ParseInt(word, 10, 32)
@@ -120,8 +120,8 @@ func (a *auditor) follow(events []Event) {
 	}
 }
 
-// The random flow also checks the invariants of funds after each command, and compares the market
-// with a copy that is restored from a snapshot.
+// This test applies random commands while the fees change. It also checks the invariants of funds
+// after each command, and compares the market with a copy that is restored from a snapshot.
 func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 	kinds, rebates := map[LedgerKind]int{}, 0
 	for seed := range uint64(8) {

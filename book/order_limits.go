@@ -11,19 +11,21 @@ import (
 )
 
 // This file has the risk limits of instruments and participants. A new or replaced order is checked
-// in this sequence, and the first limit that it exceeds is the reject reason:
+// in this sequence, and the first limit that it exceeds is the reject reason. Before cluster
+// version 14, the order rate is checked last instead of first.
 //
 //  1. The participant's order rate (countRate).
 //  2. The instrument's collar, maximum quantity and maximum value (limitReason).
 //  3. The minimum value and the buying power (order_funds.go).
 //  4. The participant's open orders, open value, day's value and position (accountReason).
 //
-// Step 4 needs the totals of each participant's open orders, which expose keeps up to date. A
-// ladder is one of an instrument's lists of open orders, such as the bids or the sell stops. An
+// Step 4 needs the totals of each participant's open orders, which Market.expose keeps up to date.
+// A ladder is one of an instrument's lists of open orders, such as the bids or the sell stops. An
 // order counts towards the totals while it is in a ladder.
 
-// MoneyDecimals is the number of decimals of all money values in limits. So their unit is 1/10,000
-// of the currency, regardless of the instrument's Decimals.
+// MoneyDecimals is the number of decimals of the money values in InstrumentLimits and
+// ParticipantLimits. So their unit is 1/10,000 of the currency, regardless of the instrument's
+// Decimals.
 const MoneyDecimals = risk.MoneyDecimals
 
 // InstrumentLimits has an instrument's risk limits and price bands, which the field names call
@@ -169,8 +171,9 @@ func (m *Market) Position(participant, instrument uint16) Position {
 
 // openValue returns the value of an open order's unfilled quantity, in the units of MoneyDecimals.
 // It uses the limit price, or else the stop price. A market order that waits for an auction uses
-// the instrument's valuation price. If keepValuation has stored a higher price, that price applies.
-// The order must be in a ladder.
+// the price stored in the instrument's field valuation. If keepValuation has stored a higher price
+// for the order, that price applies. An order with a budget is worth its budget. The order must be
+// in a ladder (one of the instrument's lists of open orders).
 func (m *Market) openValue(o *order) int64 {
 	l := &m.ref.Instruments[o.Instrument]
 	price := o.Price * l.Tick
@@ -189,9 +192,10 @@ func (m *Market) openValue(o *order) int64 {
 }
 
 // expose adds an order to the totals of open orders (sign 1), or removes it (sign -1). The totals
-// are its participant's open value, position and hold, and the instrument's counts of special
-// orders. Call expose after the order enters a ladder, and before it leaves. To change an open
-// order's price or quantity, remove the order from the totals first, and add it again afterwards.
+// are its participant's open value, position and reserved funds, and the instrument's counts of
+// auction-only, post-only and all-or-none orders. Call expose after the order enters a ladder (a
+// list of open orders), and before it leaves. To change an open order's price or quantity, remove
+// the order from the totals first, and add it again afterwards.
 func (m *Market) expose(o *order, sign int64) {
 	l := &m.ref.Instruments[o.Instrument]
 	open := int64(o.Open) * l.Lot
@@ -237,7 +241,8 @@ func (m *Market) lowerOpen(slot, off uint32, fill bool) (seen uint32) {
 }
 
 // likelyPrice returns the price at which a market order is valued, in ticks. That is the reference
-// price, or else the best displayed price on the opposite side. It returns 0 if neither exists.
+// price, or else the best price that bestKnown finds on the opposite side. It returns 0 if neither
+// exists.
 func (m *Market) likelyPrice(instrument uint16, side Side) int64 {
 	return cmp.Or(m.ref.referencePrice(instrument), m.bestKnown(instrument, 1-side))
 }
@@ -247,7 +252,8 @@ func (m *Market) likelyPrice(instrument uint16, side Side) int64 {
 type proposal struct {
 	levels.Kind
 	price, stop, total, open int64
-	// replaces is the slot of the order that is being replaced, or 0 for a new order.
+	// The field replaces is the slot, in the table of open orders, of the order that is being
+	// replaced. It is 0 for a new order.
 	replaces uint32
 }
 
@@ -310,8 +316,8 @@ func (m *Market) changeRateReason(o *order, total int64, sameTerms bool) Reason 
 }
 
 // countRate counts the command against its participant's order rate, and returns the reject reason
-// if the rate is exceeded. A request that has waited in a busy instrument was counted when it
-// arrived, so that earlier result is used.
+// if the rate is exceeded. A request may have waited in a queue while its instrument's matching was
+// unfinished. Such a request was counted when it arrived, so countRate returns that earlier result.
 func (m *Market) countRate(session uint16) Reason {
 	switch a, r := m.accountOf(session), m.turn.request; {
 	case r == nil:
@@ -379,8 +385,8 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 	return why
 }
 
-// dayValueReason checks max_day_value again for an order that has waited in a busy instrument's
-// queue. Other orders may have traded since this order was accepted.
+// dayValueReason checks the limit max_day_value again for an order that was queued while its
+// instrument's matching was unfinished. Other orders may have traded since this order was accepted.
 func (m *Market) dayValueReason(o *order) Reason {
 	a, l := m.accountOf(o.Session), &m.ref.Instruments[o.Instrument]
 	if a.MaxDayValue == 0 {
@@ -416,7 +422,7 @@ func (r Reason) IsLimit() bool {
 }
 
 // setEventReason sets an event's reason. If the reason is a limit, it also sets the limit's value,
-// which breach has stored.
+// which the method breach has stored.
 func (ve *venue) setEventReason(e *Event, why Reason) { e.setReason(why, ve.breached) }
 
 // LimitDecimals returns the number of decimals of Event.Limit for this reason. d has the decimals

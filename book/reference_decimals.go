@@ -49,8 +49,8 @@ const (
 // WithFee returns a copy of d in which fees have at least the given number of decimal places. That
 // number must not exceed 8. The decimals of prices and quantities stay the same.
 //
-// WithFee(0) removes the setting, and so returns a value as MakeDecimals makes it. Any other value
-// needs cluster version 15. The feed and Event.Decimals never include the setting.
+// WithFee(0) removes the setting, and so returns a value as MakeDecimals makes it. A value that has
+// the setting needs cluster version 15. The feed and Event.Decimals never include the setting.
 func (d Decimals) WithFee(places int) Decimals {
 	d = Decimals(uint16(d))
 	if places <= d.Fee() {

@@ -14,7 +14,7 @@ import (
 // new session number. Retiring has three steps:
 //
 //  1. The session's new orders and Logons are rejected.
-//  2. A sweep cancels its open orders in batches (order_sweep.go), with reports and drop copies.
+//  2. Its open orders are cancelled in batches (order_sweep.go), with reports and drop copies.
 //  3. The session is closed: its connection ends, and it gets no further drop copies.
 //
 // If the name is added again for the same participant and the same kind of session, it gets its old
@@ -53,8 +53,8 @@ type ParticipantChange struct {
 	ParticipantSpec
 	Op Op `record:"op"`
 	// SameCustomer brings a removed participant back, with its balances and its history. Without
-	// SameCustomer, the name goes to a new person (reference_persons.go). The field needs cluster
-	// version 15.
+	// SameCustomer, the name goes to a new customer, who does not see that history
+	// (reference_persons.go). The field needs cluster version 15.
 	SameCustomer bool `record:"same_customer"`
 }
 
@@ -86,7 +86,8 @@ func (m *Market) unusedParticipant() uint16 {
 		if p.Retired && !inGroup[number] && m.isForgotten(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
 			return uint16(number)
 		}
-		// A group has the number of its lowest member, so this loop sees all other members first.
+		// A self-trade group has the number of its lowest member. So this descending loop sees all
+		// other members before that one.
 		inGroup[p.Group] = true
 	}
 	return 0
@@ -127,17 +128,17 @@ type SessionSpec struct {
 	// Reset says when the session's sequence numbers are reset. It has the values that ResetRule
 	// returns.
 	Reset string `record:"reset"`
-	// Settings is for the gateways, and the market does not interpret it. It is empty if the
-	// session is retired, or if an AddSession command added the session and no record has changed
-	// it since.
+	// Settings is a text for the gateways, and the market does not interpret it. It is empty if the
+	// session is retired (see SessionEntry). It is also empty if an AddSession command added the
+	// session, and no SessionChange has changed it since.
 	Settings string `record:"settings"`
 }
 
 const specFlags = SessionSettings | DropCopy
 
-// SessionEntry has the reference data that the market stores under one session number. Session has
-// the live state, such as the sequence numbers. Retired is true if the session was removed, or if
-// its name now has another session number.
+// SessionEntry has the reference data that the market stores under one session number. The method
+// Market.Session returns the live state, such as the sequence numbers. Retired is true if the
+// session or its participant was removed, or if its name now has another session number.
 type SessionEntry struct {
 	SessionSpec
 	Retired bool
@@ -150,22 +151,24 @@ func (m *Market) SessionEntry(number uint16) SessionEntry {
 		m.ResetRule(number), e.settings}, m.SessionRetired(number)}
 }
 
-// SessionRetired reports whether a session is retired. It is cheaper than SessionEntry.
+// SessionRetired reports whether a session is retired: it or its participant was removed, or its
+// name now has another session number. It is cheaper than SessionEntry.
 func (m *Market) SessionRetired(number uint16) bool {
 	return m.reference.sessions[number].retired != NoReason
 }
 
-// sessionEntry holds the reference data of a session that is not in package session. It is used
-// from cluster version 12 on.
+// sessionEntry holds the part of a session's reference data that package session does not store. It
+// is used from cluster version 12 on.
 type sessionEntry struct {
 	settings, reset string
 	sum             uint64 // the hash of settings and reset
-	// retired is the reason why the session was retired, or NoReason. day is the value of
-	// reference.days at that time.
+	// The field retired is the reason why the session was removed or renumbered, or NoReason. The
+	// field day is the value of reference.days at that time.
 	retired Reason
 	day     uint64
-	// closed is true once a retired session's orders have ended and its connection is closed.
-	// replaced is true if the session's name no longer leads to this session number.
+	// The flag closed is true once a retired session's orders have ended and its connection is
+	// closed. The flag replaced is true if the session's name no longer leads to this session
+	// number.
 	closed, replaced bool
 }
 
@@ -197,8 +200,8 @@ func (r *reference) sessionNamed(name string) (uint16, bool) {
 	return 0, false
 }
 
-// noteSession adds a session to the indexes by name. Web sessions are left out, because no record
-// or logon may name them.
+// noteSession adds a session to the indexes by name. The sessions of REST clients are left out,
+// because no SessionChange or logon may name them.
 func (r *reference) noteSession(sessions *session.Table, number uint16) {
 	s := &sessions.All[number]
 	if s.IsWeb() {
@@ -230,8 +233,8 @@ type SessionChange struct {
 	Op Op `record:"op"`
 }
 
-// keeps reports whether the session in the record can keep the given session number, which it has
-// had so far. The protocol, the participant and the flag DropCopy must be unchanged.
+// keeps reports whether the changed session can keep the given session number, which it has had so
+// far. The protocol, the participant and the flag DropCopy must be unchanged.
 func (r *SessionChange) keeps(m *Market, number uint16) bool {
 	s := &m.sessions.All[number]
 	return number != 0 && Protocol(s.Protocol) == r.Protocol && s.Flags&DropCopy == r.Flags&DropCopy &&
@@ -265,8 +268,9 @@ func (r SessionChange) check(m *Market) Preview {
 	return Preview{Reason: why}
 }
 
-// daysRetired is the number of changes of the trading day after which a retired session's number
-// can be reused. By then the market has forgotten the session's client order ids (clientid.Past).
+// daysRetired is how many trading days must begin after a session was removed or renumbered, before
+// its old number can be reused. By then the market has forgotten the session's client order ids
+// (clientid.Past).
 const daysRetired = 8
 
 // unusedSession returns a session number that can be reused for a session of the given protocol, or
@@ -382,7 +386,7 @@ func (m *Market) sessionAdded(number uint16, name ClientID) {
 	e.Session, e.ClientID, e.Flags = number, name, m.sessions.All[number].Flags
 }
 
-// sessionsOf returns the sessions whose orders a sweep selects. The sweep must be for one session
+// sessionsOf returns the sessions whose orders the bulk cancel s selects. s must be for one session
 // or one participant.
 func (m *Market) sessionsOf(s *sweep) []uint16 {
 	if s.whose == ofSession {
@@ -391,8 +395,9 @@ func (m *Market) sessionsOf(s *sweep) []uint16 {
 	return m.sessions.Of(s.of)
 }
 
-// retire marks the sessions that s selects as retired. It then starts s as a sweep, which cancels
-// their orders in batches. If they have no open orders, it closes the sessions at once.
+// retire marks the sessions that s selects as retired, so that they can no longer log on or enter
+// orders. It then starts the bulk cancel s, which cancels their orders in batches. If they have no
+// open orders, it closes the sessions at once.
 func (m *Market) retire(s sweep) {
 	open := 0
 	for _, number := range m.sessionsOf(&s) {
@@ -415,8 +420,8 @@ func (m *Market) retire(s sweep) {
 	}
 }
 
-// closeRetired closes the retired sessions of a sweep that has finished. It does nothing if the
-// sweep was not started by retire.
+// closeRetired closes the retired sessions whose orders the bulk cancel s has finished cancelling.
+// It does nothing if s was not started by Market.retire.
 func (m *Market) closeRetired(s *sweep) {
 	if s.why != SessionRemoved && s.why != SessionMoved && s.why != ParticipantRemoved {
 		return

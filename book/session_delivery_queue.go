@@ -12,8 +12,9 @@ const (
 	maxSpareChunks = 1024
 )
 
-// keptReport is an undelivered report. The field number is the outbound sequence number that a
-// receipt must reach to confirm the report.
+// keptReport is a report that the client is not yet known to have received. A receipt is a
+// gateway's confirmation that the client has received a range of outbound sequence numbers. It must
+// reach the field number to confirm this report.
 type keptReport struct {
 	Event
 	number uint64
@@ -32,8 +33,8 @@ type reportQueue struct {
 	start, len int
 }
 
-// reportPool provides the chunks for all queues. spare is a list of empty chunks, and spares is its
-// length. len counts the reports in all queues together.
+// reportPool provides the chunks for all queues. The field spare is a list of empty chunks, and
+// spares is the length of that list. The field len counts the reports in all queues together.
 type reportPool struct {
 	spare       *reportChunk
 	spares, len int
@@ -99,8 +100,8 @@ func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 // that were added to Event later (command_added_fields.go).
 const storedReportBytes = MaxEventLen + 8 + 1
 
-// code writes or reads a queue in a snapshot: its length, and then the three fields of each
-// keptReport.
+// code writes a queue to a snapshot, or reads it from one. The format is the queue's length, and
+// then the three fields of each keptReport.
 func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 	if c.Reading {
 		for range state.Each[uint32](c, 0, maxUndelivered, "undelivered reports") {

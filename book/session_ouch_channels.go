@@ -13,7 +13,8 @@ import (
 // gets the state for all 255 other channels, and keeps it. At most Limits.Channels sessions can
 // have that state. If there is no room, the request is rejected, and its UserRefNum stays unused.
 
-// ChannelAt is the offset of the channel in an OUCH id, right after the UserRefNum.
+// ChannelAt is the offset of the channel in the ClientID of an OUCH order, right after the
+// UserRefNum.
 const ChannelAt = clientid.ChannelAt
 
 // ChannelID returns the client order id for a UserRefNum in a channel. All bytes after the channel
@@ -24,7 +25,8 @@ func ChannelID(channel uint8, number uint32) ClientID {
 	return id
 }
 
-// Channel returns the channel of an OUCH id. It returns 0 for any other id.
+// Channel returns the channel (UserRefIdx) in the client order id of an OUCH order. It returns 0
+// for any other id.
 func (id *ClientID) Channel() uint8 {
 	if id[0] != NumberedID {
 		return 0

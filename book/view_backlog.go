@@ -7,14 +7,15 @@ import "exchange/book/internal/levels"
 type Backlog struct {
 	Instrument uint16
 	// Participant is the owner of the order that is being matched. If there is no such order, it is
-	// the participant that made the instrument busy, or 0 if an operator or the calendar did.
+	// the participant whose request began the unfinished matching, or 0 if an operator or the
+	// calendar began it.
 	Participant uint16
 	// Queued counts the triggered stops, orders and requests that wait in the instrument.
 	Queued int
 }
 
-// Backlogs appends a Backlog for each busy instrument to dst, in the order in which the market will
-// continue their matching.
+// Backlogs appends a Backlog to dst for each instrument with unfinished matching, in the order in
+// which the market will continue their matching.
 func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	for _, number := range m.matching.busy {
 		number = m.ref.Current(number)
@@ -31,8 +32,9 @@ func (m *Market) Backlogs(dst []Backlog) []Backlog {
 	return dst
 }
 
-// HasAuctionWork reports whether an auction is in progress, or may still have to wait for a busy
-// instrument. The Ticks that PieceWithoutTrades returns are enough to finish that work.
+// HasAuctionWork reports whether an auction is being executed, or an instrument outside continuous
+// trading has unfinished matching. The Ticks that PieceWithoutTrades returns are enough to finish
+// that work.
 func (m *Market) HasAuctionWork() bool {
 	return len(m.venue.working) != 0 || m.nextBusy(false) >= 0
 }
@@ -40,7 +42,7 @@ func (m *Market) HasAuctionWork() bool {
 // withoutTrades is the Code of the Tick that PieceWithoutTrades returns.
 const withoutTrades = 'W'
 
-// PieceWithoutTrades returns a Tick that does the next batch (piece) of all unfinished work, except
-// continuous matching. From TurnsBehaviour on, the leader proposes this Tick while clients cannot
-// cancel their orders.
+// PieceWithoutTrades returns a Tick that does the next batch of the market's unfinished work,
+// except continuous matching. From cluster version 15 (TurnsBehaviour) on, the leader proposes this
+// Tick while clients cannot cancel their orders.
 func PieceWithoutTrades() Command { return Command{Kind: Tick, Code: withoutTrades} }

@@ -17,9 +17,9 @@ type replica struct {
 	apply func(index uint64, command []byte)
 }
 
-// turn is one pass of a replica's loop. In a real process, now comes from a monotonic clock, and
-// each replica has its own goroutine. Here the time is virtual, and one loop drives all three
-// replicas.
+// turn runs one iteration of a replica's loop. In a real process, the argument now comes from a
+// monotonic clock, and each replica has its own goroutine. Here the time is virtual, and one loop
+// drives all three replicas.
 func (r *replica) turn(now int64) {
 	r.node.Poll(now)
 	for {

@@ -3,9 +3,9 @@ package consensus
 import "exchange/internal/planted"
 
 // This file computes the failure timeout. The transport reports at once that a process has died. A
-// process that only hangs counts as failed ("silent") when its counter has not changed for
-// silentIntervals heartbeats. But on a busy machine, a healthy replica sometimes waits that long
-// for a processor. So each node measures two kinds of delay:
+// process that only hangs counts as failed ("silent") when its heartbeat counter has not changed
+// for silentIntervals heartbeats. But on a busy machine, a healthy replica sometimes waits that
+// long for a processor. So each node measures two kinds of delay:
 //
 //   - how late its own heartbeats are,
 //   - for how many heartbeats a voter's counter stopped before it continued.
@@ -16,13 +16,14 @@ import "exchange/internal/planted"
 // has an upper bound, and on a quiet machine it does not grow.
 
 const (
-	// silentIntervals is the number of heartbeats without progress that take a peer's score from
+	// silentIntervals is the normal failure timeout, in heartbeats. Each peer has a liveness score,
+	// which falls by one for each heartbeat without progress. This many heartbeats take it from
 	// scoreMax to below scoreDead.
 	silentIntervals = scoreMax - scoreDead + 1
 	// stoppedIntervals is the length, in heartbeats, from which a delay is ignored. Such a delay
-	// means that the replica was stopped, not that it waited for a processor. A leader that is
-	// stopped until another replica leads wakes up after about silentIntervals. The value is lower
-	// than that, because delays are measured in whole heartbeats.
+	// means that the replica was suspended, not that it waited for a processor. A leader that is
+	// suspended until another replica leads wakes up after about silentIntervals. stoppedIntervals
+	// is lower than that, because delays are measured in whole heartbeats.
 	stoppedIntervals = silentIntervals * 3 / 4
 	// delayFactor times the second longest delay is added to the timeout. The factor is large,
 	// because the longest delay of an hour is several times that of a few seconds.
@@ -58,7 +59,7 @@ func (d *delays) add(delay, now, window int64) {
 	}
 }
 
-// turn begins a new window if the current window has ended.
+// turn begins a new measuring window if the current window has ended.
 func (d *delays) turn(now, window int64) {
 	if now < d.until {
 		return
@@ -71,13 +72,13 @@ func (d *delays) turn(now, window int64) {
 	d.until = now + window
 }
 
-// second returns the second longest delay of both windows.
+// second returns the second longest delay of the current and the previous window together.
 func (d *delays) second() int64 {
 	return max(min(d.present[0], d.last[0]), d.present[1], d.last[1])
 }
 
 // extendedTimeout returns the extended failure timeout on a busy machine, in ns. It returns 0 on a
-// quiet machine, where the score alone determines when a peer has failed.
+// quiet machine, where the normal timeout of silentIntervals heartbeats applies.
 func (n *Node) extendedTimeout() int64 {
 	n.delays.turn(n.now, delayWindow*n.cfg.HeartbeatInterval)
 	if d := n.delays.second(); d > 0 && !planted.Bug("silence not adapted to delays") {

@@ -20,8 +20,9 @@ import (
 // AcceptorConfig has the settings that are the same for all connections. A field that is 0 gets its
 // default.
 type AcceptorConfig struct {
-	// LogonTimeout is how long a new connection may take to send its Logon, in ns. The default is
-	// 10 s.
+	// LogonTimeout is how long a new connection may take to send its Logon, in ns. A Logon may also
+	// wait at least this long for the session's old connection at another replica to close. The
+	// default is 10 s.
 	LogonTimeout int64
 	// LogoutTimeout is how long a client may take to answer our Logout, in ns. The default is 5 s.
 	LogoutTimeout int64
@@ -30,9 +31,10 @@ type AcceptorConfig struct {
 	// connection is closed as soon as the answer is written. A client that we log out at the start
 	// of a new day has the same time for its answer.
 	LogoutLinger int64
-	// MaxFrame is the length limit for messages of a logged-on session, and MaxLogonFrame is the
-	// limit before the Logon. Both are in bytes, and default to the constants of the same names.
-	// MaxFrame cannot be set above its default, and MaxLogonFrame cannot be set above MaxFrame.
+	// MaxFrame is the length limit for messages of a logged-on session. MaxLogonFrame is the limit
+	// for the first message, which must be the Logon. Both are in bytes, and default to the
+	// constants of the same names. MaxFrame cannot be set above its default, and MaxLogonFrame
+	// cannot be set above MaxFrame.
 	MaxFrame, MaxLogonFrame int
 	// Application handles the application messages. If it is nil, they are requests to the
 	// exchange.
@@ -51,7 +53,7 @@ const (
 	defaultLogoutTimeout = 5 * nanosPerSecond
 )
 
-// ClosedByClient is the reason that Closed returns after Hangup or EndOfInput.
+// ClosedByClient is the reason that Closed returns if Hangup or EndOfInput has closed the acceptor.
 const ClosedByClient = "connection closed by the client"
 
 // acceptorState is the state of a connection.
@@ -97,8 +99,8 @@ type Acceptor struct {
 	session SessionConfig
 	claimed bool
 	epoch   uint32
-	// expected is the MsgSeqNum that the next inbound message must have. It is ahead of the book's
-	// value while submitted commands are not yet applied.
+	// The field expected is the MsgSeqNum that the next inbound message must have. It is ahead of
+	// the book's value while submitted commands are not yet applied.
 	expected uint64
 	// lastOut is the sequence number of the last event that was delivered.
 	lastOut uint64
@@ -110,20 +112,21 @@ type Acceptor struct {
 	resetAt     int64
 	receipts    receipts
 	clientClock clientClock
-	// answering is not 0 while a long answer is in progress: a mass status or a list of
-	// instruments. It holds the MsgSeqNum of the request, or answeringUpdate for an update of a
-	// list. Input is paused until the answer is complete, so that a client cannot pile up such
-	// expensive requests. The progress of a list is in the next field.
+	// The field answering is not 0 while a mass status or a list of instruments is being sent. It
+	// holds the MsgSeqNum of the request, or answeringUpdate for an update of a list. Input is
+	// paused until the answer is complete, so that a client cannot pile up such expensive requests.
+	// The field answer has the progress of a list.
 	answering uint64
 	answer    listAnswer
 	market    marketData
 	captures  captures
 	throttle  throttle
-	// contested is this connection's Logon, while it waits because the session has another
-	// connection.
+	// The field contested holds this connection's Logon, while that Logon waits because the session
+	// has another connection.
 	contested contested
-	// closeOnLogout is set if the connection is to close as soon as our Logout is written. answered
-	// is set if our Logout answers the client's Logout, so that the client should disconnect next.
+	// closeOnLogout is set if the connection is to close as soon as our Logout is written. The flag
+	// answered is set if our Logout answers the client's Logout, so that the client should
+	// disconnect next.
 	closeOnLogout, answered bool
 	// sessionClosed is set once the book regards this connection as ended.
 	sessionClosed bool
@@ -136,7 +139,7 @@ type Acceptor struct {
 	// index is the MsgType minus 'D'.
 	patterns [4]pattern
 	filled   filled
-	carried  []byte // the last request's carried fields (details.go); the buffer is reused
+	carried  []byte // reused buffer for the request's fields that reports must echo (details.go)
 	cmds     []book.Command
 	out      []byte
 	ctx      EncodeContext
@@ -150,8 +153,8 @@ type logonSeen struct {
 	heartbeat           uint16
 	// reset is set if the client asked for a reset of the sequence numbers (141=Y).
 	reset bool
-	// command is the Logon command, which may have to be submitted again. arrived is the time at
-	// which the Logon arrived.
+	// The field command is the Logon command, which may have to be submitted again. The field
+	// arrived is the time at which the Logon arrived.
 	command book.Command
 	arrived int64
 }
@@ -162,9 +165,10 @@ type timers struct {
 	started, lastIn, lastOut, logoutBy int64
 	// heartbeat is HeartBtInt in ns, or 0 if heartbeats are off.
 	heartbeat int64
-	// testing is set while a TestRequest is unanswered. The field asked is the time at which an
-	// Initiator sent that TestRequest. The field challenged is the time at which an Acceptor last
-	// submitted a TestRequest because a second connection wanted the session.
+	// The flag testing is set from a TestRequest that the peer's silence has caused until the
+	// peer's next message. The field asked is the time at which an Initiator sent that TestRequest.
+	// The field challenged is the time at which an Acceptor last submitted a TestRequest because a
+	// second connection wanted the session.
 	testing           bool
 	asked, challenged int64
 }
@@ -312,9 +316,9 @@ func (a *Acceptor) EndOfInput(now int64) {
 }
 
 // Commands returns the new commands, which the caller must submit in order. Each command is
-// returned only once. The slice is valid until the next call of any method. Receive produces
-// commands only for the messages that it reads and for those buffered after a gap, so their number
-// is bounded.
+// returned only once. The slice is valid until the next call of any method. The number of commands
+// from one call of Receive is bounded: they come only from the messages that it reads, and from
+// those that were buffered after a sequence gap.
 func (a *Acceptor) Commands() []book.Command {
 	cmds := a.cmds
 	a.cmds = a.cmds[:0]
@@ -357,8 +361,9 @@ func (a *Acceptor) Over() bool {
 	return a.state == stateClosed && a.logon.inSeq == 0 && (a.epoch == 0 || a.sessionClosed)
 }
 
-// Session returns the session's number in the book and the connection's epoch. Each is 0 while it
-// is unknown. The number is known once the Logon is submitted, and the epoch once it is answered.
+// Session returns the session's number in the book, and the epoch, which identifies this connection
+// among the session's connections. Each is 0 while it is unknown. The number is known once the
+// Logon is submitted, and the epoch once the Logon is answered.
 func (a *Acceptor) Session() (number uint16, epoch uint32) {
 	if !a.claimed {
 		return 0, 0
@@ -393,11 +398,11 @@ func (a *Acceptor) close(reason string) {
 }
 
 // disconnect submits a Disconnect command. If the client is known to have received every message,
-// the command includes a last receipt (receipts.go). Without such a receipt, no command is needed
-// if the book has already ended the connection.
+// the command includes a receipt that says so (receipts.go). Without such a receipt, no command is
+// needed if the book has already ended the connection.
 //
-// The command needs the connection's epoch. So while our Logon command is unanswered, disconnect
-// does nothing, and onAnswer calls it again.
+// The command needs the epoch, which the book gives the connection in its answer to the Logon. So
+// while our Logon command is unanswered, disconnect does nothing, and onAnswer calls it again.
 func (a *Acceptor) disconnect() {
 	if a.epoch == 0 || a.sessionClosed && !a.receipts.final || a.logon.inSeq != 0 {
 		return

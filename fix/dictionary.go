@@ -48,11 +48,12 @@ type fieldRule struct {
 	defined bool
 	format  format
 	place   place
-	// unread is set for a body field that the order handlers do not interpret: its tag is not in
-	// the set named understood. The field reported is set if an ExecutionReport may have the tag.
+	// The flag unread is set for a body field that the order handlers do not interpret, because its
+	// tag is not in the variable understood. The flag reported is set if an ExecutionReport may
+	// have the tag.
 	unread, reported bool
-	// values is the index of the field's allowed values in Version.values. It is 0 if any value is
-	// allowed.
+	// The field values is the index of this tag's allowed values in Version.values. It is 0 if any
+	// value is allowed.
 	values uint16
 	// goodBytes says for each one-byte value whether badValue accepts it. It is a fast path: half
 	// of an order's values have only one byte.
@@ -115,7 +116,7 @@ type messageRule struct {
 	allowed  tagSet
 	required []int
 	groups   []groupAt
-	// If the set in fields is not nil, only its tags count as defined in this message. The session
+	// If fields is not nil, only the tags in that set count as defined in this message. The session
 	// messages of FIXT.1.1 have such a set, because they may use only the tags of FIXT.1.1 itself.
 	fields *tagSet
 }
@@ -131,7 +132,7 @@ type Version struct {
 	// isFIX42 is set for FIX.4.2. Its reports have ExecTransType (20), and it lacks the ExecTypes F
 	// and I.
 	isFIX42 bool
-	// triggered is the ExecType that reports a triggered stop order.
+	// The field triggered is the ExecType that reports a triggered stop order.
 	triggered byte
 
 	fields [indexedTags]fieldRule
@@ -140,7 +141,8 @@ type Version struct {
 	// MsgTypes, and the map is for the other MsgTypes.
 	one    [128]*messageRule
 	longer map[string]*messageRule
-	// known has every MsgType that the version defines, including those that we do not support.
+	// The map known has every MsgType that the version defines, including those that we do not
+	// support.
 	known        map[string]bool
 	header       []int // required header fields, besides 8, 9 and 35
 	headerGroups []groupAt
@@ -338,8 +340,8 @@ func (b *bodyReader) envelope(s *versionSpec) {
 	b.read(func(tag int, required bool) { v.fields[tag].place = inTrailer }, nil)
 }
 
-// read parses tags up to the end of the list or of the current group, and calls tell for each tag.
-// It appends the repeating groups that it finds to groups.
+// read parses tags up to the end of the list or of the current group, and calls the function tell
+// for each tag. It appends the repeating groups that it finds to *groups.
 func (b *bodyReader) read(tell func(tag int, required bool), groups *[]groupAt) {
 	for {
 		for b.words != "" && b.words[0] <= ' ' {

@@ -10,8 +10,8 @@ import (
 //
 //  1. readFrames takes the next frame from the framer, unless input is paused.
 //  2. readFrame tries the fast path (pattern.go). Otherwise it parses and validates the frame.
-//  3. sessionFrame applies the session rules. A MsgSeqNum that is too high opens a gap
-//     (tooHigh). A MsgSeqNum that is too low is a duplicate or ends the session (alreadySeen).
+//  3. sessionFrame applies the session rules. A MsgSeqNum that is too high opens a sequence gap
+//     (tooHigh). One that is too low usually is a duplicate or ends the session (alreadySeen).
 //  4. dispatch handles a valid message with the expected MsgSeqNum, and submits the command that
 //     uses up that sequence number.
 //  5. readKept continues with any messages that were buffered after a gap and are now in order.
@@ -127,9 +127,9 @@ type inbound struct {
 	m     *Message
 	fault fault
 	seq   uint64
-	// possDup is set if the message has 43=Y. The field kept is set if the message was buffered
-	// after a gap. Its time, CompIDs and rate were then checked on arrival, and are not checked
-	// again. The field refused is set if the message exceeded the rate limit.
+	// possDup is set if the message has 43=Y. The flag kept is set if the message was buffered
+	// after a sequence gap. Its time, CompIDs and rate are then not checked a second time. The flag
+	// refused is set if the message exceeded the rate limit.
 	possDup, kept, refused bool
 }
 
@@ -225,7 +225,8 @@ func (a *Acceptor) inWindow(now int64, m *Message) bool {
 }
 
 // sentInWindow reports whether a SendingTime is close enough to our clock. It also records that
-// time in clientClock, from which confirm decides whether a receipt is due.
+// time in a.clientClock. The method confirm uses it to judge which of our messages the client must
+// have received.
 func (a *Acceptor) sentInWindow(now, sent int64) bool {
 	a.clientClock.note(now, sent)
 	window := a.session.SendingTimeWindow
@@ -281,8 +282,9 @@ func (a *Acceptor) jumpTo(next uint64) {
 }
 
 // tooHigh handles a message whose MsgSeqNum is higher than expected. It buffers the message, and
-// asks the client to resend the missing messages. A Logout is answered at once. So is a
-// ResendRequest, because the client may wait for our resend before it starts its own.
+// asks the client to resend the missing messages. A valid Logout is only answered, and not
+// buffered. A valid ResendRequest is also answered at once, because the client may wait for our
+// resend before it starts its own.
 func (a *Acceptor) tooHigh(now int64, in *inbound) {
 	if !in.fault.found && in.m.is(tagMsgType, '5') {
 		a.answerLogout(now, in.m)

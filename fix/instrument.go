@@ -39,9 +39,9 @@ type Listing struct {
 	// is none.
 	ReferencePrice int64
 
-	// bare is set if the instrument was listed like a share: with a short symbol, the default
-	// decimals and no currencies. Even if it is a currency pair, its orders may name the market's
-	// currency in Currency (15), because clients rely on that.
+	// The flag bare is set if the instrument was listed like a share: without a separate feed
+	// symbol, with the default decimals, and without currencies. Even if it is a currency pair, its
+	// orders may name the market's currency in Currency (15), because clients rely on that.
 	bare bool
 }
 

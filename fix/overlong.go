@@ -2,10 +2,10 @@ package fix
 
 import "bytes"
 
-// A message that is longer than the session's limit is skipped and then rejected. The framer counts
-// its bytes and computes its checksum as they arrive. It keeps only the first bytes, which have the
-// MsgSeqNum for the Reject. Ending the session instead would not help: the client would resend the
-// same message after every Logon.
+// In an active session, a message that is longer than the limit is skipped and then rejected,
+// unless its BodyLength is above maxPassed. The framer counts its bytes and computes its checksum
+// as they arrive. It keeps only the first bytes, which have the MsgSeqNum for the Reject. Ending
+// the session instead would not help: the client would resend the same message after every Logon.
 
 const (
 	// maxPassed is the largest BodyLength of a message that is skipped. A larger BodyLength ends
@@ -18,8 +18,8 @@ const (
 // passing is the framer's state while it skips a message that is too long.
 type passing struct {
 	head []byte
-	// left is the number of bytes that are still to come before the trailer. sum is the checksum of
-	// the bytes so far.
+	// The field left is the number of bytes that are still to come before the trailer. The field
+	// sum is the checksum of the bytes so far.
 	left int
 	sum  byte
 }

@@ -110,8 +110,9 @@ func activeAcceptor(v *Version) *Acceptor {
 	return a
 }
 
-// comparePatterns sends the same requests to an acceptor that uses patterns and to one that does
-// not, and checks that they behave alike. It returns how many requests took the fast path.
+// comparePatterns sends the same requests to an acceptor that uses the fast path (pattern.go) and
+// to one that does not, and checks that they behave alike. It returns how many requests took the
+// fast path.
 func comparePatterns(t *testing.T, seed uint64, odd []string, requests int) (taken int) {
 	random, now := rand.New(rand.NewPCG(seed, 0)), storyStart
 	v, shape := []*Version{FIX42, FIX44, FIX50SP2}[seed%3], requestShapes[0]
@@ -170,9 +171,10 @@ func FuzzPattern(f *testing.F) {
 	f.Fuzz(func(t *testing.T, seed uint64, odd string) { comparePatterns(t, seed, []string{odd}, 100) })
 }
 
-// If a client's requests keep differing outside the blanks, the acceptor only rarely tries the fast
-// path. It returns to the fast path when the requests become regular again. A single different
-// request does not replace a pattern.
+// The fast path compares a request with a pattern, in which only certain values may vary. If a
+// client's requests keep differing elsewhere, the acceptor only rarely tries the fast path. It
+// returns to the fast path when the requests become regular again. A single different request does
+// not replace a pattern.
 func TestPatternsFollowTheClient(t *testing.T) {
 	a := activeAcceptor(FIX44)
 	a.session.MessagesPerSecond = 0

@@ -25,8 +25,8 @@ import (
 type termsReader struct {
 	c *book.Command
 	m *Message
-	// The instrument is copied. A pointer to it would escape to the heap together with the field
-	// market, and cost an allocation.
+	// The instrument is copied. A pointer to it would escape to the heap together with t.market,
+	// and cost an allocation.
 	instrument Instrument
 	market     InstrumentTable
 }
@@ -162,9 +162,9 @@ func (t *termsReader) timeInForce() {
 	}
 }
 
-// forAuction sets the time in force to on-open or on-close. tag is the field that has asked for
-// this. That field is rejected if the cluster version has no auctions. Auctions came in the same
-// version as the trade log, so the function checks for the trade log.
+// forAuction sets the time in force to on-open or on-close. The argument tag is the field that has
+// asked for this, and is rejected if the cluster version has no auctions. Auctions came in the same
+// cluster version as the log of trades, so forAuction checks whether that log exists.
 func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 	if source, is := t.market.(TradeLogSource); is {
 		if _, logs := source.TradeLogAfter(); !logs {
@@ -178,8 +178,9 @@ func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 	}
 }
 
-// parseTimeInForce parses a TimeInForce (59). It returns false for an unsupported value, and also
-// for on-open and on-close, which only the general path handles. The fast path calls it too.
+// parseTimeInForce parses a TimeInForce (59), for both termsReader and the fast path (pattern.go).
+// It returns false for an unsupported value. It also returns false for on-open and on-close, which
+// only termsReader.timeInForce handles.
 func parseTimeInForce(text []byte) (book.TimeInForce, bool) {
 	switch string(text) {
 	case "0":

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// used identifies a field of a message in one FIX version and one direction. way is "in" for a
-// message to the exchange, and "out" for a message from it. Tag 0 stands for the message itself.
+// used identifies a field of a message in one FIX version and one direction. The field way is "in"
+// for a message to the exchange, and "out" for a message from it. Tag 0 stands for the message
+// itself.
 type used struct {
 	version, way, kind string
 	tag                int
@@ -67,7 +68,8 @@ func (u usage) check(t *testing.T) {
 		case k.way == "in" && (slices.Contains(meaningless, k.tag) || !understood.has(k.tag) && !carried.has(k.tag)):
 			// The exchange rejects or ignores these fields, so the page need not list them.
 		case k.way == "in" && carried.has(k.tag) && (k.kind == "q" || k.kind == "AF"):
-			// A mass request may have carried fields that the page does not list for it.
+			// A mass request may have fields such as Account that reports normally echo. The page
+			// does not list them for it.
 		case !m.fields[k.tag][k.version] && m.versions[k.version]:
 			t.Errorf("%s has field %d in %s (%s), which docs/fix-fields.md does not tell of", k.version, k.tag, k.kind, k.way)
 		}
@@ -107,7 +109,8 @@ var (
 	shortNames  = map[string]string{"4.2": FIX42.Name, "4.4": FIX44.Name, "5.0": FIX50SP2.Name}
 )
 
-// readPage parses docs/fix-fields.md. It adds the carried fields to the messages D, G and 8.
+// readPage parses docs/fix-fields.md. It adds the fields that reports echo, such as Account, to the
+// messages D, G and 8.
 func readPage(t *testing.T) map[string]*pageMessage {
 	raw, err := os.ReadFile("../docs/fix-fields.md")
 	if err != nil {

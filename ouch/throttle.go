@@ -7,12 +7,12 @@ import (
 )
 
 // Every request counts against an account's MaxRate. An order or a replacement that exceeds the
-// rate is rejected. Other requests are not rejected for their rate, because a cancel must always
-// get through. They use up an extra allowance instead, and the acceptor closes the connection when
-// that allowance is exhausted.
+// rate is rejected. Other requests above the rate are not rejected, because a cancel must always
+// get through. They use up an extra allowance instead, as do all heartbeats and debug packets. The
+// acceptor closes the connection when that allowance is exhausted.
 
-// The extra allowance is excessAtOnce + excessSeconds * MaxRate packets. It refills at MaxRate
-// packets a second.
+// The allowance for packets that are not rejected for their rate is excessAtOnce + excessSeconds *
+// MaxRate packets. It refills at MaxRate packets a second.
 const (
 	excessAtOnce  = 10_000
 	excessSeconds = 60
@@ -31,7 +31,8 @@ func (a *Acceptor) limitRate(now int64, c *book.Command) {
 }
 
 // countOtherRequest counts a request that cannot be rejected for its rate, such as a cancel. If the
-// request exceeds MaxRate, it uses up part of the extra allowance.
+// request exceeds MaxRate, it uses up part of the allowance a.excess. The connection is closed when
+// that allowance is exhausted.
 func (a *Acceptor) countOtherRequest(now int64) {
 	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
 		a.countExcess(now)

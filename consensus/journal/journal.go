@@ -10,19 +10,20 @@ import (
 
 // Options configures a journal. The zero value selects the defaults.
 type Options struct {
-	SegmentBytes int64 // size of a segment file; 0 means 64 MiB
+	SegmentBytes int64 // size up to which segment files grow; 0 means 64 MiB
 	RingBytes    int64 // buffer for records that wait for the disk, a power of two; 0 means 64 MiB
 	Disk         Disk  // nil means SystemDisk
-	// Every is the shortest time between two syncs. If it is 0, a sync begins as soon as there is
-	// something to write. Fewer syncs use less processor time.
+	// Every is how long the writer pauses between two syncs, unless 4 MiB of records are already
+	// waiting. If it is 0, a sync begins as soon as there is something to write. Fewer syncs use
+	// less processor time.
 	Every time.Duration
-	// Notify, if not nil, is called by the writer after each sync of records, and when an error has
-	// stopped the writer.
+	// Notify, if not nil, is called by the goroutine that writes to the disk. It is called after
+	// each sync of records, and when an error has stopped the writing.
 	Notify func()
 	// Pause, if not nil, is called before each read of VerifySegment and DropDamagedSnapshots.
 	Pause func()
-	// Manual disables the writer's goroutine. The owner of the journal then calls Work and Mark
-	// itself, for example in a simulation.
+	// Manual disables the goroutine that writes to the disk. The owner of the journal then calls
+	// Work and Mark itself, for example in a simulation.
 	Manual bool
 	Now    func() int64 // a monotonic clock in ns; nil means the system's clock
 
@@ -30,13 +31,13 @@ type Options struct {
 	// stores it, and View.HasLabel checks it.
 	Label string
 
-	fills bool // Fill is opening the journal
+	fills bool // true if the function Fill is opening the journal
 }
 
 // These are the default sizes and the limits of a journal.
 const (
 	defaultSegment = 64 << 20
-	firstSegment   = 4 << 20 // size of the first segment after Open
+	firstSegment   = 4 << 20 // size of the first segment after Open, unless SegmentBytes is lower
 	defaultRing    = 64 << 20
 	commitBytes    = 4 << 20 // a group of records that shares one sync ends at this size
 )
@@ -57,19 +58,20 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Journal is an open journal. Only one goroutine, the replica's loop, may call Append, Truncate,
-// Begin and Close. Any goroutine may call the other methods, unless their comments say otherwise.
+// Journal is an open journal. Only one goroutine at a time, normally the replica's loop, may call
+// Append, Truncate, Begin and Close. Any goroutine may call the other methods, unless their
+// comments say otherwise.
 type Journal struct {
 	files
 	o      Options
 	unlock func() error
 	ring   *ring
-	next   uint64 // index that Append expects next; only the loop uses it
+	next   uint64 // index that Append expects next; only the appending goroutine uses it
 	closed bool
 	ended  End
 
 	stored  atomic.Uint64
-	last    atomic.Uint64 // index of the last record in the ring
+	last    atomic.Uint64 // index of the last record in the ring buffer
 	since   atomic.Int64  // when the oldest unstored record was appended, or an earlier time
 	failure atomic.Pointer[error]
 
@@ -79,7 +81,7 @@ type Journal struct {
 
 	repairing sync.Mutex // allows only one Repair at a time
 
-	writing sync.Mutex // guards the fields of writer
+	writing sync.Mutex // guards the fields of the embedded struct writer
 	writer
 }
 
@@ -94,8 +96,9 @@ const (
 	// EndKilled means that the process was killed while the host kept running. The journal has
 	// every record that was appended.
 	EndKilled
-	// EndLost means that the host lost power, or that the process was killed on a host without
-	// shared memory. Records that were appended but not stored may be missing.
+	// EndLost means that the journal was not closed, and that its buffer in shared memory is gone.
+	// For example, the host lost power, or the process was killed on a host without shared memory.
+	// Records that were appended but not synced may be missing.
 	EndLost
 )
 
@@ -121,7 +124,7 @@ func (j *Journal) Ended() End { return j.ended }
 // false, the last records may be missing: see EndLost.
 func (j *Journal) Unbroken() bool { return j.ended != EndLost }
 
-// Volatile returns the reason why records that are not stored yet would be lost when the process is
+// Volatile returns the reason why records that are not synced yet would be lost when the process is
 // killed. It returns "" if they would survive.
 func (j *Journal) Volatile() string { return j.ring.memory.Volatile }
 
@@ -137,7 +140,7 @@ func (j *Journal) Err() error {
 	return nil
 }
 
-// Behind returns the number of appended records that are not stored yet, and an upper bound for how
+// Behind returns the number of appended records that are not synced yet, and an upper bound for how
 // long the oldest of them has waited.
 func (j *Journal) Behind() (entries uint64, since time.Duration) {
 	at := j.since.Load()
@@ -200,8 +203,8 @@ func (j *Journal) Close() error {
 	return errors.Join(err, j.release(err == nil))
 }
 
-// release frees the journal's files, memory and lock. Pass true if all records are stored: release
-// then also deletes the shared memory.
+// release frees the journal's files, memory and lock. Pass true if all records are synced. It then
+// also deletes the buffer in shared memory.
 func (j *Journal) release(whole bool) error {
 	j.dropPrepared()
 	err := j.ring.memory.Close(whole)

@@ -9,10 +9,11 @@ func TestThePolicyAfterAnEntry(t *testing.T) {
 		want          policy
 	}{
 		{policyMemory, policyDisk, entryLead, policyDisk},
-		// The stronger policy stays in effect until the entryLead is on the disks.
+		// If a new leader lowers the policy, the stronger one stays in effect until that leader's
+		// first entry is on the disks.
 		{policyDisk, policyMemory, entryLead, policyDisk},
 		{policyDisk, policyMemory, entryPayload, policyMemory},
-		// An entry of an earlier program names no policy, so the configured policy applies.
+		// An entry that an earlier release wrote names no policy, so the configured policy applies.
 		{policyDisk, 0, entryPayload, policyOneDisk},
 	} {
 		if got := c.before.after(c.named.firstByte(c.kind), policyOneDisk); got != c.want {

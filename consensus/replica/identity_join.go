@@ -23,34 +23,37 @@ import (
 // with replicas that lack entries which its predecessor had acknowledged. So a replica without a
 // journal asks the other voters, with one of three results:
 //
-//  1. A member has an entry, or has lost its memory. The cluster exists, and the replica joins it
-//     as a learner, which does not vote until it has caught up.
-//  2. All voters answer, none has an entry, and no member with a history sends a request
-//     (identity_founding.go). A new cluster begins, and the replica votes.
+//  1. A member has an entry, or has restarted and lost its log. The cluster exists, and the replica
+//     joins it as a learner, which does not vote until it has caught up.
+//  2. All voters answer, none has an entry, and no member with data of an existing cluster sends a
+//     request (identity_founding.go). A new cluster begins, and the replica votes.
 //  3. Otherwise the replica waits for the missing voters. With Config.Found it waits only briefly.
 //     It still has to ask, because Found may be set at every start, even when the cluster runs.
 //
 // Replicas may reach case 2 at different moments. A replica that asks after the first entry gets
 // case 1.
 
-// member is the answer to queryAsks, which a replica sends when it starts.
+// member is another member's answer to the request queryAsks, which a replica sends when it starts
+// or checks whether that member is up.
 type member struct {
 	Cluster string `json:"cluster"`
 	ID      int    `json:"id"`
-	// Begun is true if the member has an entry, or has lost the memory of an earlier start.
+	// Begun is true if the member has an entry, or has restarted and lost its log.
 	Begun bool `json:"begun"`
-	// Seen is the highest incarnation of the asking replica that the member has seen.
+	// Seen is the highest incarnation (start number) of the asking replica that the member has
+	// seen.
 	Seen uint64 `json:"seen"`
-	// Policy is the durability policy in effect. It is empty if the member has no state, or runs an
-	// earlier release.
+	// Policy is the durability policy in effect. It is empty if the member has not loaded the
+	// replicated state, or runs an earlier release.
 	Policy string `json:"policy,omitempty"`
-	// Seats are the voters in the member's newest list. An earlier release sends 0.
+	// Seats are the voters in the newest list of members that this member knows. An earlier release
+	// sends 0.
 	Seats consensus.Seats `json:"seats,omitempty"`
 	// Founded is how long the member's process has run, if that process founded the cluster without
 	// a journal. Otherwise it is 0.
 	Founded time.Duration `json:"founded,omitempty"`
-	// List is the member's newest list, with Members left out. It is nil if the members have never
-	// changed.
+	// List is the newest list of members that this member knows, without the field Members. It is
+	// nil if the members have never changed.
 	List *Membership `json:"list,omitempty"`
 	// ClusterID points to "" if the member has no cluster id yet. An earlier release leaves it nil.
 	ClusterID *string `json:"cluster_id,omitempty"`
@@ -92,8 +95,9 @@ func (r *Replica) answerAsks(sender int) (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// findCluster returns the incarnation with which a replica with an empty directory joins an
-// existing cluster, or 0 if a new cluster begins. It waits until it knows which is the case.
+// findCluster is for a replica with an empty directory. It returns the incarnation (start number)
+// with which the replica joins an existing cluster, or 0 if a new cluster begins. A voter waits
+// until it knows which is the case. A non-voter always joins.
 func (r *Replica) findCluster() (joins uint64, err error) {
 	client := r.cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -146,9 +150,9 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 	}
 }
 
-// seenBefore returns the highest incarnation of this replica that another member has seen. The
-// others would never admit a lower incarnation. The replica's own sources are not enough: its
-// directory may be new or an old copy, and its clock may be wrong.
+// seenBefore returns the highest incarnation (start number) of this replica that another member has
+// seen. The others would never admit a lower incarnation. The replica cannot rely on its own
+// directory, which may be new or an old copy, or on its clock, which may be wrong.
 func (r *Replica) seenBefore() (latest uint64) {
 	for _, other := range r.askAll() {
 		latest = max(latest, other.Seen)
@@ -156,8 +160,9 @@ func (r *Replica) seenBefore() (latest uint64) {
 	return latest
 }
 
-// startTime is an incarnation that is taken from the clock: the quarters of a second since 2026. It
-// is therefore above the incarnations of a predecessor whose directory was lost.
+// startTime is an incarnation (start number) that is taken from the clock: the quarters of a second
+// since 2026. If the clock is right, it is above the incarnations of a predecessor whose directory
+// was lost.
 type startTime struct {
 	number uint64
 	due    time.Time
@@ -217,9 +222,10 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	return other, nil
 }
 
-// awaitNumber keeps a replica without a journal waiting while it has no secret number, and the only
-// answers come from clusters that do not count it as a member. Its connections would displace a
-// member of such a cluster.
+// awaitNumber is for a replica without a journal that does not know its cluster's secret number,
+// from which the cluster id is derived. It waits while the only answers come from clusters that do
+// not count this replica as a member. Otherwise the replica's connections would displace a member
+// of such a cluster.
 func (r *Replica) awaitNumber() error {
 	for said := time.Now().Add(answerTime - reportEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
 		if r.stopping.Load() {
@@ -240,8 +246,9 @@ func (r *Replica) awaitNumber() error {
 	return nil
 }
 
-// Running reports whether the loop runs. The loop does not run while the replica joins its cluster,
-// which happens at the start and after the replica has left an epoch. Any goroutine may call it.
+// Running reports whether the replica's main loop runs. The loop does not run while the replica
+// joins its cluster, which happens at the start and after the replica has left an epoch. Any
+// goroutine may call it.
 func (r *Replica) Running() bool { return r.running.Load() }
 
 // Waits returns what the replica waits for before it can join its cluster, or "" if it waits for

@@ -10,10 +10,10 @@ import (
 // slices, with a pause after each slice.
 const (
 	paceSlice = 300 * time.Microsecond // the shortest time of work between two pauses
-	// paceCounted limits how much of one slice counts as work when the pause is computed. A longer
-	// slice has spent the rest of its time waiting.
+	// paceCounted is the most time between two pauses that counts as work when the next pause is
+	// computed. The rest of a longer time was probably spent waiting.
 	paceCounted = 2 * time.Millisecond
-	pacePiece   = 64 << 10 // how many bytes are written between two readings of the clock
+	pacePiece   = 64 << 10 // the most bytes that are written between two readings of the clock
 )
 
 // pacer inserts pauses into the work of one goroutine.
@@ -23,8 +23,8 @@ type pacer struct {
 	since time.Time                // when the last pause ended
 }
 
-// pause sleeps if the goroutine has worked for a whole slice. It returns false if the work must
-// stop.
+// pause sleeps if the goroutine has worked for at least paceSlice since the last pause. It returns
+// false if the work must stop.
 func (p *pacer) pause() (goOn bool) {
 	worked := time.Since(p.since)
 	if worked < paceSlice {

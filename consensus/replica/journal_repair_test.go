@@ -11,7 +11,7 @@ import (
 )
 
 // flip changes one bit of a command in a segment. It searches for a command, because the segment
-// also contains marks, and a damaged mark is repaired without another replica.
+// also contains sync markers, and a damaged marker is repaired without another replica.
 func flip(t *testing.T, dir string, segment int) (file string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "*.segment"))

@@ -17,8 +17,8 @@ import (
 	"exchange/testnet"
 )
 
-// Under every policy, a non-voter releases an entry only when the voters would not lose it. Its own
-// journal and disk do not count.
+// Under every durability policy, a non-voter lets clients see an entry's results only when the
+// voters would not lose the entry. The non-voter's own journal and disk do not count.
 func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
 		w := newGated(t, Config{Durability: policy, Members: []Member{{ID: 1}, {ID: 2, NonVoter: true}, {ID: 3, NonVoter: true}}})
@@ -169,9 +169,9 @@ func TestANonVoterKeepsTheFirstEntries(t *testing.T) {
 	c.haveAllEntries(4)
 }
 
-// The voters may have all entries, but no longer the snapshot of the first state. A new member must
-// not apply the entries to its own first state, which may differ because the configuration has
-// changed.
+// The voters may have all entries, but no longer the snapshot of the state before the first entry.
+// A new member must not apply the entries to its own initial state, which may differ because the
+// configuration has changed.
 func TestANonVoterNeedsTheVotersFirstState(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
 	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {

@@ -15,9 +15,9 @@ import (
 	"exchange/testnet"
 )
 
-// This file has sequences that the random steps find only once in some thousand seeds. Each one
-// depends on a "moment", such as the disk operation at which the power fails. The long tests run
-// each sequence for all its moments.
+// This file has sequences of failures and operators' actions that the random simulation finds only
+// once in some thousand seeds. Each one depends on a "moment", such as the disk operation at which
+// the power fails. The long tests run each sequence for all its moments.
 
 type rareCase struct {
 	members, moments int
@@ -25,7 +25,7 @@ type rareCase struct {
 	script           func(o *operator, moment int)
 }
 
-// rareCases has each sequence under the name of the planted bug that it finds.
+// rareCases has each sequence under the name of the deliberate bug (package planted) that it finds.
 var rareCases = map[string]rareCase{
 	"an epoch that may have run is completed":   {3, 24, DurabilityDisk, (*operator).continueFromOneThatOnlyAccepted},
 	"starts in an epoch that was left":          {3, 24, DurabilityDisk, (*operator).restartWithOneThatOnlyAccepted},
@@ -38,7 +38,8 @@ var rareCases = map[string]rareCase{
 	"a lost journal refuses an order":           {3, 3, DurabilityDisk, (*operator).loseRestoredJournals},
 }
 
-// run plays the sequence for each moment. It returns the first operator whose checks fail, or nil.
+// run plays the sequence for each moment (variant of its timing). It returns the first simulated
+// operator whose checks fail, or nil.
 func (c rareCase) run(t *testing.T) *operator {
 	for i := range testnet.Share(c.moments) {
 		moment := i * c.moments / testnet.Share(c.moments) // a quick run spreads its few moments over the whole range
@@ -77,7 +78,7 @@ func (o *operator) failsSoon(h *host, operations int) {
 	o.end(power, h)
 }
 
-// tradeMuch enters more orders than a call of settle ever does.
+// tradeMuch enters more orders than one call of operator.settle ever does.
 func (o *operator) tradeMuch() {
 	o.run(2*time.Second, func() bool { return o.leader() != nil })
 	o.enter(60)
@@ -110,8 +111,9 @@ func (o *operator) continueFromOneThatOnlyAccepted(moment int) {
 func (o *operator) restartWithOneThatOnlyAccepted(moment int) {
 	last := o.restartInterrupted(5 + moment%4)
 	o.end(stopped, o.hosts...)
-	// The last host starts when the others are about to agree on an epoch. Its start is timed so
-	// that it waits as long as possible for its incarnation (see startTime).
+	// The last host starts when the others are about to agree on an epoch. A starting replica waits
+	// for the next quarter of a second (see startTime), and the start is timed to make that wait as
+	// long as possible.
 	ahead := time.Duration(560+moment/4*40) * time.Millisecond
 	o.run(time.Until(nextStart().due)+time.Second-ahead, nil)
 	o.start(o.hosts[:2]...)

@@ -9,7 +9,7 @@ import (
 	"exchange/testnet"
 )
 
-// These sequences with two clusters are ones that the random steps seldom reach.
+// This test runs sequences of events with two clusters that the random simulation seldom reaches.
 func TestRareSequencesOfClusters(t *testing.T) {
 	for name, script := range map[string]func(*cluster){
 		"a joined host changes its policy after the member at Join has left": (*cluster).changePolicyAfterJoinHasLeft,
@@ -48,8 +48,9 @@ func (c *cluster) changePolicyAfterJoinHasLeft() {
 	c.restartWith(h, DurabilityMemory)
 }
 
-// loseJournalAmongStrangers gives the other cluster all addresses in the founder's configuration
-// file, except the founder's own.
+// loseJournalAmongStrangers moves members away, and gives their old addresses to an unrelated
+// cluster. Afterwards, every address in the founder's configuration file belongs to that cluster,
+// except the founder's own.
 func (c *cluster) loseJournalAmongStrangers() {
 	c.haveVoters(3)
 	h := c.first()
@@ -62,9 +63,9 @@ func (c *cluster) loseJournalAmongStrangers() {
 	c.restartWith(h, DurabilityNone)
 }
 
-// returnAmongStrangers takes a founder away, and gives the other cluster the addresses of all
-// members that the founder knows. When the founder returns, those addresses refuse its cluster id,
-// while it still assumes that its own members are alive.
+// returnAmongStrangers takes a founder away, and gives an unrelated cluster the addresses of all
+// members that the founder knows. When the founder returns, the hosts at those addresses refuse its
+// cluster id. The founder still assumes that its own members are alive.
 func (c *cluster) returnAmongStrangers() {
 	c.trusting = true
 	c.haveVoters(3)

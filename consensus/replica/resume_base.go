@@ -20,8 +20,8 @@ import (
 // journal aside and copies that of another member. Entries after the base stay until the epoch has
 // begun.
 
-// provide makes sure that the state at the base can be loaded from the journal. If the epoch has
-// begun, it also cuts the journal at the base.
+// provide makes sure that the state at the base, where an epoch's log begins, can be loaded from
+// the journal. If the epoch has begun, it also removes the journal's entries after the base.
 func (s *storage) provide(base consensus.Position) error {
 	if !s.leadsTo(base) {
 		err := s.fetchBase(base)
@@ -59,8 +59,8 @@ func (s *storage) leadsTo(at consensus.Position) bool {
 	return false
 }
 
-// has reports whether the journal contains the position. It repairs damaged records that it finds
-// on the way.
+// has reports whether the journal contains the position. It tries to repair damaged records that it
+// finds on the way.
 func (s *storage) has(at consensus.Position) bool {
 	if at.Index > s.at.Index {
 		return false
@@ -74,7 +74,8 @@ func (s *storage) has(at consensus.Position) bool {
 	return false
 }
 
-// fetchBase gets what the journal lacks from the first member that has the base.
+// fetchBase fetches what the journal lacks up to the base, where an epoch's log begins. It tries
+// the other members that have the base, until one of them succeeds.
 func (s *storage) fetchBase(base consensus.Position) error {
 	life, end := s.untilStopped()
 	defer end()
@@ -111,12 +112,13 @@ func (s *storage) answeringFirst() []Member {
 	return append(answering, silent...)
 }
 
-// fetchBaseFrom fetches entries from one member until the journal ends at the base. If this journal
-// cannot be continued to the base, it is replaced, beginning with a snapshot of that member.
+// fetchBaseFrom fetches entries from one member until the journal ends at the position base. If
+// this journal cannot be continued to that position, it is replaced by a copy of the member's
+// journal, which normally begins with a snapshot.
 func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	oldest := uint64(0)
 	continues := !s.lost && s.at.Index < base.Index
-	if continues && s.at.Index == 0 { // the entries must be applied to the member's first state
+	if continues && s.at.Index == 0 { // the entries must be applied to the member's initial state
 		continues = s.takeSnapshot(life, client, m, 0, consensus.Position{}) == nil || s.sharesFirstState(life, m) == nil
 	}
 	if continues {
@@ -147,9 +149,10 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 // the first entry.
 //
 // A non-voter joins a new cluster a moment after the voters, and so does a founder that the
-// majority did not wait for. If such a replica fetched the voters' state, its daily records would
-// lack the first entries. The voters are starting too, so fetchBeginning repeats its request until
-// a voter says that it lacks the beginning.
+// majority did not wait for. If such a replica fetched the voters' state, its history of the
+// trading day would lack the first entries. The voters are starting too, so fetchBeginning repeats
+// its request. It gives up when all voters have said that they lack the beginning, or after
+// firstEntryTime.
 func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	life, end := s.untilStopped()
 	defer end()
@@ -164,7 +167,7 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 				continue
 			}
 			var err error
-			if !begun { // this replica's own first state may differ, because of its configuration
+			if !begun { // this replica's own initial state may differ, because of its configuration
 				err = s.takeSnapshot(life, client, m, 0, consensus.Position{})
 			}
 			begun = err == nil
@@ -188,7 +191,7 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	}
 }
 
-// firstEntryTime bounds how long fetchBeginning waits for a voter to send the first entry.
+// firstEntryTime is how long fetchBeginning keeps repeating its request for the first entry.
 const firstEntryTime = 3 * time.Second
 
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {
@@ -268,8 +271,8 @@ func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Memb
 	return s.replace(journal.Snapshot{At: at, Members: c.members}, stream{c})
 }
 
-// replace sets the journal aside, and begins a new one with a snapshot of the given state. If that
-// state is nil, the new journal has no snapshot.
+// replace moves the journal's files out of use, and begins a new journal with a snapshot of the
+// given state. If that state is nil, the new journal has no snapshot.
 func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
 	at := about.At
 	if err := errors.Join(s.awaitSync(), s.setAllAside(at.Index)); err != nil {

@@ -14,7 +14,8 @@ import (
 // data arrives.
 
 const (
-	// probeTimeout is the timeout of the small request that checks whether a member is up.
+	// probeTimeout is the timeout of Replica.probe, which checks whether a member is up. Several
+	// other short requests to members use it too.
 	probeTimeout = 2 * time.Second
 	// silentAfter is how long a transfer may go without receiving data.
 	silentAfter = 10 * time.Second
@@ -22,7 +23,8 @@ const (
 
 var errSilent = errors.New("the other replica has stopped sending")
 
-// probe returns nil if the member is up, and no other replica answers at its address.
+// probe returns nil if the member answers at its address. An answer from another replica or cluster
+// is an error.
 func (r *Replica) probe(m Member) error {
 	client := r.cfg.httpClient(probeTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -65,8 +67,8 @@ func (t *transfer) Close() error {
 	return t.ReadCloser.Close()
 }
 
-// untilStopped returns a context that ends when the replica stops. Unlike Replica.life, it also
-// works while the loop does not run.
+// untilStopped returns a context that ends when the replica stops, or when the channel s.ended is
+// closed. Unlike Replica.life, it also works while the replica's main loop does not run.
 func (s *storage) untilStopped() (context.Context, context.CancelFunc) {
 	life, end := context.WithCancel(context.Background())
 	go func() {

@@ -11,8 +11,8 @@ import (
 
 // echo is the fix.Application that sends each NewOrderSingle (D) and SecurityDefinition (d) back,
 // as the session test suites expect. Any other application message is rejected as unsupported. A
-// message with 97=Y gets no answer if its ClOrdID was seen before. The caller must hold the venue's
-// lock.
+// message with PossResend (97=Y) gets no answer if its ClOrdID was seen before. The caller must
+// hold the venue's lock.
 type echo struct {
 	version *fix.Version
 	bodies  []string // the newest bodies; an event names its body by a serial number

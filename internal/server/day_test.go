@@ -144,7 +144,7 @@ func TestTheFeedOfADay(t *testing.T) {
 // If a leader dies at any step of the day's end, the next leader completes it. A new leader does
 // not begin the day's end by itself.
 func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
-	const steps = 3 // event M; cancelling the GTC orders; events E and C
+	const steps = 3 // system event M; cancelling the GTC orders; system events E and C
 	for done := range steps + 1 {
 		t.Run(fmt.Sprint(done), func(t *testing.T) {
 			d := openDay(t)

@@ -10,7 +10,7 @@ import (
 )
 
 // host is what a replica needs from the machine that it runs on. A real replica uses the system's
-// clocks and disk (see system). A simulated replica uses virtual time (virtual.go).
+// clocks and disk (see Replica.system). A simulated replica uses virtual time (virtual.go).
 type host struct {
 	// monotonic returns a time that never decreases, in ns. wall returns the time of day in ns
 	// since the Unix epoch, and may jump.
@@ -25,24 +25,26 @@ type host struct {
 	check func() bool
 	// limits are the limits of the state machine, such as the sizes of its tables.
 	limits book.Limits
-	// If newest is true, a leader raises the cluster version to the newest one before it takes
-	// orders.
+	// If the flag newest is true, a leader raises the cluster version to the newest one before it
+	// takes orders.
 	newest bool
 	// secret is the seed for the random end times of call phases. It is never 0.
 	secret uint64
-	// ids configures the store of older client order ids. Only simulations and tests set ids.Go. If
-	// it is set, the gateway does not pause a session while the session's ids are looked up.
+	// The field ids configures the disk store of older client order ids. Only simulations and tests
+	// set ids.Go. If it is set, the gateway does not pause a session while the session's ids are
+	// looked up.
 	ids oldids.Options
-	// applied, if not nil, is called after each command that the replica applies.
+	// The function applied, if not nil, is called after each command that the replica applies.
 	applied func(c *book.Command, events []book.Event)
-	// planted, if not nil, is called after each command that is applied to a state that is still
-	// being loaded. Only PlantPanic sets it.
+	// The function planted, if not nil, injects a crash for tests. It is also called for the
+	// commands that are applied to a state that is still being loaded. Only PlantPanic sets it.
 	planted func(c *book.Command)
 }
 
-// timeOfRecords returns the current time for calculating the age of the daily records. It is the
-// earlier of two times: this host's own clock, and the time on which the cluster has agreed. So one
-// wrong clock cannot remove records too early. Any goroutine may call timeOfRecords.
+// timeOfRecords returns the current time for calculating the age of the daily records (the journal
+// entries of past days). It is the earlier of two times: this host's own clock, and the time on
+// which the cluster has agreed. So one wrong clock cannot remove records too early. Any goroutine
+// may call timeOfRecords.
 func (r *Replica) timeOfRecords() time.Time {
 	return time.Unix(0, min(peers.HostTime(r.cfg).UnixNano(), r.host.wall()))
 }

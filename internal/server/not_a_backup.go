@@ -10,7 +10,7 @@ import (
 )
 
 // refuseBackup returns an error if dir is a backup or a copy of a backup. A replica must not run on
-// one, because only the command restore checks that a backup is complete. A directory with the file
+// one, because only `exchange restore` checks that a backup is complete. A directory with the file
 // "epoch" is accepted, because a replica has already run in it.
 func refuseBackup(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, "epoch")); dir == "" || err == nil {

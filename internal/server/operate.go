@@ -48,11 +48,11 @@ func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err err
 // to the next leader.
 const switchoverPollEvery = 15 * time.Millisecond
 
-// HandOver asks consensus to pass the leadership to the replica with the given id. If the id is 0,
-// consensus chooses a follower. HandOver waits until this replica has stepped down, or until the
-// handover has failed. Orders that arrive meanwhile wait in the inbox. If this replica serves
-// clients only as the leader, it does not answer those orders, and the clients send them again to
-// the next leader.
+// HandOver asks package consensus to pass the leadership to the replica with the given id. If the
+// id is 0, that package chooses a follower. HandOver waits until this replica has stepped down, or
+// until the handover has failed. Orders that arrive meanwhile wait in the gateway's queue. If this
+// replica serves clients only as the leader, it does not answer those orders, and the clients send
+// them again to the next leader.
 func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 	r, done := o.r, &admin.Handover{From: o.r.cfg.ID}
 	var s consensus.Status

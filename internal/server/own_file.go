@@ -26,16 +26,17 @@ import (
 //     compares the file with its own state, and proposes the changes.
 //  2. The remaining differences appear in the server log, the status and the metrics.
 //
-// A leader follows its own file before it opens the market, and before it follows the file of any
-// other replica. So the first leader under book.ReferenceBehaviour fills in the settings that older
-// cluster versions did not keep in the state.
+// A leader tries to follow its own file before it opens the market, and before it follows the file
+// of any other replica. So the first leader under cluster version 12 (book.ReferenceBehaviour)
+// fills in the settings that older cluster versions did not keep in the state.
 
 const (
 	// fileEvery is how often watchFile checks whether the file or the state's reference data has
 	// changed.
 	fileEvery = 25 * time.Millisecond
-	// After a comparison, watchFile waits fileRest times as long as the comparison took, but at
-	// most longestRest, before it compares the same file again.
+	// Once the file's changes have been made, watchFile rests after each comparison before it
+	// compares the same file again. The rest is fileRest times as long as the comparison took, but
+	// at most longestRest.
 	fileRest    = 4
 	longestRest = 5 * time.Second
 	// fileRetry is the shortest pause after a failed comparison. fileTimeout is the timeout of a
@@ -56,13 +57,13 @@ const (
 // comparison with the market.
 type ownFile struct {
 	file atomic.Pointer[reference.File]
-	// watched is true if watchFile runs. It is set before the loop starts.
+	// The flag watched is true if watchFile runs. It is set before the replica's main loop starts.
 	watched bool
 	// The flag followed is true once the changes from the file have been made since the replica
 	// started. A leader also sets the flag after a failed attempt, so that the market can open.
 	followed atomic.Bool
-	// superseded is true once the state has all changes from the file. From then on, only the state
-	// decides which sessions and accounts may log on.
+	// The flag superseded is true once the replicated state has all changes from the file. From
+	// then on, only the state decides which sessions and accounts may log on.
 	superseded atomic.Bool
 	status     atomic.Pointer[replicaapi.ReferenceStatus]
 	// mu is held while the value of file is replaced.
@@ -93,8 +94,8 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 }
 
 // done is called when the changes from the given file have been made. It returns a copy of the file
-// without File.Before, which has the content from before a SIGHUP. It also stores that copy, unless
-// a reload has replaced the file meanwhile.
+// without the field Before, which holds the content from before a SIGHUP. It also stores that copy,
+// unless a reload has replaced the file meanwhile.
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -157,8 +158,8 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 // starts, so it is not logged.
 var errTryAgain = errors.New("the leader cannot take the file now")
 
-// compareFile compares the file with the state once. It takes the two steps that the top of this
-// file describes.
+// compareFile compares the configuration file with the replicated state once. It asks the leader to
+// make the changes that the file may make, and then publishes the remaining differences.
 func (r *Replica) compareFile(file *reference.File, leader int) error {
 	state, err := reference.Read(r.look, r.cfg.Web.Quote, file.Data)
 	if errors.Is(err, admin.ErrStopping) {
@@ -190,7 +191,7 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	return nil
 }
 
-// look runs f with the market on the loop. It is a reference.Look.
+// look runs f with the market on the replica's main loop. It is a reference.Look.
 func (r *Replica) look(f func(*book.Market)) error {
 	if !r.do(func() { f(r.market) }) {
 		return admin.ErrStopping
@@ -224,9 +225,9 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 }
 
 // differencesOf describes the differences between the state and the file, except for those that the
-// leader has just resolved. Before book.ReferenceBehaviour, the state does not have all settings of
-// a session. Under those versions, the participant is the only setting of a session that is
-// compared.
+// leader has just resolved. Before cluster version 12 (book.ReferenceBehaviour), the state does not
+// have all settings of a session. Under those versions, the participant is the only setting of a
+// session that is compared.
 func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change,
 	answer *admin.Changes) (all []string) {
 	followed := map[reference.Key]bool{}
@@ -271,15 +272,15 @@ func (r *Replica) publishDifferences(all []string) {
 	}
 }
 
-// managed reports whether the cluster version in effect keeps the reference data in the state. It
-// reads the last published status.
+// managed reports whether the cluster version in effect keeps the reference data in the replicated
+// state. It reads the last published status.
 func (r *Replica) managed() bool {
 	s := r.status.Load()
 	return s != nil && s.Behaviour >= book.ReferenceBehaviour
 }
 
 // unwatched returns the file's reference data if watchFile does not run, and nil otherwise. In a
-// simulation no goroutine watches the file, so the leader has to follow the file itself.
+// simulation no goroutine watches the file, so the leader has to make the file's changes itself.
 func (f *ownFile) unwatched() *reference.File {
 	if f.watched {
 		return nil

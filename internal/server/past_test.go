@@ -70,7 +70,8 @@ func TestThePastFromAJournal(t *testing.T) {
 	if p, err = marketAt(records.Moment{Time: middle}); err != nil || p.Market.Time() > middle || p.Market.Time() == 0 {
 		t.Fatalf("up to a time: %+v, %v", p, err)
 	}
-	// Put a file where the folder of the daily records should be, so that they cannot be read.
+	// Put a file where the folder with the journal entries of past days should be, so that they
+	// cannot be read.
 	if err := os.WriteFile(filepath.Join(dir, records.Dir), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

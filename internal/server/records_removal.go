@@ -14,19 +14,20 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// A new member fetches the daily records of earlier days in the background, which takes time. To
-// avoid losing records, a running member may be removed only when the other members have all of its
-// daily records.
+// The daily records are the journal entries of past days. A new member fetches them in the
+// background, which takes time. To avoid losing records, a running member may be removed only when
+// the other members have all of its daily records.
 
 // holdingsKey is the query parameter of replicaapi.RecordsPath that asks a replica which daily
-// records it has. The answer is a records.Holdings.
+// records (journal entries of past days) it has. The answer is a records.Holdings.
 const holdingsKey = "holdings"
 
-// holdingsTimeout is how long a member may take to answer that request.
+// holdingsTimeout is how long a member may take to answer a request with holdingsKey.
 const holdingsTimeout = 2 * time.Second
 
-// answerHoldings returns the list of this replica's daily records as JSON. It also starts an
-// attempt to fill the gaps in them, because the removal of a member may be waiting for that.
+// answerHoldings returns a JSON list of this replica's daily records (the journal entries of past
+// days). It also starts an attempt to fetch the missing ones, because the removal of a member may
+// be waiting for that.
 func (r *Replica) answerHoldings() (io.WriterTo, error) {
 	select {
 	case r.records.wanted <- struct{}{}:
@@ -38,9 +39,9 @@ func (r *Replica) answerHoldings() (io.WriterTo, error) {
 }
 
 // mayLeave implements membership.Host.MayLeave. It returns an error if the member with the given id
-// has daily records that no other member has. A member that does not answer may always be removed,
-// because its host may be lost. mayLeave then returns a warning if the other members' records have
-// gaps.
+// has daily records (journal entries of past days) that no other member has. A member that does not
+// answer may always be removed, because its host may be lost. mayLeave then returns a warning if
+// some records are missing on all other members.
 func (r *Replica) mayLeave(id int, down bool) (warning string, err error) {
 	client := replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	defer client.CloseIdleConnections()

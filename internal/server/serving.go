@@ -10,15 +10,17 @@ import (
 	"exchange/internal/planted"
 )
 
-// serving has the state that decides when this replica accepts clients' connections. A replica
-// serves clients in one of two ways:
+// serving has the state that decides when this replica accepts clients' connections. An entry is
+// "released" when it is durable enough for clients to see its results. A replica serves clients in
+// one of two ways:
 //
 //   - Through a command stream (streams.go), in any role. It serves from the moment when the entry
 //     that opens its stream is released here, until the stream is closed. A change of leader closes
 //     no connection.
-//   - Directly, as the leader. It proposes the commands from its own inbox, and closes its
-//     connections when it stops leading. This way is used before book.GatewayBehaviour. It is also
-//     used with gateway.serve = 'leader', as long as no other replica has a stream.
+//   - Directly, as the leader. It proposes the commands from its inbox (the queue of its own
+//     clients' commands), and closes its connections when it stops leading. This way is used before
+//     cluster version 12 (book.GatewayBehaviour). It is also used with gateway.serve = 'leader', as
+//     long as no other replica has a stream.
 //
 // A leader may change from the direct way to a stream, and keeps its connections when it does.
 //
@@ -26,32 +28,36 @@ import (
 // has proposed the command that opens a stream. So all such direct commands are committed when a
 // stream opens, and every Logon after that names the gateway that received it.
 type serving struct {
-	streamed   bool           // this replica's stream is open
-	queue      []book.Command // the gateway's own commands, which are sent before those of the inbox
-	awaited    []awaited      // actions that wait for a release, in the order of their entries
+	streamed   bool           // this replica's command stream to the leader is open
+	queue      []book.Command // the gateway's own commands, which are sent before those of clients
+	awaited    []awaited      // actions that wait until an entry is durable, in log order
 	conditions []condition    // what the callers of awaitOnLoop wait for
 	record     []byte         // buffer for the stream record that is being sent
-	longSent   int            // long commands sent since the stream was last empty
+	longSent   int            // long commands (see isLong) sent since the stream was last empty
 	why        string         // why the last stream was closed
 }
 
-// awaited is an action of the gateway that waits until the entry with the given index is released.
+// awaited is an action of the gateway that waits for the entry with the given index. It runs when
+// that entry is released, which means durable enough for clients to see its results.
 type awaited struct {
 	index uint64
-	// A barrier is a Tick that the gateway sends through the log, to learn when all earlier entries
-	// are released. This field has the barrier's send time, for gateway.Entry.Reached. If it is 0,
-	// there is no barrier, and the action is to open the ports for order entry.
+	// A barrier is a Tick that the gateway sends through the log, to learn when the results of all
+	// earlier entries are visible to clients. This field has the barrier's send time, for
+	// gateway.Entry.Reached. If it is 0, there is no barrier, and the action is to open the ports
+	// for order entry.
 	barrier int64
 }
 
-// Streaming implements replica.Streamer. The result inEffect says whether the cluster version
-// allows command streams, and the result own says whether this replica needs a stream.
+// Streaming implements replica.Streamer. A command stream carries the commands of a replica's
+// clients to the leader. The result inEffect says whether the cluster version allows such streams,
+// and the result own says whether this replica needs one.
 func (r *Replica) Streaming() (inEffect, own bool) {
 	inEffect = r.market.Behaviour() >= book.GatewayBehaviour
 	return inEffect, inEffect && (r.cfg.Gateway.ServesAll() || r.leader.Ready() && r.intake.amongGateways)
 }
 
-// wantsStream reports whether the commands of this replica's clients have to go through a stream.
+// wantsStream reports whether the commands of this replica's clients have to go through a command
+// stream to the leader (streams.go).
 func (r *Replica) wantsStream() bool {
 	_, own := r.Streaming()
 	return own
@@ -63,9 +69,10 @@ func (r *Replica) Stream(member int) replica.Stream {
 	return replica.Stream(r.market.GatewayStream(member))
 }
 
-// StreamOpened is called when this replica has applied the start of its stream. The ports open only
-// when that entry is released. By then the reports for earlier connections are released too, so a
-// new connection cannot mistake one of them for its own.
+// StreamOpened is called when this replica has applied the entry that opens its command stream. The
+// ports open only when that entry is durable enough for clients to see its results. By then the
+// reports for earlier connections have been handed to the gateway too, so a new connection cannot
+// mistake one of them for its own.
 func (r *Replica) StreamOpened() {
 	r.serving.streamed = true
 	r.awaitRelease(0)
@@ -123,7 +130,7 @@ func (r *Replica) startServing() {
 }
 
 // stopServing closes the clients' connections, and drops the commands that wait for a lookup of
-// ids. The clients send their unanswered commands again at another replica.
+// client order ids on disk. The clients send their unanswered commands again at another replica.
 func (r *Replica) stopServing(reason string) {
 	r.outbox.Deliver = nil
 	r.serving.awaited = r.serving.awaited[:0]
@@ -132,15 +139,15 @@ func (r *Replica) stopServing(reason string) {
 	r.web.Refuse()
 }
 
-// awaitRelease schedules an action for the moment when the last applied entry is released. The
-// action is to report the given barrier to the gateway, or to open the ports for order entry if
-// barrier is 0.
+// awaitRelease schedules an action for the moment when the last applied entry is durable enough for
+// clients to see its results. If barrier is 0, the action is to open the ports for order entry.
+// Otherwise it is to pass that value to gateway.Entry.Reached (see awaited.barrier).
 func (r *Replica) awaitRelease(barrier int64) {
 	r.serving.awaited = append(r.serving.awaited, awaited{r.loop.Progress().Applied.Index, barrier})
 }
 
-// followReleases runs the actions whose entries have been released. It also checks the conditions
-// of awaitOnLoop.
+// followReleases runs the actions that awaitRelease has scheduled, once their entries are durable
+// enough. It also checks the conditions for which callers of awaitOnLoop wait.
 func (r *Replica) followReleases() {
 	s := &r.serving
 	if len(s.conditions) > 0 {
@@ -159,8 +166,9 @@ func (r *Replica) followReleases() {
 }
 
 // tendGateway does the periodic work of a gateway that is serving clients. It passes the market's
-// time to the gateway. If the replica has a stream, tendGateway also queues the commands for
-// disconnected sessions. For a leader without a stream, Leader.Tend queues them.
+// time to the gateway. If the replica has a command stream, tendGateway also queues the commands
+// for disconnected sessions, such as cancel-on-disconnect. For a leader without a stream,
+// Leader.Tend queues them.
 //
 // Every gateway measures the sessions' grace periods itself, so a change of leader does not restart
 // them.

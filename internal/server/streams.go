@@ -33,7 +33,8 @@ const (
 	advanceLen = book.MaxCommandLen - 2*book.ClientIDLen
 )
 
-// takenRecords is the leader's state while it takes records from the streams.
+// takenRecords is the leader's state while it takes records from the replicas' command streams.
+// Each record holds one client request.
 type takenRecords struct {
 	commands []book.Command // the commands of the last record that was decoded
 	// The mask advanced has one bit for each gateway that has a record in the current entry. The
@@ -41,8 +42,8 @@ type takenRecords struct {
 	// records.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
-	// gateway is the id of the replica whose record waits for a repeated lookup of ids
-	// (repeatLookup), or 0 if no record waits.
+	// The field gateway is the id of the replica whose record waits for a repeated lookup of client
+	// order ids (repeatLookup), or 0 if no record waits.
 	gateway int
 	// amongGateways is true if any stream has been open during this leadership. The leader's own
 	// clients must then use a stream too (serving.go).
@@ -52,21 +53,22 @@ type takenRecords struct {
 // reserved returns the bytes that must stay free in the entry for appendOffsets.
 func (t *takenRecords) reserved() int { return advanceLen * bits.OnesCount32(t.advanced) }
 
-// longestRequest returns the largest encoded size of a command together with its Recalls.
+// longestRequest returns the largest encoded size of a command together with its Recall commands,
+// which bring its old client order ids back from disk.
 func longestRequest() int { return book.MaxRecalledLen + 2*book.MaxAddedLen() }
 
-// Firms take turns in the inbox, but a stream is first in, first out. So a firm that filled the
-// stream would delay all other firms. To prevent that, the stream holds only a limited number of
-// bytes, called the window. Further commands stay in the inbox until the leader is about to need
-// them.
+// The inbox, where the gateway queues its clients' commands, serves the firms in turn. But a stream
+// is first in, first out, so a firm that filled the stream would delay all other firms. To prevent
+// that, the stream holds only a limited number of bytes, called the window. Further commands stay
+// in the inbox until the leader is about to need them.
 const (
 	// usualRecordLen is an upper estimate of the record size of an ordinary order, in bytes.
 	usualRecordLen = 128
-	// followerWindow is the smallest window of a follower, in bytes. It is large enough to cover
-	// the round trip to the leader.
+	// followerWindow is the lowest limit for the bytes in a follower's stream. It is large enough
+	// to cover the round trip to the leader.
 	followerWindow = 64 << 10
-	// longAtOnce is how many long commands (see isLong) may be in the stream. Each of them needs a
-	// log entry of its own.
+	// longAtOnce is how many commands that may visit many orders (see isLong) can be sent before
+	// the stream must drain. Each of them ends a log entry.
 	longAtOnce = 4
 )
 
@@ -87,7 +89,8 @@ func (r *Replica) streamWindow() int {
 	return window - untaken
 }
 
-// sendRequests moves commands from the inbox into the stream, as far as streamWindow allows.
+// sendRequests moves the gateway's waiting commands into the stream to the leader, as far as
+// streamWindow allows.
 func (r *Replica) sendRequests() {
 	s := &r.serving
 	if !s.streamed || !r.entry.Serving() {
@@ -181,10 +184,10 @@ func (r *Replica) takeRecord(room int, q *request) bool {
 	return false
 }
 
-// isOwnOrder reports whether a record can be copied into the entry without decoding. That is so if
-// it comes from this replica, needs no new lookup of ids, and has one command to which the leader
-// adds only the timestamp. Checking the first command is enough, because Recalls always come first
-// in a record.
+// isOwnOrder reports whether a stream record can be copied into the entry without decoding. The
+// record must come from this replica, and need no new lookup of client order ids. It must also have
+// just one command, to which the leader adds only the timestamp. Checking the first command is
+// enough, because any other commands of a record are Recalls, which come first.
 func (r *Replica) isOwnOrder(record *replica.Record) bool {
 	if record.Member != r.cfg.ID || r.intake.gateway == record.Member ||
 		binary.LittleEndian.Uint64(record.Data[1:]) != r.ids.queue.Mark() {
@@ -225,8 +228,8 @@ func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 	return t.commands
 }
 
-// requestOf returns the commands of a record. It returns nil if the record has to wait for a lookup
-// of ids on disk.
+// requestOf returns the commands of a stream record. It returns nil if the record has to wait for a
+// lookup of client order ids on disk.
 func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	t := &r.intake
 	mark := t.decode(record)
@@ -244,8 +247,8 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	return commands
 }
 
-// decode decodes the commands of a record into t.commands. It returns the hash of the id tables
-// that the sender used.
+// decode decodes the commands of a stream record into t.commands. It returns the hash of the tables
+// in which the sender has looked up the client order ids.
 func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	if len(record.Data) <= recordHead || record.Data[0] != recordVersion {
 		panic(fmt.Sprintf("a record of replica %d has an unknown format: % x", record.Member, record.Data))
@@ -262,9 +265,10 @@ func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 	return binary.LittleEndian.Uint64(record.Data[1:])
 }
 
-// repeatLookup looks up the ids of a request in the leader's current tables on disk. It returns the
-// request preceded by the Recalls that it needs, or nil if the request has to wait. The tables
-// seldom change, so it is enough to look up one record at a time.
+// repeatLookup looks up the client order ids of a request in the leader's current tables on disk.
+// It returns the request, preceded by a Recall command for each id that was found. It returns nil
+// if the request has to wait. The tables seldom change, so it is enough to look up one record at a
+// time.
 func (r *Replica) repeatLookup(record *replica.Record, request []book.Command) []book.Command {
 	t, q := &r.intake, r.ids.again
 	switch {

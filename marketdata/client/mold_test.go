@@ -51,7 +51,7 @@ func freePort(t *testing.T) string {
 	return conn.LocalAddr().String()
 }
 
-// TestTwoLinesThatLosePackets merges the lines of two replicas, which pack the messages
+// TestTwoLinesThatLosePackets merges the UDP feeds (lines) of two replicas, which pack the messages
 // differently. Each line loses a fifth of its packets, and the first request server is down.
 func TestTwoLinesThatLosePackets(t *testing.T) {
 	const messages = 20_000

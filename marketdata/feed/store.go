@@ -13,9 +13,9 @@ const (
 	// MaxMessage is the maximum length of a message, in bytes. A message must fit into one
 	// datagram.
 	MaxMessage = 1024
-	// MaxFollowers limits the followers of a store, because the writer checks each of them when it
-	// publishes. A server with many connections registers one follower, which wakes the
-	// connections.
+	// MaxFollowers limits the number of Follower values, through which a store wakes its readers.
+	// The writer checks each of them when it publishes. A server with many connections registers
+	// one Follower, which wakes the connections.
 	MaxFollowers = 16
 
 	chunkBytes    = 1 << 20
@@ -88,22 +88,22 @@ type Store struct {
 	dir  atomic.Pointer[directory]
 	days atomic.Pointer[[]day]
 	next atomic.Uint64 // feed number of the first unpublished message
-	// whole is the feed number after the writer's last complete batch. The field next can be
-	// higher, because a chunk that becomes full in the middle of a batch is published at once.
+	// The field whole is the feed number after the writer's last complete batch. The field next can
+	// be higher, because a chunk that becomes full in the middle of a batch is published at once.
 	whole atomic.Uint64
-	// owesWake is true if a complete batch has become visible since Publish last woke the
-	// followers. Only the writer uses it.
+	// owesWake is true if a complete batch has become visible since Publish last woke the waiting
+	// readers. Only the writer uses it.
 	owesWake bool
 
 	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
-	raise     func()     // see PassOn
+	raise     func()     // if not nil, makes another goroutine wake the readers; see PassOn
 	following sync.Mutex // guards changes to followers; the writer never takes it
 }
 
 // NewStore returns an empty store that uses at most maxBytes of memory, but at least two chunks of
-// ChunkSize. When the store is full, it drops its oldest chunk. Reading a dropped message returns
-// ErrDropped.
+// ChunkSize. When the store is full, it drops its oldest chunk. Store.Read then returns ErrDropped
+// for that chunk's messages.
 func NewStore(maxBytes int64) *Store {
 	s := &Store{maxChunks: int(max(minChunks, maxBytes/ChunkSize))}
 	s.followers.Store(new([]*Follower))
@@ -171,8 +171,8 @@ func (s *Store) extend() {
 	s.last, s.written, s.used = c, 0, 0
 }
 
-// Publish makes the appended messages visible to readers, and wakes the armed followers. Call it
-// once for each batch of messages.
+// Publish makes the appended messages visible to readers, and wakes each Follower that has called
+// Arm. Call it once for each batch of messages.
 func (s *Store) Publish() {
 	s.PublishQuietly()
 	if s.owesWake {
@@ -181,7 +181,7 @@ func (s *Store) Publish() {
 	}
 }
 
-// PublishQuietly makes the appended messages visible, but wakes no follower until the next Publish.
+// PublishQuietly makes the appended messages visible, but wakes no Follower until the next Publish.
 // It makes no system call.
 func (s *Store) PublishQuietly() {
 	s.makeVisible()

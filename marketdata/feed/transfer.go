@@ -8,10 +8,10 @@ import (
 	"sort"
 )
 
-// A replica that has lost its memory copies the feed from another replica:
+// A replica that has lost its feed, for example in a restart, copies it from another replica:
 //
-//  1. The source calls Store.Export, and narrows the export to one piece with From and Within.
-//  2. Export.WriteTo encodes the piece, and Store.Load appends it to a store on the receiver.
+//  1. The source calls Store.Export, and narrows the export to a range with From and Within.
+//  2. Export.WriteTo encodes that range, and Store.Load appends it to a store on the receiver.
 //  3. Store.Replace moves the loaded content into the store that the readers use.
 
 // An export has the format below. Integers are little-endian, except the lengths of messages, which

@@ -10,7 +10,8 @@ import (
 // shortLivedOrders finds the short-lived orders in a window, which is a range of feed messages. An
 // order is short-lived if the window has its Add Order, its Order Delete, and no other message
 // about it. Most orders are short-lived, and they do not affect the books at the window's end. The
-// Keeper skips their messages, because applying them takes several times as long as finding them.
+// type Keeper, which maintains the books for snapshots, skips their messages. Applying them would
+// take several times as long as finding them.
 type shortLivedOrders struct {
 	end   uint64  // feed number after the window's last message
 	first uint64  // order reference of the first order that the window adds
@@ -25,8 +26,8 @@ const (
 	changed // any other sequence of messages
 )
 
-// maxWindow limits the number of messages in a window, so that a scan takes only a few
-// milliseconds.
+// maxWindow limits the number of feed messages that one call of scan reads, so that it takes only a
+// few milliseconds.
 const maxWindow = 1 << 18
 
 // scanAtOnce is the number of messages that scan reads between two calls of giveWay.
@@ -70,7 +71,8 @@ func (f *shortLivedOrders) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	}
 }
 
-// has reports whether a message of the window is about a short-lived order.
+// has reports whether a message is about a short-lived order. The message must be in the range of
+// the last scan.
 func (f *shortLivedOrders) has(message []byte) bool {
 	at := reference(message) - f.first
 	return at < uint64(len(f.fates)) && f.fates[at] == deleted

@@ -2,7 +2,8 @@ package moldudp64
 
 import "slices"
 
-// A receiver requests the messages that no line has delivered in these steps:
+// A receiver may listen to several lines, which are redundant copies of the UDP feed. It requests
+// the messages that no line has delivered in these steps:
 //
 //  1. It waits RequestAfter for another line to fill the gap. Then it asks for the whole gap in one
 //     request.
@@ -19,8 +20,8 @@ const (
 	farBehind = 64
 )
 
-// flight is a request that is not yet fully answered. The feed numbers that it still lacks are in
-// the range [from, to).
+// flight is a retransmission request that is not yet fully answered. The feed numbers that it still
+// lacks are in the range [from, to).
 type flight struct {
 	number   uint64 // first feed number of the request as it was last sent
 	from, to uint64
@@ -28,23 +29,24 @@ type flight struct {
 	due      bool // true if the answer was short, so the rest must be requested at once
 }
 
-// requestState tracks the requests of a receiver. Invariant: flights is sorted by feed number, and
-// each message below askedTo is delivered, in the window, or covered by a request in flights.
+// requestState tracks the retransmission requests of a receiver. Invariant: flights is sorted by
+// feed number, and each message below askedTo is delivered, buffered, or covered by a request in
+// flights.
 type requestState struct {
 	flights []flight
 	askedTo uint64
-	// fits is the estimated number of messages in a full answer, or 0 if not yet known.
+	// The field fits is the estimated number of messages in a full answer, or 0 if not yet known.
 	fits uint64
-	// These fields track how old the gaps are. All gaps below the feed number in a.ripe are at
-	// least RequestAfter old. To maintain that, Request copies Receiver.seen to a.mark at the time
-	// a.markedAt, and moves that value to a.ripe once RequestAfter has passed.
+	// These fields track how old the gaps are. All gaps below the feed number ripe are at least
+	// RequestAfter old. To maintain that, Receiver.Request copies Receiver.seen to the field mark,
+	// and stores the time in markedAt. Once RequestAfter has passed, it copies mark to ripe.
 	ripe, mark uint64
 	markedAt   int64
 }
 
 // answered updates the request that begins at the packet's first feed number, if there is such a
-// request. It does not matter whether the packet is an answer or comes from a line. The parameter
-// far is true if the receiver is far behind (see farBehind).
+// request. It does not matter whether the packet is a retransmission or comes from the live feed.
+// The parameter far is true if the receiver is far behind (see farBehind).
 func (a *requestState) answered(p *Packet, far bool) {
 	i := slices.IndexFunc(a.flights, func(f flight) bool { return f.number == p.Number })
 	if i < 0 {

@@ -9,7 +9,7 @@ import (
 	"exchange/marketdata/ws"
 )
 
-// Settings holds the settings of market data over WebSocket and REST, which share the port http.
+// Settings holds the settings of market data over WebSocket and REST, which share the HTTP port.
 type Settings struct {
 	Quote            string   `toml:"quote_currency" comment:"Default currency of prices, for instruments without their own quote currency: ABC is then the product ABC-USD."`
 	MaxConnections   int      `toml:"max_connections" comment:"WebSocket connections at a time. 0: WebSocket is not served."`
@@ -71,20 +71,21 @@ const (
 	clientSilence = 90 * time.Second
 	// writeTimeout is how long a write to a WebSocket client may block.
 	writeTimeout = 10 * time.Second
-	// closeTimeout is how long a client has to read the last message and close, before the server
-	// closes the socket.
+	// closeTimeout limits each wait while a WebSocket or HTTP connection is being closed: for a
+	// write of the last message, or for the client to close its end.
 	closeTimeout = 3 * time.Second
 	// tickEvery is how often the server checks for timed work: heartbeats (every heartbeatEvery),
 	// ticker batches (every tickerBatchEvery), pings and timeouts.
 	tickEvery        = 250 * time.Millisecond
 	heartbeatEvery   = time.Second
 	tickerBatchEvery = 5 * time.Second
-	// level2BatchEvery is the interval between updates of the channel level2_batch.
+	// level2BatchEvery is the interval between updates of the WebSocket channel "level2_batch".
 	level2BatchEvery = 50 * time.Millisecond
 	// sliceMessages is the maximum number of feed messages that are applied in one hold of the
 	// market's mutex, so that requests can run in between.
 	sliceMessages = 512
-	// replayBytes is about how many bytes of a replay are queued for a client at a time.
+	// replayBytes is about how many bytes of missed events are queued at a time for a client that
+	// resumes.
 	replayBytes = 256 << 10
 	// writeBuffer is the maximum number of bytes that are merged into one write to a client.
 	writeBuffer = 64 << 10
@@ -96,8 +97,9 @@ const (
 	// catchUpTimeout is how long a request waits for the market to apply all messages that were
 	// published before the request.
 	catchUpTimeout = 8 * time.Second
-	// readPaced is how long a request may read the feed at the slow pace of package bulk. After
-	// that it reads at full speed.
+	// readPaced is how long a request may read the feed with pauses (package bulk), which leave the
+	// processors to other work. After that, or if WebSocket clients are connected, it reads at full
+	// speed.
 	readPaced = 4 * time.Second
 	// startTimeout is how long a request waits for the market to start.
 	startTimeout = time.Second

@@ -15,9 +15,10 @@ import (
 // size of a fill within an auction, or what the candle would be without the cancelled trade. So a
 // trade is cancelled in two steps:
 //
-//  1. Figures sees the book's event and has a log of the trades. It computes the result of the
-//     cancel, and adds it to the session's TradeCancels before the message is published.
-//  2. When a Market reads the message, it looks the result up and applies it, as Figures did.
+//  1. A Figures holds the replica's trades and candles, and sees the book's event. It computes the
+//     result of the cancel, and adds it to the session's TradeCancels before the message is
+//     published.
+//  2. When a Market reads the message, it looks the result up and applies it in the same way.
 
 // tradeCancel is the effect of one trade cancel on an instrument's trades and candles.
 type tradeCancel struct {
@@ -52,9 +53,9 @@ func (f *Figures) Cancels() *TradeCancels {
 	return f.cancels
 }
 
-// Succeed makes f the successor of another Figures of the same session. f takes over that Figures'
-// TradeCancels, and replaces its content with f's own cancels. So a Market that uses this
-// TradeCancels sees the cancels of f from then on.
+// Succeed makes f the successor of older, which must belong to the same feed session. f takes over
+// older's TradeCancels value, and replaces its content with f's own cancels. So a Market that uses
+// this TradeCancels sees the cancels of f from then on.
 func (f *Figures) Succeed(older *Figures) {
 	older.Cancels().set(f.cancels.all())
 	f.cancels = older.cancels
@@ -153,9 +154,9 @@ func (h *history) computeCancel(c *tradeCancel, trades iter.Seq[Trade]) {
 }
 
 // without returns the candle after a trade of the given size is cancelled. The parameter remade is
-// the same candle, recomputed from the trades that are still known. If its volume shows that it
-// includes all remaining trades, it is the result. Otherwise the result is c with a smaller volume
-// and the same prices.
+// the same candle, recomputed from the trades that are still known. If the volume of remade shows
+// that it includes all remaining trades, remade is the result. Otherwise the result is c with a
+// smaller volume and the same prices.
 func (c Candle) without(size uint64, remade Candle) Candle {
 	c.Volume -= min(size, c.Volume)
 	if remade.Start == c.Start && remade.Volume == c.Volume {
@@ -209,7 +210,8 @@ func (s series) sum(start, seconds int64) Candle {
 }
 
 // WriteCancels writes the trade cancels and the trade log, which Figures.WriteTo leaves out. Call
-// it only if LogsTrades is true. It writes these lists of rows, each preceded by its length:
+// it only if LogsTrades is true. The log consists of pieces, each with consecutive trades of one
+// minute. WriteCancels writes these lists of integer rows, each preceded by its length:
 //
 //  1. the cancels, with three rows for each cancel;
 //  2. the pieces of the log, with the minute and the first trade id of each piece;

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// object appends a JSON object to a buffer. Each field ends with a comma, and close replaces the
-// last comma with a brace. Keys and text values are not escaped, except by anyText.
+// object appends a JSON object to a buffer. Each field ends with a comma, and the method close
+// replaces the last comma with a brace. Keys and text values are not escaped, except by anyText.
 type object struct {
 	buf   []byte
 	frame int // offset of the WebSocket frame in buf, if the object is a message
@@ -44,7 +44,7 @@ func (o *object) number(key string, n uint64) { o.end(strconv.AppendUint(o.key(k
 func (o *object) flag(key string, on bool)    { o.end(strconv.AppendBool(o.key(key), on)) }
 func (o *object) raw(key, json string)        { o.end(append(o.key(key), json...)) }
 
-// anyText is like text, but escapes the value.
+// anyText is like o.text, but escapes the value.
 func (o *object) anyText(key, value string) {
 	quoted, _ := json.Marshal(value) // encoding a string never fails
 	o.end(append(o.key(key), quoted...))

@@ -15,10 +15,10 @@ type past struct {
 	sequence   uint64        // the prev_sequence of the next update
 }
 
-// beginOf finds the command that caused the product's event with the given sequence number, or the
-// product's first command if that sequence number is 0. It returns the ring position of the
-// product's first event in that command. The error wraps ErrTooOld if the ring has overwritten that
-// event.
+// beginOf finds the command that caused the product's event with the given sequence number. For the
+// sequence number 0, it finds the product's first command. It returns the position, in the ring
+// buffer of events, of the product's first event in that command. The error wraps ErrTooOld if that
+// event has been overwritten.
 func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 	for n := p.last; ; {
 		r := m.ring.at(n)
@@ -34,8 +34,8 @@ func (m *Market) beginOf(p *Product, after uint64) (uint64, error) {
 }
 
 // bookBefore finds the command that caused the event with the given sequence number. It returns the
-// ring position of the product's first event in that command, and the price levels before the
-// command.
+// position, in the ring buffer of events, of the product's first event in that command. It also
+// returns the price levels before the command.
 func (m *Market) bookBefore(p *Product, after uint64) (uint64, *past, error) {
 	begin, err := m.beginOf(p, after)
 	if err != nil {

@@ -55,8 +55,8 @@ type Client struct {
 	// nanoseconds. If it is 0, only DeadAfter applies. A working server sends a packet at least
 	// every HeartbeatInterval.
 	//
-	// The count restarts if two calls of Tick are more than Silence/4 apart. In that case the
-	// client itself was paused, and may not have read the server's packets yet.
+	// The measurement of the silence restarts if two calls of Tick are more than Silence/4 apart.
+	// In that case the client itself was paused, and may not have read the server's packets yet.
 	Silence int64
 
 	session      Session

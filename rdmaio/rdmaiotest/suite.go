@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// Run runs all tests of the contract. It calls newFabric once for each test.
+// Run runs the tests that every rdmaio transport must pass. It calls newFabric once for each test.
 func Run(t *testing.T, newFabric func(testing.TB) *Fabric) {
 	for _, c := range []struct {
 		name string

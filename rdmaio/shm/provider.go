@@ -30,9 +30,9 @@ type Provider struct {
 	closing      atomic.Bool
 	closeOnce    sync.Once
 
-	// The listener and the caller goroutines leave their results for the owner loop in these
-	// fields. mu guards them, except for news, which is 1 when the owner loop has something to
-	// process.
+	// The owner loop (the one goroutine that calls the Provider) shares these fields with the
+	// background goroutines that accept and dial connections. mu guards them, except for the field
+	// news, which is 1 when the owner loop has something to process.
 	mu       sync.Mutex
 	regions  [rdmaio.MaxPDs]*region
 	fences   [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]*fence
@@ -40,21 +40,21 @@ type Provider struct {
 	problems [rdmaio.MaxNodes + 1]error
 	news     atomic.Uint32
 
-	// Only the owner loop uses these fields.
+	// Only the owner loop, which is the one goroutine that calls the Provider, uses these fields.
 	setup       contract.Setup
 	peers       [rdmaio.MaxNodes + 1]peerState
-	linked      []rdmaio.NodeID // the connected peers, whose life pages PollAsync checks
+	linked      []rdmaio.NodeID // the connected peers, which PollAsync checks for death
 	pairs       [rdmaio.MaxNodes + 1][]*queuePair
 	locals      [][]byte
 	async       contract.Events
 	unflushed   bool // a WRITE has been executed since the last memory barrier
 	barrierWord uint32
 	grants      uint64       // the number of write permissions granted so far
-	windowed    []*queuePair // the pairs whose local region has a window
-	deferred    []*queuePair // the pairs whose grant waits for an acknowledgement: see fence.grant
+	windowed    []*queuePair // the pairs whose local region is writable only a few parts at a time
+	deferred    []*queuePair // the pairs whose write permission waits for the peer: see fence.grant
 }
 
-// peerState is what the owner loop knows about one peer.
+// peerState is what the goroutine that calls the Provider knows about one peer.
 type peerState struct {
 	incarnation uint64 // the incarnation in the last PeerUp, or 0
 	down        bool   // PeerDown has been queued for that incarnation
@@ -66,12 +66,12 @@ type region struct {
 	mem     []byte // rounded up to whole pages
 	size    int
 	huge    bool
-	part    uint64 // the size of one part of the window in bytes, or 0 if there is no window
+	part    uint64 // bytes in a part if only a few parts are writable at a time (window.go), or else 0
 	written atomic.Uint32
 }
 
-// Open starts the transport, and begins to connect to the peers. It fails if the system does not
-// support fencing (see Probe), or if another process has this id.
+// Open starts the transport, and begins to connect to the peers. It fails if the system cannot
+// revoke a peer's write access (see Probe), or if another process has this id.
 func Open(cfg Config) (*Provider, error) {
 	if err := checkConfig(&cfg); err != nil {
 		return nil, err
@@ -196,8 +196,9 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// Fencing returns a description of the fencing method, for logs and the status. The text includes
-// the page size and the window of the largest region that has been registered.
+// Fencing describes the method by which write access is revoked, for logs and the status. The text
+// includes the page size of the largest registered region. If only a window of that region is
+// writable at a time, it also includes the window's size.
 func (p *Provider) Fencing() string {
 	var largest *region
 	for _, r := range p.regions {
@@ -260,8 +261,8 @@ func (p *Provider) Connect(peer rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.Completio
 	return q, nil
 }
 
-// Close stops the transport. The peers get PeerDown, as if the process had died. The owner loop
-// must have stopped, because Close unmaps all regions and local memory.
+// Close stops the transport. The peers get PeerDown, as if the process had died. The goroutine that
+// uses the Provider must have stopped, because Close unmaps all regions and local memory.
 func (p *Provider) Close() error {
 	p.closeOnce.Do(func() {
 		p.closing.Store(true)
@@ -280,9 +281,9 @@ func (p *Provider) Close() error {
 	return nil
 }
 
-// free marks the life page as dead, and releases all memory and descriptors. The caller goroutines
-// must have ended first. So a peer that sees this mark knows that this process has unmapped the
-// peer's regions.
+// free marks this process as dead in the shared page that its peers watch, and releases all memory
+// and descriptors. The goroutines that connect to the peers must have ended first. So a peer that
+// sees this mark knows that this process has unmapped the peer's regions.
 func (p *Provider) free() {
 	if p.holder != nil {
 		p.holder.markDead(p.life)

@@ -47,8 +47,8 @@ func openWatched(t *testing.T, dir string, id, peer rdmaio.NodeID) notices {
 	return b
 }
 
-// TestWatchIsWokenByADeath checks that the Watch is notified when a peer is killed, although no
-// owner loop polls. It must not be notified when the peer is only stopped.
+// TestWatchIsWokenByADeath checks that the Watch is notified when a peer is killed, although
+// nothing polls the Provider. It must not be notified when the peer is only stopped.
 func TestWatchIsWokenByADeath(t *testing.T) {
 	dir := t.TempDir()
 	member := startChild(t, "member", dir, 2, 1, 1)
@@ -76,17 +76,17 @@ func TestWatchesAreAllWoken(t *testing.T) {
 	}
 	defer p.Close()
 	first, second := openWatched(t, dir, 1, 3), openWatched(t, dir, 2, 3)
-	// Give both threads time to start waiting. A thread that is not waiting yet would see the mark
-	// by itself, and the test would prove less.
+	// Give both threads time to start waiting. A thread that is not waiting yet would notice the
+	// death by itself, and the test would prove less.
 	time.Sleep(watchInterval / 10)
 	p.Close()
 	first.awaitDeath(t, 3)
 	second.awaitDeath(t, 3)
 }
 
-// TestSlowDeath simulates a dying process that marks its life page some time before its sockets
-// close. In between, the owner loop releases the link, which must stay open while the caller
-// goroutine still uses it.
+// TestSlowDeath simulates a dying process that is marked as dead in shared memory some time before
+// its sockets close. In between, the polling goroutine releases the connection. The connection must
+// stay open while the goroutine that dialed it still uses it.
 func TestSlowDeath(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)
@@ -104,7 +104,7 @@ func TestSlowDeath(t *testing.T) {
 		link := owner.peers[2].link
 		atomic.StoreUint32(&dying.life.word, ownerDied)
 		next(rdmaio.PeerDown)
-		time.Sleep(2 * afterDeath) // give the caller goroutine time to wake up
+		time.Sleep(2 * afterDeath) // give the dialing goroutine time to wake up
 		if link.dead.Load() {
 			t.Fatal("the caller has polled a descriptor that it had closed")
 		}

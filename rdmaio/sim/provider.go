@@ -22,7 +22,7 @@ type Provider struct {
 
 	dead      bool
 	unnoticed bool  // peers learn of the death only when a new incarnation appears
-	noticedAt int64 // when a peer is first notified of the death; from then on, no WRITE of this process takes effect
+	noticedAt int64 // when a peer first learns of the death; unless unnoticed is set, no later WRITE takes effect
 }
 
 // peerKnowledge is what a process knows about one peer.

@@ -9,14 +9,14 @@ import (
 //
 //  1. PostSend stores it in the pair's ring buffer. queuePair.encode copies it into the output
 //     buffer, as far as there is room.
-//  2. When the owner loop polls, queuePair.send writes the output buffer to the connection.
+//  2. When the application polls, queuePair.send writes the output buffer to the connection.
 //  3. queuePair.receive reads the responses. It copies the data of READs to their destinations, and
 //     queues the completions.
 //  4. If the peer refuses a request, the connection breaks, or the peer times out, queuePair.end
 //     fails the pair.
 
-// queuePair is this process's end of a pair. Only the owner loop changes it. The state that
-// background goroutines need is in Provider.ends.
+// queuePair is this process's end of a pair. Only the one goroutine that calls the Provider changes
+// it. The state that background goroutines need is in Provider.ends.
 //
 // Requests pass through a ring buffer, with four counters for the current connection:
 //
@@ -123,7 +123,8 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	}
 	if !q.outstanding() {
 		// Poll does not read from an idle pair, so read now. The peer may have announced a new
-		// write epoch, which this request must carry.
+		// write epoch, a number that changes at each revocation of write access. This request must
+		// carry the newest one.
 		q.receive()
 		if q.state != rdmaio.StateReady {
 			return q.notReady()
@@ -306,7 +307,7 @@ func (q *queuePair) completed(n uint64) {
 	}
 	for ; q.done < n; q.done++ {
 		r := &q.ring[q.done%SendQueueDepth]
-		// The peer reports a READ as done, but has not sent all its data.
+		// It is an error if the peer reports a READ as done before it has sent all its data.
 		if r.opcode == rdmaio.Read && q.reading <= q.done {
 			q.broken(errBadFrame)
 			return
@@ -370,6 +371,7 @@ func (q *queuePair) linked(l *link) {
 }
 
 // Reset closes the connection, flushes the outstanding requests, and starts to dial the peer again.
+// It does nothing if the pair is in StateInit, in which it is already dialing.
 func (q *queuePair) Reset() error {
 	if q.owner.closing.Load() {
 		return rdmaio.ErrClosed
@@ -420,7 +422,7 @@ func (q *queuePair) checkSilence(now int64) {
 }
 
 // ModifyAccess sets the peer's permissions. It waits for the region's lock, which other goroutines
-// hold only while they copy one piece of a request.
+// hold only while they copy at most MaxPiece bytes of a request.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	switch {

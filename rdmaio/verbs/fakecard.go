@@ -29,7 +29,7 @@ func flag(on bool) C.int {
 }
 
 // refusePost makes the card refuse one of the next work requests that are posted, and the rest of
-// that request's list. number counts from 0.
+// that request's list. The argument number says which request, counted from 0.
 func refusePost(number int) { C.fakecard_refuse(C.int(number)) }
 
 // fakePort describes a port of the fake devices fakecard0 and fakecard1, which have two ports each.

@@ -33,7 +33,7 @@ type Provider struct {
 	cluster  [clusterLen]byte
 	timeout  uint8 // the queue pairs' timeout field, from timeoutCode
 	port     *port
-	unused   *C.struct_ibv_cq // the gates' completion queue: required, but always empty
+	unused   *C.struct_ibv_cq // required for the queue pairs that only receive (see gate), but always empty
 	stopped  int              // an eventfd that tells watchDevice to return
 	dialer   net.Dialer
 	listener net.Listener
@@ -45,11 +45,11 @@ type Provider struct {
 	watching  sync.WaitGroup
 	closing   atomic.Bool
 	closeOnce sync.Once
-	news      atomic.Bool           // background goroutines have left something for the owner loop
+	news      atomic.Bool           // background goroutines have left something for the polling goroutine
 	problem   atomic.Pointer[error] // a permanent failure of the card, or nil
 	portDown  atomic.Bool
 
-	// Only the owner loop uses these fields.
+	// Only the owner loop, which is the one goroutine that calls the Provider, uses these fields.
 	setup      contract.Setup
 	domains    [rdmaio.MaxPDs]*C.struct_ibv_pd
 	regions    [rdmaio.MaxPDs]*block
@@ -157,9 +157,10 @@ func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 // Device returns a description of the device, port and GID that this process uses.
 func (p *Provider) Device() string { return p.port.describe() }
 
-// Problem returns the error of the last attempt to reach or serve the peer, or nil. For this
-// process's own id, it returns the card's problem: a port that is down, a failed device, or one
-// line for each peer whose last request the card has failed. Any goroutine may call it.
+// Problem returns the error of the last attempt to reach or serve the peer, or nil. A port that is
+// down or a failed device takes precedence. For this process's own id, it returns such a problem of
+// the card, or else one line for each peer whose last request the card has failed. Any goroutine
+// may call it.
 func (p *Provider) Problem(id rdmaio.NodeID) error {
 	if id == p.cfg.Local {
 		return p.ownProblem()
@@ -182,7 +183,7 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 }
 
 // addRegion creates a protection domain and its region. It registers every block of memory in every
-// domain, because a request on any pair may use any block as Local.
+// domain, because a request on any pair may use any block as WorkRequest.Local.
 func (p *Provider) addRegion(pd rdmaio.PD, size int) ([]byte, error) {
 	domain, err := C.ibv_alloc_pd(p.port.c.context)
 	if domain == nil {
@@ -299,8 +300,8 @@ func (p *Provider) pollFailed(c *completionQueue, result int) {
 	}
 }
 
-// Close stops the transport. The peers get PeerDown, as if the process had died. The owner loop
-// must have stopped, because Close unmaps all regions and local memory.
+// Close stops the transport. The peers get PeerDown, as if the process had died. The goroutine that
+// uses the Provider must have stopped, because Close unmaps all regions and local memory.
 func (p *Provider) Close() error {
 	p.closeOnce.Do(func() {
 		p.closing.Store(true)

@@ -163,8 +163,8 @@ func (o *open) DropCache() {
 	}
 }
 
-// Sync writes the dirty sectors, in groups of adjacent sectors. Each group may suffer a silent
-// fault.
+// Sync writes the dirty sectors, in groups of adjacent sectors. Each group may be lost, misdirected
+// or corrupted without an error, as Disk.Faults says.
 func (o *open) Sync() error {
 	if err := o.begin("sync"); err != nil {
 		return err

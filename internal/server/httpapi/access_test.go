@@ -92,8 +92,8 @@ func TestAccessTable(t *testing.T) {
 			}
 		},
 		"gateway.rings": func(t *testing.T) {
-			// The tests of internal/ringlink and TestSessionsOverRings check the access to a
-			// client's memory.
+			// The tests of internal/ringlink and TestSessionsOverRings check who may access a
+			// client's shared memory.
 			if !plain(func(c *config.Config) { c.Gateway.Rings = "/run/exchange" }) {
 				t.Error("rings are refused")
 			}

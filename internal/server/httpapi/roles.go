@@ -13,13 +13,13 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// viewed lists the replica's own routes that every role may read. Each operation of package admin
-// names its own role. All other routes need the role admin, because they reveal the whole state
-// with its password hashes, or control a recovery.
+// viewed lists the non-public routes that every role may read. Each operation of package admin
+// names its own role. All other non-public routes need the role admin, because they reveal the
+// whole state with its password hashes, or control a recovery.
 var viewed = []string{replicaapi.StatusPath, replicaapi.HashPath, replicaapi.FeedHashPath, replicaapi.BooksPath,
 	replicaapi.LastHourPath, web.MetricsPath, admin.OpenAPIPath}
 
-// roleFor returns the role that a route of the port admin needs.
+// roleFor returns the role that a route of the admin port needs.
 func roleFor(path []byte) logon.Role {
 	if o := admin.At(string(path)); o != nil {
 		return o.Role()
@@ -44,9 +44,9 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	case !holds:
 		refuseLogin(c, leader.ErrRevoked)
 	case readsState && !h.r.loop.Status().State:
-		// Without a state, the replica knows only the operators in its configuration file, and they
-		// may have been removed since. Operations are still allowed, because the leader checks
-		// their logins.
+		// Until it has loaded the replicated state, the replica knows only the operators in its
+		// configuration file, and they may have been removed since. The operations of package admin
+		// are still allowed, because the leader checks their logins.
 		c.Error("this replica has no state yet, so it cannot check an operator's rights", fasthttp.StatusServiceUnavailable)
 	case !role.Includes(needed):
 		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).

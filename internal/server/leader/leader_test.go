@@ -72,8 +72,8 @@ func (a *alone) await(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// withOrders returns a leader whose market has eight open orders. The market cancels only one order
-// in each piece of work.
+// withOrders returns a leader whose market has eight open orders. In a bulk cancel, that market
+// cancels only one order per command.
 func withOrders(t *testing.T) *alone {
 	a := newAlone(func(l *book.Limits) { l.EndAtOnce = 1 })
 	a.await(t, "the market opens", a.Ready)

@@ -9,16 +9,16 @@ import (
 )
 
 // During an outage of the whole cluster, clients cannot cancel their orders, and timers become
-// overdue. So before a new leader accepts the first order, it cancels the orders of the
-// disconnected sessions whose grace period has ended. After an outage, it also delays all auctions
-// until clients have had time to reconnect.
+// overdue. So before a new leader accepts the first order, it cancels the orders of the sessions
+// whose grace period for cancel-on-disconnect has ended. After an outage, it also delays all
+// auctions until clients have had time to reconnect.
 
 const (
 	// outageAfter is how long the log must have had no command for the pause to count as an outage,
 	// in ns. A shorter pause also counts if it began before this replica started.
 	outageAfter = int64(5 * time.Second)
-	// shortestHold and longestHold are the limits for how long auctions wait for clients to
-	// reconnect.
+	// After an outage, auctions wait between shortestHold and longestHold for clients to reconnect,
+	// unless the next day begins sooner. A day that is closed late also waits shortestHold.
 	shortestHold, longestHold = 10 * time.Second, 5 * time.Minute
 )
 
@@ -27,9 +27,9 @@ type outageWatch struct {
 	// The flag happened is true if this leadership follows an outage. The flag checked is true once
 	// returnFromOutage has checked the sessions' grace periods.
 	happened, checked bool
-	// cancels has the cancel commands for the sessions that had disconnected before the outage, the
-	// earliest first. The leader proposes them itself, because the gateways restart all grace
-	// periods and so would cancel too late.
+	// The slice cancels has the cancel-on-disconnect commands for the sessions that had
+	// disconnected before the outage, the earliest first. The leader proposes them itself, because
+	// the gateways restart all grace periods and so would cancel too late.
 	cancels []dueCommand
 }
 
@@ -47,9 +47,10 @@ func (l *Leader) followsOutage() bool {
 	return last != 0 && silence > min(l.r.Monotonic()-l.started, outageAfter)
 }
 
-// returnFromOutage queues the cancels that are overdue for a new leader, and after an outage also
-// the command that delays auctions. It does so once per leadership, and only from
-// book.IsolationBehaviour on. It reports whether it has queued anything.
+// returnFromOutage queues the cancel-on-disconnect commands that are overdue when a leadership
+// begins. After an outage, it also queues the command that delays auctions. It does so once per
+// leadership, and only from cluster version 14 (book.IsolationBehaviour) on. It reports whether the
+// queue has any commands afterwards.
 func (l *Leader) returnFromOutage() bool {
 	m, o := l.r.Market(), &l.outage
 	if o.checked || m.Behaviour() < book.IsolationBehaviour {

@@ -27,12 +27,16 @@ func (l *Leader) stepStart(now int64) bool {
 	return len(l.queue) > 0
 }
 
-// AppendStart appends the commands that the market still needs in order to open as cfg says. In
-// order, these are the start of messages, the instruments, participants and sessions, the start of
-// system hours, and the start of market hours. If the end of a day is in progress, it appends the
-// next step of that end in place of the start events. If the day has ended and cfg names a later
-// feed session, it appends the new day. AppendStart looks only at the market's state, so a new
-// leader continues where the old leader stopped.
+// AppendStart appends the commands that the market still needs in order to open as cfg says. They
+// come in this order:
+//
+//  1. The system event Start of Messages.
+//  2. The instruments, participants and sessions.
+//  3. The system events Start of System Hours and Start of Market Hours.
+//
+// If a day is ending, AppendStart appends the next step of that instead of the system events. If
+// the day has ended and cfg names a later feed session, it appends the new day. It takes the
+// progress only from the market's state, so a new leader continues where the old leader stopped.
 func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Command {
 	phase := m.Phase()
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }
@@ -92,7 +96,7 @@ func (l *Leader) awaitsFile() bool {
 	if !l.proposedFile {
 		for _, c := range state.Follow(*file, l.r.Config) {
 			for _, record := range c.Records() {
-				// Skip a record that is too long, because the book would refuse it.
+				// Skip a change whose encoding is too long, because the book would refuse it.
 				l.queue, _ = m.AppendRecord(l.queue, record, 0)
 			}
 		}

@@ -54,8 +54,8 @@ func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
 	}
 }
 
-// Another command may finish the market's work before the Tick for that work is applied. A later
-// change of day must still get the Ticks that it needs.
+// The market does large work in batches, one per Tick. Another command may finish that work before
+// its Tick is applied. A later change of day must still get the Ticks that it needs.
 func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a := withOrders(t)
 	a.pieces.stage = proposed
@@ -64,8 +64,8 @@ func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a.await(t, "the next day begins", func() bool { return a.market.FeedSession() == "NEXT" && a.market.Phase() == 'Q' })
 }
 
-// A piece of large work is the last command of its entry. However long the piece takes, the next
-// entry is for clients' commands.
+// A Tick that does one batch of large work, here a mass cancel, is the last command of its log
+// entry. However long the batch takes, the next entry is for clients' commands.
 func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	a := withOrders(t)
 	a.apply(book.Command{Kind: book.MassCancel, Session: 1, Epoch: a.market.Session(1).Epoch, InSeq: a.inSeq + 1, Code: 'S',
@@ -84,8 +84,8 @@ func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	}
 }
 
-// The pause after a piece of large work is as long as the piece took, within shortestPause and
-// longestPause.
+// The pause after one batch of large work is as long as the batch took, but between shortestPause
+// and longestPause.
 func TestThePauseIsAsLongAsThePiece(t *testing.T) {
 	for took, pause := range map[int64]int64{10: shortestPause, 3_000_000: 3_000_000, 9e9: longestPause} {
 		p := pieceWatch{stage: proposed, began: 1000}

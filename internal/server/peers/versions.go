@@ -12,7 +12,7 @@ import (
 	"exchange/internal/planted"
 )
 
-// nonVoterRules is a cluster version that every program with non-voters supports.
+// nonVoterRules is a cluster version that every release with support for non-voters knows.
 const nonVoterRules = 12
 
 // knownBy returns the newest cluster version that a member certainly supports. The caller must hold
@@ -21,8 +21,8 @@ const nonVoterRules = 12
 // Two kinds of member are known to support nonVoterRules even if they do not answer. The first is a
 // non-voter. The second is any member once the list of members has changed, because older releases
 // cannot follow such a change. So these members do not keep the cluster version below nonVoterRules
-// while they are down. A host that joins needs that version, because its file has no sessions and
-// accounts.
+// while they are down. A host that joins needs that version: its configuration file has no sessions
+// and accounts, so they must come from the replicated state.
 func (s *Monitor) knownBy(m config.Member) int {
 	changed := s.r.MembersChanged() && !planted.Bug("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
@@ -78,8 +78,8 @@ func (s *Monitor) ForgetProgram(id int) {
 }
 
 // foundingTimeout is how long AskAll repeats its requests. The timeout prevents a replica that is
-// down from keeping a new market closed. The cluster version is then raised when that replica
-// starts.
+// down from keeping a new market closed. In that case the cluster version is raised later, when
+// that replica starts.
 const foundingTimeout = time.Second
 
 // AskAll requests the state hash after a command from all other members, in order to learn their

@@ -8,8 +8,8 @@ import (
 
 // Transports call these functions for each request, so they must stay small enough to be inlined.
 
-// Allowed reports whether a work request may be posted. ours must be true if wr.Local lies in
-// memory that came from Register or AllocLocal.
+// Allowed reports whether a work request may be posted. The argument ours says whether wr.Local
+// lies in memory that came from Register or AllocLocal.
 func Allowed(wr *rdmaio.WorkRequest, ours bool) bool {
 	if len(wr.Local) == 0 || wr.Flags&^rdmaio.Unsignaled != 0 {
 		return false
