@@ -93,6 +93,7 @@ func TestProtectionsHoldForEveryOrder(t *testing.T) {
 	const (
 		collar, value, day = "rules ABC collar=1000; ", "rules ABC max_value=1000; ", "limits FIRM max_day_value=1000; "
 		call, auction      = "phase ABC opening; ", "; phase ABC continuous"
+		open               = "behaviour 15; limits FIRM max_open_value=1000; "
 		calendar           = "calendar K opening_call=10 continuous=20 closing_call=30 close=40 every=50; rules ABC calendar=K; "
 	)
 	cancelled := func(why Reason) string { return fmt.Sprint(Cancelled, ": ", why) }
@@ -112,6 +113,10 @@ func TestProtectionsHoldForEveryOrder(t *testing.T) {
 		{day + "A enter y buy 6@50; sell 9@200; x buy 5@market", "3@200, " + cancelled(AboveMaxDayValue)},
 		{"limits FIRM max_open_value=1000; " + call + "A enter y sell 6@1; x sell 6@1", rejected(AboveMaxOpenValue)},
 		{"limits FIRM max_open_value=1000; A enter y sell 6@1 stop=99; x sell 6@1 stop=99", rejected(AboveMaxOpenValue)},
+		{open + "x sell 20@1 stop=1 trail=1; trade 101; trade 90", cancelled(AboveMaxOpenValue)},
+		{open + "x sell 10@1 stop=1 trail=1; trade 101; trade 90; buy 10@100", "10@100"},
+		{open + call + "x buy 10@best; sell 1@200" + auction, "1@200, " + cancelled(AboveMaxOpenValue)},
+		{open + call + "x buy 6@best; sell 1@200" + auction + "; sell 5@200", "1@200, 5@200"},
 		{"rules ABC dynamic_corridor=500; A enter y sell 3@market stop=99; x sell 3@market stop=98; buy 9@90; trade 98" + auction, "3@90"},
 		{calendar + "leader 10; x buy 2@market on-open; halt ABC; leader 20; leader 30; resume ABC; sell 2@100; leader 40", cancelled(NoAuction)},
 		{calendar + "leader 20; x buy 2@100 on-close; sell 2@100; leader 40", "2@100"},

@@ -387,8 +387,8 @@ func (n *naive) trigger(o *naiveOrder) {
 		n.gone(o, n.outsideCollar(o, n.collar(o)))
 	case n.firmOf(o).funded && !n.covered(o, nil):
 		n.gone(o, InsufficientFunds)
-	case n.valueFault(o, 0, 0, false) != NoReason:
-		n.gone(o, n.valueFault(o, 0, 0, false))
+	case n.newPriceFault(o) != NoReason:
+		n.gone(o, n.newPriceFault(o))
 	default:
 		n.arrive(o, 0)
 	}

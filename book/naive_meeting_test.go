@@ -255,6 +255,21 @@ func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
 	return NoReason
 }
 
+// newPriceFault returns the value limit that an order would exceed at its present limit price, or
+// NoReason. The order is a triggered stop, or a market-to-limit order after its auction.
+func (n *naive) newPriceFault(o *naiveOrder) Reason {
+	why, limit := n.valueFault(o, 0, 0, false), n.firmOf(o).MaxOpenValue
+	repriced := o.Type == MarketToLimit || o.Type == TrailingStopLimit && o.Side == Sell
+	if why != NoReason || !n.fromVersion15 || !repriced || !o.canRest() || limit == 0 {
+		return why
+	}
+	if plus(n.usedBy(o, o).open, o.Price*naiveTick*o.open()) > limit {
+		n.breached = limit
+		return AboveMaxOpenValue
+	}
+	return NoReason
+}
+
 // within returns how many of qty shares an order may trade at a price. If that is less than qty, it
 // also returns the limit that one more share would exceed.
 func (n *naive) within(o *naiveOrder, price, qty int64, shared bool) (int64, Reason) {

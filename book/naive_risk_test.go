@@ -341,7 +341,7 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	if why := n.reversalFault(t, price, qty); why != NoReason {
 		return why
 	}
-	if n.boundsChanges && code == Correction && !n.allowsPrice(t, price, qty) {
+	if n.fromVersion15 && code == Correction && !n.allowsPrice(t, price, qty) {
 		return BeyondOrderLimit
 	}
 	t.cancelled = true

@@ -47,7 +47,7 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // true if each session has only a share of the day's ids
-	boundsChanges     bool              // true if corrections must respect the orders' limit prices
+	fromVersion15     bool              // true from TurnsBehaviour on
 	newest            bool              // true if the oracle has raised the cluster version to 13 or higher
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // today's count of requests, indexed by session

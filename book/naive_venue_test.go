@@ -494,8 +494,8 @@ func (n *naive) release(o *naiveOrder, price int64) {
 	n.lastRef++
 	was := o.Price
 	o.ref, o.Price = n.lastRef, price
-	if was != price && n.valueFault(o, 0, 0, false) != NoReason {
-		n.gone(o, n.valueFault(o, 0, 0, false))
+	if was != price && n.newPriceFault(o) != NoReason {
+		n.gone(o, n.newPriceFault(o))
 		return
 	}
 	n.collect(o)

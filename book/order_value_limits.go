@@ -132,14 +132,39 @@ func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reas
 	return NoReason
 }
 
-// newLimitReason checks max_value and max_day_value again for an order whose limit price may have
-// changed since its entry: a triggered stop, or a market-to-limit order after an auction. The order
-// must not be in a ladder.
+// newLimitReason checks the value limits again for an order whose limit price may have changed
+// since its entry: a triggered stop, or a market-to-limit order after an auction. The order must
+// not be in a ladder.
 func (m *Market) newLimitReason(o *order) Reason {
-	if !m.hasValueLimits(o) || !rests(o.typ(), o.tif()) {
+	if !rests(o.typ(), o.tif()) {
 		return NoReason
 	}
-	return m.headroomOf(o, false).reason(m, o, 0)
+	why := NoReason
+	if m.hasValueLimits(o) {
+		why = m.headroomOf(o, false).reason(m, o, 0)
+	}
+	if why != NoReason {
+		return why
+	}
+	return m.newOpenValueReason(o)
+}
+
+// newOpenValueReason checks max_open_value for an order whose limit price the exchange may have
+// raised above the price at which the order was valued on entry. That can happen to a
+// market-to-limit order and to a trailing stop-limit order to sell. The order must not be in a
+// ladder.
+func (m *Market) newOpenValueReason(o *order) Reason {
+	a := m.accountOf(o.Session)
+	repriced := o.typ() == MarketToLimit || o.typ() == TrailingStopLimit && o.side() == Sell
+	if a.MaxOpenValue == 0 || !repriced || !m.rules.limitsOpenValueAtNewPrice() {
+		return NoReason
+	}
+	l := &m.ref.Instruments[o.Instrument]
+	value := m.ref.decimals(o.Instrument).money(o.Price * l.Tick * int64(o.Open) * l.Lot)
+	if a.open.Plus(value) > a.MaxOpenValue {
+		return m.venue.breach(AboveMaxOpenValue, a.MaxOpenValue)
+	}
+	return NoReason
 }
 
 // lotsInAuction returns how many of qty lots a buy and a sell may trade at the auction price,

@@ -183,6 +183,10 @@ func (rules rulesVersion) hasTakeovers() bool { return rules >= IsolationBehavio
 // (match_turn.go). In earlier versions, an order is accepted at once and then queued.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
+// limitsOpenValueAtNewPrice reports whether max_open_value is checked again before an order enters
+// the book at a limit price that the exchange has set.
+func (rules rulesVersion) limitsOpenValueAtNewPrice() bool { return rules >= TurnsBehaviour }
+
 // reducesAllOrNoneInTurn reports whether the reduction of an open all-or-none order waits for its
 // turn in a busy instrument.
 func (rules rulesVersion) reducesAllOrNoneInTurn() bool { return rules >= TurnsBehaviour }
