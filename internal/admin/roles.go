@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
@@ -25,4 +26,21 @@ func (o *Operation) Role() logon.Role {
 		return logon.Treasury
 	}
 	return logon.Admin
+}
+
+// withoutCoverKey is the setting that exempts a participant from required buying power.
+const withoutCoverKey = "without_cover"
+
+// RoleFor returns the role that an operator needs for one request of the operation. An exemption
+// from required buying power lets a participant trade without money, as require-cover can. So a
+// request that gives the exemption needs an admin.
+func (o *Operation) RoleFor(request url.Values) logon.Role {
+	exempts := func(value string) bool {
+		set, err := trueOrFalse(value)
+		return set || err != nil && value != ""
+	}
+	if o.Takes(withoutCoverKey) && slices.ContainsFunc(request[withoutCoverKey], exempts) {
+		return logon.Admin
+	}
+	return o.Role()
 }

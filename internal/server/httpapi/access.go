@@ -173,7 +173,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		refuseLogin(c, err)
 		return
 	}
-	if !h.admitRole(c) {
+	if !h.admitRole(c, roleFor(c.Path())) {
 		return
 	}
 	if !web.IsInner(c.Path()) {

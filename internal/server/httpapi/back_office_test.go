@@ -113,6 +113,26 @@ func TestJSONRequests(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAdminExemptsFromBuyingPower(t *testing.T) {
+	h, served := backOffice()
+	for request, allowed := range map[string]bool{
+		`admin participant/change {"name":"A","without_cover":true}`:     true,
+		`treasury participant/change {"name":"A","without_cover":true}`:  false,
+		`treasury participant/add {"name":"A","without_cover":"1"}`:      false,
+		`treasury participant/add name=A&without_cover=true`:             false,
+		`treasury participant/change?without_cover=true {"name":"A"}`:    false,
+		`treasury participant/change {"name":"A","without_cover":false}`: true,
+		`treasury participant/change {"name":"A","max_position":5}`:      true,
+	} {
+		*served = nil
+		words := strings.Fields(request)
+		a := postJSON(h, "/v1/"+words[1], words[2], words[0])
+		if (*served != nil) != allowed || (a.StatusCode() == fasthttp.StatusForbidden) == allowed {
+			t.Errorf("%s: %d %s", request, a.StatusCode(), a.Body())
+		}
+	}
+}
+
 func TestOnlyAnAdminReadsHashesOrRecovers(t *testing.T) {
 	for _, path := range []string{replicaapi.StatePath, replicaapi.StoresPath, replicaapi.EntriesPath, replicaapi.MembersPath,
 		replicaapi.RecordsPath, replicaapi.LogPath, "/v1/export", "/v1/settings", "/v1/follow-file", "/v1/later"} {

@@ -29,16 +29,15 @@ func roleFor(path []byte) logon.Role {
 	return logon.Admin
 }
 
-// admitRole reports whether the operator's role allows the request. If not, it writes the refusal.
-// Login.Credentials changes when the role changes, so the leader's check of the credentials also
-// confirms the role.
-func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
+// admitRole reports whether the operator's role includes the needed role. If not, it writes the
+// refusal. Login.Credentials changes when the role changes, so the leader's check of the
+// credentials also confirms the role.
+func (h *Server) admitRole(c *fasthttp.RequestCtx, needed logon.Role) bool {
 	login, _ := c.UserValue(loginKey).(leader.Login)
 	if login.Name == "" { // the caller is a replica, which needs no role
 		return true
 	}
 	role, holds := h.r.Operators.Role(login.Name, login.Credentials)
-	needed := roleFor(c.Path())
 	readsState := needed != logon.Viewer && !c.IsPost() && admin.At(string(c.Path())) == nil
 	switch {
 	case !holds:
