@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// venueStory returns a market under VenueBehaviour with the instrument ABC, and with the sessions A
-// and B of two different firms.
+// venueStory returns a market with the cluster version VenueBehaviour, the instrument ABC, and the
+// sessions A and B of two different firms.
 func venueStory(t *testing.T, orders int) *story { return venueStoryFor(t, orders, 2) }
 
 func venueStoryFor(t *testing.T, orders, participants int) *story {
@@ -109,8 +109,8 @@ func TestCalendarFollowsTheClocksOfItsZone(t *testing.T) {
 	}
 }
 
-// When a change of summer time skips or repeats a time of day, a calendar and the schedule
-// interpret that time in the same way.
+// When a change of summer time skips or repeats a time of day, an instrument's calendar and the
+// schedule of trading days interpret that time in the same way.
 func TestCalendarAtAChangeOfSummerTime(t *testing.T) {
 	night := Calendar{OpeningCall: 22 * 3600, Continuous: 22 * 3600, ClosingCall: 25*3600 + 55*60, Close: 26 * 3600}
 	for _, c := range []struct{ zone, closes string }{ // in UTC

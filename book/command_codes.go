@@ -41,7 +41,7 @@ const (
 	OUCHEnableEntry  = 'E'
 )
 
-// These are the Codes of a Status command and of its answer, the event Told.
+// These are the Codes of a Status command and of its answer, which is an event of the kind Told.
 const (
 	StatusOfOrder = 'H'
 	StatusOfAll   = 'A'

@@ -11,8 +11,8 @@ import (
 // change it. A call phase ends in these steps:
 //
 //  1. A SetPhase or CallTimer command says that the end is due.
-//  2. If the instrument is busy, the orders in its queues first join the call phase. Orders whose
-//     cancel or expiry is still pending are ended (order_overdue.go).
+//  2. If the instrument has orders that still wait to be matched, they first join the call phase.
+//     Orders whose cancel or expiry is still pending are ended (order_overdue.go).
 //  3. The call phase may be extended, unless an operator ends it (match_price_band.go).
 //  4. The auction's price and fills are fixed, and the fills are reported in batches
 //     (auction_uncross.go).
@@ -29,7 +29,8 @@ const (
 	PhaseClosed
 	PhaseOpeningCall
 	PhaseClosingCall
-	// PhaseIntradayCall is a call phase that an operator has set, or that follows a halt.
+	// PhaseIntradayCall is a call phase that an operator has set, or that follows a halt. It also
+	// replaces a closing call phase if the instrument does not close after all.
 	PhaseIntradayCall
 	// PhaseVolatilityCall begins when a trade would take place outside a price band. SetPhase
 	// cannot set this phase.
@@ -55,7 +56,8 @@ type PhaseStatus struct {
 	// NeedsOperator is true if only an operator can end the call phase, because the auction price
 	// would be outside the wide price band.
 	NeedsOperator bool
-	// Uncrossing is true while the auction is being executed. The instrument accepts no orders
+	// Uncrossing is true while the market works through the end of a phase: it prepares or executes
+	// the auction, or cancels the orders that are left over. The instrument accepts no orders
 	// during that time.
 	Uncrossing bool
 }
@@ -116,9 +118,9 @@ type phaseChange struct {
 	to              TradingPhase
 }
 
-// defers reports whether a change of phase must wait until the instrument has finished its auction
-// step. If so, it stores the change in v.deferred. Before IsolationBehaviour, it finishes the step
-// at once, and returns false.
+// defers reports whether a change of phase must wait until the instrument has finished the work for
+// an auction (v.step). If so, it stores the change in v.deferred. Before the cluster version
+// IsolationBehaviour, defers finishes that work at once, and returns false.
 func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
 	if !m.rules.hasWorkBudget() {
 		m.finishStep(v)
@@ -142,8 +144,8 @@ func (v *tradingDay) isIn(phase TradingPhase) bool {
 	return phase == v.phase && v.endsAt == 0 && v.extended == 0
 }
 
-// changePhase moves an instrument to the given phase. The instrument must have no unfinished
-// auction step.
+// changePhase moves an instrument to the given phase. No work for an auction of the instrument may
+// be in progress.
 func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	switch v := m.venue.of[number]; {
 	case v.isIn(to):
@@ -164,7 +166,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	}
 }
 
-// callTimer applies a CallTimer command, which ends a call phase or publishes its indicative price.
+// callTimer applies a CallTimer command. The command ends a call phase, publishes the indicative
+// price, or finishes an instrument's close.
 func (m *Market) callTimer() {
 	switch v, c := m.phaseOfCommand(), m.cmd; {
 	case v != nil && c.Code == finishesClose:
@@ -177,7 +180,8 @@ func (m *Market) callTimer() {
 	}
 }
 
-// enterPhase sets an instrument's phase, and publishes the phase if it has changed.
+// enterPhase sets an instrument's phase. It publishes the phase if that has changed, unless the
+// instrument is retired.
 func (m *Market) enterPhase(number uint16, to TradingPhase) {
 	v, l := m.venue.of[number], &m.ref.Instruments[number]
 	if was := v.phase; to != was {
@@ -250,8 +254,8 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	}
 }
 
-// leaveWithoutAuction moves an instrument to the given phase without an auction. It cancels the
-// orders that could trade only in that auction.
+// leaveWithoutAuction begins to move an instrument to the given phase without an auction. The
+// orders that could trade only in an auction are cancelled on the way.
 func (m *Market) leaveWithoutAuction(number uint16, next TradingPhase) {
 	v := m.venue.of[number]
 	v.next, v.endsAt, v.extended = next, 0, 0
@@ -260,7 +264,7 @@ func (m *Market) leaveWithoutAuction(number uint16, next TradingPhase) {
 
 // resume ends an instrument's halt. If the instrument was trading continuously, and has a calendar,
 // a price band or CallSeconds, it reopens with an intraday call phase. The timer of an interrupted
-// call phase starts again.
+// call phase starts again. Neither happens while the instrument is working through an auction.
 func (m *Market) resume(number uint16) {
 	v := m.venue.of[number]
 	switch reopens := v.calendar != "" || v.hasCalls(); {
@@ -282,8 +286,7 @@ func (m *Market) resume(number uint16) {
 	}
 }
 
-// DefaultCallSeconds is the length of a call phase with a timer, if InstrumentLimits.CallSeconds is
-// 0.
+// DefaultCallSeconds is the value that applies if InstrumentLimits.CallSeconds is 0.
 const DefaultCallSeconds = 120
 
 func (l *InstrumentLimits) callLength() int64 {

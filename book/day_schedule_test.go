@@ -8,9 +8,9 @@ import (
 
 var scheduleLimits = Limits{Sessions: 4, Participants: 1}
 
-// scheduled returns a market with the sessions USUAL, DAILY, WEEKLY and NEVER. The argument usual
-// is the schedule's reset rule, which the session USUAL follows. Each other session has the rule
-// that its name says.
+// scheduled returns a market with the sessions USUAL, DAILY, WEEKLY and NEVER. The second argument
+// is the schedule's default rule for resetting sequence numbers, which the session USUAL follows.
+// Each other session has the rule that its name says.
 func scheduled(t *testing.T, usual string) *Market {
 	m := NewMarket(scheduleLimits)
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour, ClientID: name("DAY0")}, nil)
@@ -23,8 +23,8 @@ func scheduled(t *testing.T, usual string) *Market {
 	return m
 }
 
-// decide applies a record at the given time. It returns the reject reason, or NoReason if the
-// record was accepted.
+// decide applies an operator's change (a Record) at the given time. It returns the reject reason,
+// or NoReason if the change was accepted.
 func decide(t *testing.T, m *Market, at int64, r Record) (why Reason) {
 	t.Helper()
 	parts, err := m.AppendRecord(nil, r, 0)

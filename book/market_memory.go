@@ -13,7 +13,7 @@ const (
 )
 
 // Touch writes once to the memory for the given numbers of open orders and client order ids, so
-// that later commands cause no page faults. To touch all of that memory, pass Limits.Orders and
+// that later commands rarely cause page faults. The largest useful arguments are Limits.Orders and
 // Limits.ClientIDs. Touch panics if the market has already applied a command.
 func (m *Market) Touch(orders, ids int) {
 	if m.counters.index != 0 {
@@ -34,8 +34,8 @@ func Prefault(m *Market) func() {
 	return pages.Fault
 }
 
-// Large reports whether the market's tables are so large that a caller should reuse them with
-// Renewed.
+// Large reports whether the market's tables are so large that a caller should reuse their memory
+// with the method Renewed, instead of allocating a new market.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 
 // Memory returns the maximum size in bytes of a market that has had the given numbers of open

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// all returns every open order, sorted by instrument, then by kind (book, all-or-none, stops, held
-// orders), then by side, and then by priority.
+// all returns every open order, sorted by instrument, then by kind (book, all-or-none, stops,
+// orders that wait for an auction), then by side, and then by priority.
 func (n *naive) all() []*naiveOrder { return ranked(slices.Clone(n.orders)) }
 
 func ranked(list []*naiveOrder) []*naiveOrder {
@@ -113,7 +113,7 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 }
 
 // triedFor is like the method tried, but stops when the given lots have traded. The second result
-// is the number of resting orders that o would meet on the way.
+// is the number of resting orders that the trial match has visited.
 func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
 		nextOut: slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
@@ -138,9 +138,10 @@ func (n *naive) reachOf(o *naiveOrder) *naiveReach {
 
 func (r *naiveReach) has(price int64) bool { return r.corridor.has(price) && r.collar.has(price) }
 
-// trade matches o as far as possible, and returns the reason if it has to stop. The order can pause
-// only after its first atOnce lots. The argument reach is the price range of an order that has
-// paused before, and otherwise nil.
+// trade matches o as far as possible, and returns the reason if it has to stop. Matching may be
+// paused and continued by a later command, but only after the first atOnce lots. If it was paused
+// before, the argument reach is the price range in which o may trade. Otherwise that argument is
+// nil.
 func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	if reach == nil {
 		reach = n.reachOf(o)

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// This file has the naive market's sweeps, which cancel many orders in batches. The naive market
-// searches all orders for each next order to cancel. So the comparison fails if the real market
-// misses an order that has moved to a place which its scan has already passed.
+// The naive market is a simple model with which tests compare the real market. This file has its
+// sweeps, which cancel many orders in batches. The naive market searches all orders for each next
+// order to cancel. So the comparison fails if the real market's scan misses an order, because the
+// order has moved to a place that was already scanned.
 
 // naivePieces is the state of the work that is done in batches. The field most is the number of
 // orders in one batch, or 0 for no limit.
@@ -16,11 +17,11 @@ type naivePieces struct {
 	sweeps []*naiveSweep
 	busy   [passes]bool
 	turn   int
-	// working lists the instruments with unfinished auctions. The first instrument gets the next
-	// batch.
+	// The field working lists the instruments with unfinished auctions. The first instrument gets
+	// the next batch.
 	working []uint16
-	// swept records the cancels on disconnect that have finished during an auction. Each value is
-	// the next order id at the time when that cancel began.
+	// The field swept records the cancels on disconnect that have finished during an auction. Each
+	// value is the next order id at the time when that cancel began.
 	swept map[naiveAbsence]uint64
 }
 
@@ -32,15 +33,15 @@ type naiveAbsence struct {
 type naiveSweep struct {
 	means  func(*naiveOrder) bool
 	saw    func(*naiveOrder) string
-	answer func(Reason) // nil if the sweep needs no answer
+	answer func(Reason) // nil if this bulk cancel needs no answer
 	why    Reason
 	last   uint64
 	count  int64
-	pass   int // the scan that serves the sweep, from 1; 0 while the sweep waits for a scan
+	pass   int // the scan of the orders that serves this bulk cancel, from 1; 0 while it waits for one
 	of     naiveID
 	epoch  uint32
 	absent naiveAbsence
-	// instrument is set if a change of phase has started the sweep.
+	// The field instrument is set if a change of phase has started this bulk cancel.
 	instrument uint16
 	only       uint16 // the instrument of a mass cancel by the exchange, or 0
 }
@@ -55,8 +56,9 @@ func (p *naivePieces) expiring(kind CommandKind) int {
 	return expireByAny
 }
 
-// placesUsed reports whether a session's participant has used up its share of open orders, which
-// means that it has as many open orders as there are free places.
+// placesUsed reports whether a session's participant has used up its share of open orders. That is
+// so if it has at least as many open orders as the market still has room for. Without batches
+// (n.pieces.most is 0), there is no such limit.
 func (n *naive) placesUsed(session uint16) bool {
 	open := 0
 	for _, o := range n.orders {
@@ -69,7 +71,7 @@ func (n *naive) placesUsed(session uint16) bool {
 
 func (n *naive) sweep(s *naiveSweep) {
 	p := &n.pieces
-	if s.epoch != 0 { // the sweep is a cancel on disconnect
+	if s.epoch != 0 { // this is a cancel on disconnect
 		open := slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Session == s.of.session })
 		if !open || slices.ContainsFunc(p.sweeps, func(w *naiveSweep) bool { return w.of == s.of && w.epoch == s.epoch }) {
 			return
@@ -83,7 +85,7 @@ func (n *naive) sweep(s *naiveSweep) {
 	}
 }
 
-// join assigns all waiting sweeps to the scan k.
+// join assigns all waiting bulk cancels (sweeps) to scan number k of the orders.
 func (n *naive) join(k int) {
 	n.pieces.busy[k] = true
 	for _, s := range n.pieces.sweeps {
@@ -93,8 +95,8 @@ func (n *naive) join(k int) {
 	}
 }
 
-// endSome cancels the next orders that the sweeps of scan k select. The second argument limits
-// their number, and 0 means no limit.
+// endSome cancels the next orders that are selected by the bulk cancels (sweeps) of scan number k.
+// The second argument limits their number, and 0 means no limit.
 func (n *naive) endSome(k, most int) {
 	for ended := 0; most == 0 || ended < most; ended++ {
 		var next *naiveOrder
@@ -139,7 +141,7 @@ func (n *naive) endPass(k int) {
 	}
 }
 
-// sweepOn does one Tick's batch of the unfinished work.
+// sweepOn does one Tick's batch of the unfinished bulk cancels and auctions.
 func (n *naive) sweepOn() {
 	for range n.pieces.busy {
 		n.pieces.turn = (n.pieces.turn + 1) % passes
@@ -163,8 +165,8 @@ func (n *naive) sweepOn() {
 	n.matchingOn()
 }
 
-// atOnce does sweeps and auctions without a limit on the batch size, as long as the callback
-// returns true.
+// atOnce works on bulk cancels and auctions without a limit on the batch size, as long as the
+// callback returns true.
 func (n *naive) atOnce(unfinished func() bool) {
 	most := n.pieces.most
 	n.pieces.most = 0
@@ -174,8 +176,8 @@ func (n *naive) atOnce(unfinished func() bool) {
 	n.pieces.most = most
 }
 
-// meant returns the first sweep of the given scan that selects an order, or nil. With pass 0 it
-// looks at all sweeps.
+// meant returns the first bulk cancel (sweep) that selects an order, or nil. The second argument
+// restricts the search to the sweeps of one scan, unless it is 0.
 func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 	for _, s := range n.pieces.sweeps {
 		if (pass == 0 || s.pass == pass) && o.id <= s.last && s.means(o) {
@@ -187,8 +189,8 @@ func (n *naive) meant(o *naiveOrder, pass int) *naiveSweep {
 
 func (n *naive) sweepOf(o *naiveOrder) *naiveSweep { return n.meant(o, 0) }
 
-// ending returns the reason why an open order is due to be cancelled: it has expired, or a sweep
-// selects it. Otherwise it returns NoReason.
+// ending returns the reason why an open order is due to be cancelled: it has expired, or a bulk
+// cancel in progress selects it. Otherwise it returns NoReason.
 func (n *naive) ending(o *naiveOrder) Reason {
 	if o.Expire != 0 && o.Expire <= n.time {
 		return Expired
@@ -201,7 +203,7 @@ func (n *naive) ending(o *naiveOrder) Reason {
 }
 
 // lead returns the order that a client order id identifies. If that order is due to be cancelled,
-// lead cancels it first.
+// the method cancels it first, unless it may still get a fill from an auction.
 func (n *naive) lead(session uint16, id ClientID) *naiveOrder {
 	o := n.leads[naiveID{session, id}]
 	if o != nil && !o.over && !n.allocated(o) {

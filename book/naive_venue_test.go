@@ -22,16 +22,17 @@ type naiveListing struct {
 	point, endsAt             int64
 	extended                  map[string]bool
 	indicated                 *Indication // nil if nothing was published in this call phase
-	// work is the current step: "joining" or a step of an auction. It is empty if no work is left.
+	// The field work is the current step: "joining" (on-close orders join the closing call phase)
+	// or a step of an auction. It is empty if no work is left.
 	work   string
 	result Indication
 	left   int64
-	// collar and print belong to the auction that is in progress.
+	// The fields collar and print (the published trade) belong to the auction that is in progress.
 	collar band
 	print  *naivePrint
 	// The field set is true if an operator has set the reference price, and setAfter is the last
 	// match number at that time. setHolds is true while that price replaces the last price. The
-	// field complete is true once a record has described the instrument.
+	// field complete is true once an operator's Record has given the instrument's full description.
 	complete, set, setHolds bool
 	setAfter                uint64
 
@@ -191,8 +192,8 @@ func (n *naive) enterPhase(i uint16, phase TradingPhase) {
 	}
 }
 
-// sweepOut starts a sweep that cancels some of an instrument's orders. The second callback selects
-// those orders. The sweep starts only if the first callback returns true for at least one order of
+// sweepOut starts a bulk cancel of some of an instrument's orders. The second callback selects
+// those orders. The cancel starts only if the first callback returns true for at least one order of
 // the instrument.
 func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool) {
 	if len(n.in(i, has)) > 0 {
@@ -454,8 +455,8 @@ func (n *naive) workOn(i uint16) {
 	}
 }
 
-// workOnce does the next action of an instrument's auction, and returns how many steps of the batch
-// it used.
+// workOnce does the next action of an instrument's auction, and returns how much that action counts
+// against the batch size.
 func (n *naive) workOnce(i uint16) (steps int) {
 	l := &n.listings[i]
 	switch l.work {
@@ -483,8 +484,8 @@ func (n *naive) workOnce(i uint16) (steps int) {
 	return steps
 }
 
-// release takes an order that was held outside the book, and collects it again as the newest order
-// at the given price.
+// release takes an order that waited outside the book, and enters it again as the newest order at
+// the given price.
 func (n *naive) release(o *naiveOrder, price int64) {
 	if why := n.ending(o); why != NoReason {
 		n.takenOut(o, why)

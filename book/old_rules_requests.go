@@ -18,7 +18,7 @@ func (m *Market) appendBookByBook(slots []uint32, session uint16) []uint32 {
 }
 
 // supportsOldRequest reports whether cluster versions 1 to 10 can execute a request. They can if it
-// needs none of the rules that knowsAllFIXRequests lists.
+// needs none of the features that the comment of knowsAllFIXRequests lists.
 func (m *Market) supportsOldRequest(c *Command) bool {
 	switch {
 	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:

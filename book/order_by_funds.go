@@ -18,7 +18,8 @@ import (
 //  4. During matching, each fill is checked against the funds again (payable), because the book may
 //     have changed since the order was sized.
 
-// sizing holds the state for the order with funds that the current command enters.
+// sizing holds the state for the current command's order if that order gives an amount of money
+// (funds) from which its quantity is computed.
 type sizing struct {
 	// active is true if sizeByFunds must compute the order's quantity.
 	active bool
@@ -26,12 +27,12 @@ type sizing struct {
 	// starts as the client's quantity, and sizeByFunds may lower it to the quantity that a seller
 	// has.
 	most int64
-	// order is the order id that the order gets if it is accepted.
+	// The field order is the order id that the order gets if it is accepted.
 	order uint64
 }
 
-// sizeByFunds sets the quantity of the command's order from its funds, in steps 2 and 3 at the top
-// of this file. It returns the reject reason if the order cannot be accepted.
+// sizeByFunds sets the quantity of the command's order to what its funds pay for (steps 2 and 3 at
+// the top of this file). It returns the reject reason if the order cannot be accepted.
 func (m *Market) sizeByFunds() Reason {
 	c := m.cmd
 	breached := func() Reason {
@@ -65,7 +66,7 @@ func (m *Market) sizeByFunds() Reason {
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	steps := commandSteps // Each command gets this budget, so other work does not affect the size.
+	steps := commandSteps // Each command gets this work budget, so other work does not affect the quantity.
 	if !m.rules.sizesInFixedSteps() {
 		steps = min(m.work.left, MaxFillsAtOnce)
 	}
@@ -76,7 +77,8 @@ func (m *Market) sizeByFunds() Reason {
 	return NoReason
 }
 
-// tradesAtOnce reports whether the command's order with funds is certain to get at least one fill.
+// tradesAtOnce reports whether the command's order, which is limited by an amount of money, is
+// certain to get at least one fill.
 func (m *Market) tradesAtOnce() bool {
 	c := m.cmd
 	var o order
@@ -94,9 +96,9 @@ func (m *Market) tradesAtOnce() bool {
 }
 
 // wholeSize returns how many lots the command's funds pay for, counting displayed and hidden
-// orders. The argument most limits the result unless it is 0, and steps limits how many orders or
-// price levels are examined. Like the function match, wholeSize skips all-or-none orders, because a
-// fill with such an order could take a sell beyond its funds.
+// orders. The argument most limits the result unless it is 0. The argument steps limits how many
+// orders or price levels are examined. wholeSize skips all-or-none orders, as matching does,
+// because a fill with such an order could make a sell exceed its funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
 	c, s := m.cmd, m.newPurse(most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
@@ -138,8 +140,8 @@ func (m *Market) newPurse(most int64) purse {
 }
 
 // take spends funds on qty lots at a price, and reports whether the caller should continue with the
-// next orders. If the funds run out at this price, or the order's bound is reached, it only records
-// the price. The method size then counts the remaining lots.
+// next orders. If the funds run out at this price, or p.most lots are counted already, it only
+// records the price. The method size then counts the remaining lots.
 func (p *purse) take(price, qty int64) bool {
 	p.price = price
 	if p.left/price <= qty || p.most != 0 && p.lots >= p.most {

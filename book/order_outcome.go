@@ -9,9 +9,9 @@ import (
 // market stores outcomes with the client order ids, so that it can answer later requests about
 // those orders.
 
-// keepOutcome stores the outcome of an order that is ending, with the reason. It stores nothing if
-// the table of client order ids has no id of the order, so that the order's Number is 0. That is
-// the case for most OUCH orders.
+// keepOutcome stores the final state of an order that is ending, with the reason. It stores nothing
+// if the order has no entry in the table of client order ids (o.Number is 0). That is the case for
+// most OUCH orders.
 func (m *Market) keepOutcome(slot uint32, why Reason) {
 	o := m.order(slot)
 	if m.ids.Uncarried() > 0 {
@@ -33,7 +33,7 @@ func (m *Market) keepOutcome(slot uint32, why Reason) {
 	m.ids.Ended()
 }
 
-// refusedOutcome returns the outcome to store for an Enter that is rejected.
+// refusedOutcome returns the final state to store for an order that is rejected on entry.
 func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 	kind := c.kind()
 	kind.Marks |= levels.HasTerms
@@ -45,17 +45,17 @@ func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
 }
 
 // findOrder looks up a client order id of the command's session. It returns the slot if the order
-// is open, the outcome if the order has ended, and neither if the id is unknown.
+// is open, the final state (outcome) if the order has ended, and neither if the id is unknown.
 //
-// If the order has expired or a sweep has selected it, the lookup ends the order now and returns
-// its outcome. So a request cannot change such an order.
+// If the order has expired, or a mass cancel in progress has selected it, the lookup ends the order
+// now (see endingNow) and returns its outcome. So a request cannot change such an order.
 func (m *Market) findOrder(id *ClientID) (slot uint32, over *clientid.Outcome) {
 	return m.findSessionOrder(m.cmd.Session, id)
 }
 
 // findSessionOrder looks up a client order id of the given session. It returns the slot of the open
-// order, or the outcome of the ended order. An order that has expired, or that a sweep has
-// selected, ends first.
+// order, or the final state of the ended order. It first ends an open order that is due to expire
+// or to be cancelled (see endingNow).
 func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	slot, over = m.lookUpClientID(session, id)
 	if slot != 0 {
@@ -70,9 +70,9 @@ func (m *Market) findSessionOrder(session uint16, id *ClientID) (slot uint32, ov
 	return slot, over
 }
 
-// endingNow returns the reason if an open order must end now, because it has expired or a sweep has
-// selected it. It returns NoReason for an order that may still get a fill in an auction in
-// progress, because such an order ends after the fills.
+// endingNow returns the reason if an open order must end now, because it has expired or a bulk
+// cancel in progress has selected it. It returns NoReason for an order that may still get a fill in
+// an auction in progress, because such an order ends after the fills.
 func (m *Market) endingNow(slot uint32) Reason {
 	if !m.sweeps.mayEnd(m.order(slot)) || m.venue.allocated(&m.orders, slot) {
 		return NoReason
@@ -97,9 +97,10 @@ func (m *Market) lookUpClientID(session uint16, id *ClientID) (slot uint32, over
 	return slot, m.rules.ownOutcome(session, over)
 }
 
-// ownOutcome returns the given outcome if it belongs to the session, and otherwise nil. The check
-// is needed because client order ids are looked up by their hash, and a client could construct an
-// id with the same hash as another session's id. Before IsolationBehaviour, there is no check.
+// ownOutcome returns the given final state of an order if the order belongs to the session, and
+// otherwise nil. The check is needed because client order ids are looked up by their hash, and a
+// client could construct an id with the same hash as another session's id. Before the cluster
+// version IsolationBehaviour, there is no check.
 func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
 	if over != nil && levels.KindOf(over.Kind).Session != session && rules.checksOwnerOfID() {
 		return nil

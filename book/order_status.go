@@ -8,8 +8,8 @@ import (
 )
 
 // status executes a Status command, which asks about one order or about all open orders of a
-// session. Each answer is a Told event. A drop-copy session asks about the orders of its whole
-// participant.
+// session. Each answer is an event of the kind Told. A drop-copy session asks about the orders of
+// its whole participant.
 func (m *Market) status() {
 	c := m.cmd
 	if !m.accept() {
@@ -88,8 +88,8 @@ func (m *Market) sendStatusOf(id *ClientID, slot uint32, over *clientid.Outcome)
 		m.sendNoSuchOrder(OrderDiffers)
 	case slot != 0:
 		e := m.orderEvent(Told, slot)
-		// A drop-copy session gets an OUCH order's own id, because that id also holds the order's
-		// side.
+		// Report the order under the requested id, unless a drop-copy session asks about an OUCH
+		// order. That session needs the order's stored id, which also encodes the order's side.
 		if e.ClientID[0] != NumberedID || !m.asksForParticipant(m.cmd.Session) {
 			e.ClientID = *id
 		}
@@ -104,9 +104,9 @@ func (m *Market) sendStatusOf(id *ClientID, slot uint32, over *clientid.Outcome)
 	}
 }
 
-// pastOutcome returns the outcome of the order that had this client order id on an earlier day. It
-// returns nil if no such order is known, or if the command is of a kind that does not search
-// earlier days (PastIDToRecall).
+// pastOutcome returns the final state of the order that had this client order id on an earlier day.
+// It returns nil if no such order is known, or if the command does not search earlier days
+// (PastIDToRecall).
 func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	if m.cmd.PastIDToRecall() == nil {
 		return nil
@@ -138,8 +138,8 @@ func (m *Market) repeatsPastOrder() bool {
 	return amendedFlag(r.Number) != 0 || same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) && samePrice
 }
 
-// sendTold completes a Told event with the request's sequence number and id, and sends it to the
-// session that asked.
+// sendTold completes a status report (an event of the kind Told) with the request's sequence number
+// and id, and sends it to the session that asked.
 func (m *Market) sendTold(e *Event, code byte) {
 	c := m.cmd
 	e.Code, e.InSeq, e.OrigID = code, c.InSeq, ClientID{}
@@ -149,8 +149,8 @@ func (m *Market) sendTold(e *Event, code byte) {
 	m.send(e, c.Session)
 }
 
-// sendNoSuchOrder answers a request with a Told event that describes no order. The event's Reason
-// says why.
+// sendNoSuchOrder answers a request with a status report that describes no order. The event's
+// Reason says why.
 func (m *Market) sendNoSuchOrder(why Reason) {
 	c := m.cmd
 	e := m.event(Told)

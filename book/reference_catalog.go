@@ -51,8 +51,8 @@ func (ref *catalog) nearestTick(number uint16, price int64) int64 {
 	return min(max((price+l.Tick/2)/l.Tick, 1), l.MaxPrice)
 }
 
-// lotsLeft converts the number of shares that a reduction leaves of an order to lots. It rounds up,
-// so that the reduction never removes more than was requested.
+// lotsLeft takes the number of shares that remain of an order after a reduction, and converts it to
+// lots. It rounds up, so that the reduction never removes more than was requested.
 func (ref *catalog) lotsLeft(o *order, shares int64) int64 {
 	lot := ref.Instruments[o.Instrument].Lot
 	return shares/lot + (shares%lot+lot-1)/lot
@@ -63,8 +63,8 @@ func (ref *catalog) lotsLeft(o *order, shares int64) int64 {
 //
 //  1. The symbol that the name had before it was removed, if that symbol is free.
 //  2. The name itself, if it is short enough.
-//  3. The first letters and digits of the name. If any instrument has used that symbol, it ends in
-//     a number that makes it unique.
+//  3. The first letters and digits of the name. If any instrument has used that symbol, a number at
+//     its end makes it unique.
 func (ref *catalog) symbolFor(name string) string {
 	if old := ref.LastNamed(name); old != 0 {
 		if _, taken := ref.BySymbol(ref.Instruments[old].Symbol); !taken {

@@ -15,7 +15,8 @@ import (
 //
 //  1. After a reset, the period is waiting for its first Logon. New messages get sequence numbers,
 //     but no client sees them.
-//  2. A Logon that continues the old sequence numbers is refused, and the period keeps waiting.
+//  2. A Logon that seems to continue the old sequence numbers is refused (continuesOldNumbers), and
+//     the period keeps waiting.
 //  3. Any other Logon begins the period, and its answer has sequence number 1. The undelivered
 //     reports follow (session_delivery.go).
 //  4. A Logon with a gap may be accepted although it comes from a client with old sequence numbers.
@@ -36,17 +37,17 @@ const NumberTooLow Reason = 2
 
 const (
 	second = int64(1_000_000_000)
-	// refuseOldLogonsFor is how long the market refuses Logons that seem to have old sequence
-	// numbers, in ns. It cannot refuse them for ever, because a client that did reset, and has used
-	// many sequence numbers since, sends the same kind of Logon.
+	// refuseOldLogonsFor is how long the market refuses Logons only because their MsgSeqNum seems
+	// to be from before a reset, in ns. It cannot refuse them for ever, because a client that did
+	// reset, and has used many sequence numbers since, sends the same kind of Logon.
 	refuseOldLogonsFor = 60 * second
 )
 
-// period is the state of a session's sequence period. The sequence numbers themselves are in
-// session.State.
+// period is the state of a session between one reset of its sequence numbers and the next. The
+// sequence numbers themselves are in session.State.
 type period struct {
-	// waiting is true from a reset until a client logs on with the new sequence numbers. resetAt is
-	// the time of the reset.
+	// The field waiting is true from a reset until a client logs on with the new sequence numbers.
+	// resetAt is the time of the reset.
 	waiting bool
 	resetAt int64
 	// A Logon with a MsgSeqNum from oldFirst to oldLast is taken to continue the old sequence
@@ -54,38 +55,39 @@ type period struct {
 	// has refused none.
 	oldFirst, oldLast uint64
 	refusedAt         int64
-	// doubted is the MsgSeqNum of the last Logon that was accepted although it may have had old
-	// sequence numbers. It is 0 if there was none.
+	// The field doubted is the MsgSeqNum of the last Logon that was accepted although it may have
+	// had sequence numbers from before the reset. It is 0 if there was none.
 	doubted uint64
-	// began is the time at which the period began, measured by the client's clock, in ns since the
-	// Unix epoch. It is 0 if that time is not known.
+	// The field began is the time from which the current sequence numbers apply, measured by the
+	// client's clock, in ns since the Unix epoch. It is 0 if that time is not known.
 	began int64
-	// refusal is the outbound sequence number of the last Logout that refused a Logon.
+	// The field refusal is the outbound sequence number of a Logout that refused a Logon, or 0.
+	// Consecutive refusals share that sequence number.
 	refusal uint64
-	// oldestDetails is the lowest number in the DetailsTable that the period's reports may refer
-	// to.
+	// oldestDetails is the lowest number in the DetailsTable that the session's reports since the
+	// reset may refer to.
 	oldestDetails uint32
-	// name and dayStart are used only for OUCH. The field name identifies the SoupBinTCP session.
-	// If it is empty, Market.Streams gives the name. dayStart is the sequence number at which the
-	// current day began.
+	// The fields name and dayStart are used only for OUCH. The field name identifies the SoupBinTCP
+	// session. If it is empty, Market.Streams gives the name. dayStart is the sequence number at
+	// which the current day began.
 	name     ClientID
 	dayStart uint64
 	undelivered
 }
 
-// reset makes the period wait for a Logon with new sequence numbers. nextIn is the inbound sequence
-// number that the session expected before the reset.
+// reset makes the session wait for a Logon with new sequence numbers. nextIn is the inbound
+// sequence number that the session expected before the reset.
 func (p *period) reset(nextIn uint64, now int64) {
 	p.waiting, p.resetAt = true, now
 	p.refusedAt, p.doubted, p.refusal = 0, 0, 0
-	if nextIn > 1 { // otherwise keep the range: the client may have missed the previous reset too
+	if nextIn > 1 { // otherwise keep oldFirst and oldLast: the client may have missed the previous reset too
 		p.oldFirst, p.oldLast = nextIn, 0
 		p.expectOld(nextIn)
 	}
 }
 
-// waitAgain returns the period to the waiting state, because its client has turned out to use old
-// sequence numbers.
+// waitAgain makes the session wait again for a Logon with new sequence numbers, because its client
+// has turned out to use those from before the reset.
 func (p *period) waitAgain(now int64) {
 	p.expectOld(p.doubted + 2) // the client has used two sequence numbers, for its Logon and its Logout
 	p.waiting, p.refusedAt = true, now
@@ -95,21 +97,22 @@ func (p *period) waitAgain(now int64) {
 // noteEarlierResets is called when the cluster version is raised to secondDayBehaviour, if sequence
 // numbers were reset under an older version. A FIX client that has sent nothing since that reset
 // may still use its old sequence numbers. The older version did not record those, so this function
-// marks the periods of such clients as well as it can.
+// can only approximate the state of such a session.
 func (d *delivery) noteEarlierResets(sessions []session.State, dayBegan, now int64) {
 	for number := 1; number < len(sessions); number++ {
 		switch s, p := &sessions[number], &d.periods[number]; {
 		case !s.IsFIX() || s.Logons == 0 || s.NextIn > 1:
 		case s.NextOut == 1:
 			p.waiting, p.resetAt, p.oldFirst = true, dayBegan, 2
-		default: // messages were sent and no copies were kept, so the period cannot begin again
+		default: // messages were sent and no copies were kept, so their numbering cannot start again at 1
 			p.began = now
 		}
 	}
 }
 
-// expectOld extends the range of old sequence numbers up to 1.5 times the given sequence number.
-// The margin allows for a client that uses more sequence numbers while it retries.
+// expectOld extends the range of MsgSeqNums that count as from before the reset, up to 1.5 times
+// the given sequence number. The margin allows for a client that uses more sequence numbers while
+// it retries.
 func (p *period) expectOld(number uint64) { p.oldLast = max(p.oldLast, number+number/2) }
 
 // continuesOldNumbers reports whether a Logon must be refused because its client has missed the
@@ -131,8 +134,8 @@ func (p *period) continuesOldNumbers(c *Command, now int64) bool {
 	return true
 }
 
-// beginPeriod begins a sequence period at the outbound sequence number 1, and prepares the
-// undelivered reports for takeMissed. c is the command that begins the period, usually a Logon.
+// beginPeriod restarts a session's outbound sequence numbers at 1 after a reset, and prepares the
+// undelivered reports for takeMissed. c is the command that causes this, usually a Logon.
 func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	follows := uint64(0)
 	if s.Connected && s.Epoch == c.Epoch {
@@ -141,14 +144,14 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, p *period) {
 	p.waiting, p.refusal, p.oldestDetails = false, 0, math.MaxUint32
 	s.NextOut = 1
 	d.markMissed(p, follows)
-	// Compute when the period began by the client's clock. If the Logon has MsgSeqNum 1, the period
-	// begins at the Logon's SendingTime. If the Logon has a gap, the client has sent earlier
-	// messages in this period. So go back from SendingTime by the time between the reset and the
-	// Logon's arrival.
+	// Compute from when the new sequence numbers apply, by the client's clock. If the Logon has
+	// MsgSeqNum 1, that is the Logon's SendingTime. With a higher MsgSeqNum, the client has sent
+	// earlier messages since the reset. So go back from SendingTime by the time between the reset
+	// and the Logon's arrival.
 	//
 	// That estimate is too early by the Logon's transit time, and the two times may come from
-	// different leaders' clocks. So it is not used for a client that may still resend requests of
-	// the old period.
+	// different leaders' clocks. So it is not used for a client that may still resend requests from
+	// before the reset.
 	sent, arrived := c.SentAndArrived()
 	p.began = sent
 	if c.InSeq > 1 && sent > 0 && (!p.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
@@ -168,10 +171,10 @@ func (p *period) noteDoubt(c *Command, s *session.State) {
 // mayBeOld reports whether a client that missed the reset could send the given sequence number.
 func (p *period) mayBeOld(number uint64) bool { return p.oldFirst > 0 && number >= p.oldFirst }
 
-// maySkipReports reports whether the period must begin again to protect undelivered reports. That
-// is the case if an earlier Logon was accepted although it may have had old sequence numbers
-// (p.doubted), and this Logon leaves it unclear too. A client with old sequence numbers would skip
-// all reports below the sequence number that it expects.
+// maySkipReports reports whether the outbound sequence numbers must start at 1 again to protect
+// undelivered reports. That is the case if an earlier Logon was accepted although it may have had
+// sequence numbers from before the reset (p.doubted), and this Logon leaves that unclear too. A
+// client with the old sequence numbers would skip all reports below the one that it expects.
 func (p *period) maySkipReports(c *Command, s *session.State) bool {
 	return p.doubted != 0 && s.NextIn == 1 && c.InSeq > p.doubted && c.LogonTerms().NextExpected == 0 && p.len() > 0 &&
 		!planted.Bug("a lost Logout lets old numbers in")
@@ -183,7 +186,7 @@ func (p *period) provesOldNumbers(c *Command, s *session.State) bool {
 	return c.Code == MsgLogout && c.Reason == NumberTooLow && p.doubted != 0 && s.NextIn == 1
 }
 
-// periodsSection returns the snapshot section of the sequence periods, without their reports. The
+// periodsSection returns the snapshot section with d.periods, without the undelivered reports. The
 // state hash includes this section.
 func (d *delivery) periodsSection(sessions int) state.Section {
 	used := slices.ContainsFunc(d.periods[:sessions+1], func(p period) bool { return p != period{} })

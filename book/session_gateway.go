@@ -19,9 +19,10 @@ import (
 //  2. If the old connection has sent a message since then, the repeated Logon gets a Logout.
 //  3. If the old connection has sent nothing for challengeTimeout, the repeated Logon is accepted.
 //
-// The new Logon is accepted at once if the old gateway has closed its stream, if the leader reports
-// that gateway as silent, or if the old client has logged out. The answer to a Logon names its
-// gateway, and the old gateway closes its connection when it sees the accepted Logon.
+// The new Logon is accepted at once if the old gateway has closed its stream, or if the old client
+// has logged out. The same holds if the leader reports that gateway as silent, and the Logon
+// continues the session's sequence numbers. The answer to a Logon names its gateway, and the old
+// gateway closes its connection when it sees the accepted Logon.
 
 const (
 	// GatewayBehaviour is the first cluster version that has gateways.
@@ -29,14 +30,15 @@ const (
 	// MaxGateway is the highest gateway id. The lowest id is 1.
 	MaxGateway = 16
 
-	// challengeTimeout is how long the old connection has to answer the TestRequest, in ns.
+	// challengeTimeout is how long a session's connection has to answer the TestRequest that a
+	// Logon at another gateway has caused, in ns.
 	challengeTimeout = second
 )
 
 // The Codes of a Gateway command.
 const (
-	// GatewayOpens begins a new command stream for a gateway. The sessions that were connected at
-	// that gateway no longer belong to any gateway.
+	// GatewayOpens begins a new stream of commands from a gateway to the leader. The sessions that
+	// were connected at that gateway no longer belong to any gateway.
 	GatewayOpens = 'O'
 	// GatewayAdopts is like GatewayOpens, for a leader that has served its clients without a
 	// command stream. It also assigns all connected sessions without a gateway to this gateway.
@@ -79,8 +81,9 @@ type gateways struct {
 // session.
 type link struct {
 	gateway uint16 // 0 if the session is disconnected, or its replica has no open stream
-	// firstEpoch is the epoch of the Logon by which the session last arrived at a gateway. A later
-	// Logon that replaces a connection at the same gateway does not change it.
+	// firstEpoch identifies the Logon by which the session last arrived at a gateway. (Each
+	// accepted Logon gets a higher Epoch.) A later Logon that replaces a connection at the same
+	// gateway does not change it.
 	firstEpoch uint32
 	// challengedAt is the time at which a second connection caused a TestRequest, or 0 if none has.
 	// nextIn is the inbound sequence number that the session expected at that time.
@@ -119,9 +122,9 @@ func (m *Market) gateway() {
 	}
 }
 
-// moveSessions detaches all sessions from a gateway. It closes a detached session that has not
-// answered its TestRequest. If the parameter adopts is true, moveSessions also assigns to that
-// gateway the other connected sessions that have no gateway.
+// moveSessions detaches all sessions from a gateway. It closes such a session if a second
+// connection is waiting for it to answer a TestRequest. If the parameter adopts is true,
+// moveSessions also assigns to that gateway the other connected sessions that have no gateway.
 func (m *Market) moveSessions(gateway uint16, adopts bool) {
 	for number := 1; number < len(m.sessions.All); number++ {
 		s, l := &m.sessions.All[number], &m.gateways.links[number]

@@ -6,9 +6,10 @@ import "exchange/internal/planted"
 // SoupBinTCP calls such a period a session, and gives it a name. A period ends when a new day
 // resets the sequence numbers, and the next period is named after that day's feed session.
 
-// Stream returns the name of an OUCH account's current SoupBinTCP session. If a NewDay made the
-// account's last reset, this is the id of that day's feed session. If the account has got a new
-// session number since, the name is "N" followed by digits. It is empty if neither has happened.
+// Stream returns the name of an OUCH account's current SoupBinTCP session. If a NewDay command last
+// reset the account's sequence numbers, the name is the id of that day's feed session. If the
+// account has got a new session number since, the name is "N" followed by digits. It is empty if
+// neither has happened.
 func (m *Market) Stream(session uint16) string {
 	if p := &m.delivery.periods[session]; p.name != (ClientID{}) {
 		return p.name.Text()
@@ -18,7 +19,7 @@ func (m *Market) Stream(session uint16) string {
 
 // endPeriod resets the sequence numbers of an OUCH session, and ends its connection. It appends a
 // SessionClosed even if the session is not connected, because that event announces the name of the
-// next period.
+// next SoupBinTCP session.
 func (m *Market) endPeriod(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
 	last := s.NextOut - 1
@@ -31,12 +32,12 @@ func (m *Market) endPeriod(number uint16, next ClientID) {
 	e.setLastOutbound(last)
 }
 
-// refusesLogin reports whether an OUCH login tries to continue a sequence period that has ended. If
-// so, it answers with a MsgLogout.
+// refusesLogin reports whether an OUCH login tries to continue a SoupBinTCP session that has ended.
+// If so, it answers with a MsgLogout.
 //
-// NextExpected is the sequence number that a client asks for without naming a period. If this is
-// the first login since a reset, a value above 1 must come from the old period. The client would
-// then also resend requests of the old period.
+// NextExpected is the sequence number that a client asks for without naming a SoupBinTCP session.
+// If this is the first login since a reset, a value above 1 must come from the old session. The
+// client would then also resend requests of the old session.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
 	continuesEnded := c.LogonTerms().NextExpected > 1 && m.delivery.periods[c.Session].waiting

@@ -18,8 +18,8 @@ func (s *story) phase(word string) TradingPhase {
 	return TradingPhase(at)
 }
 
-// venueRecord parses a story line with a calendar, limits or a trade cancel. It returns nil for any
-// other line.
+// venueRecord parses a line of a golden test file that sets a calendar or limits, or cancels a
+// trade. It returns nil for any other line.
 func (s *story) venueRecord(words []string) Record {
 	r := map[string]Record{"calendar": CalendarChange{}, "rules": InstrumentRules{}, "limits": ParticipantRules{},
 		"cancel-trade": TradeCancel{}}[words[0]]
@@ -80,8 +80,8 @@ func (s *story) exposure() (out string) {
 	return out
 }
 
-// checkExposure recomputes from the open orders the totals that expose maintains, and returns an
-// error if they differ.
+// checkExposure recomputes the risk totals from the open orders. It returns an error if they differ
+// from the running totals that the method expose maintains.
 func (m *Market) checkExposure() error {
 	type counts struct {
 		open   risk.Sum

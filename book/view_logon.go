@@ -26,9 +26,9 @@ func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, ar
 // SentAndArrived returns the two times that LogonTimes has stored.
 func (c *Command) SentAndArrived() (sent, arrived int64) { return c.Expire, c.Trail }
 
-// LogonAt stores in a Logon command the gateway at which it arrived. If the session is already
-// connected at a gateway that does not respond, the parameter silent is the Epoch of that
-// connection. Otherwise it is 0.
+// LogonAt stores in a Logon command the gateway at which it arrived. The session may already be
+// connected at a gateway that does not respond. The second parameter is then the Epoch that
+// identifies that connection, and otherwise 0.
 func (c *Command) LogonAt(gateway int, silent uint32) {
 	c.SetGateway(gateway)
 	c.MinQty = int64(silent)
@@ -45,8 +45,8 @@ func (c *Command) SetGateway(gateway int) { c.RefTag = uint16(gateway) }
 // Gateway returns the gateway id that SetGateway has stored, or 0 if there is none.
 func (c *Command) Gateway() int { return int(c.RefTag) }
 
-// GatewayCommand returns a Gateway command with the given Code. The last parameter is the position
-// that the gateway's command stream has after this command.
+// GatewayCommand returns a Gateway command with the given Code. The last parameter says how much of
+// the gateway's stream of commands to the leader is in the log after this command.
 func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
 	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
 }
@@ -88,8 +88,8 @@ func (e *Event) StreamBegan() int64 { return e.FIXLogon().ResetAt }
 
 // OUCHLogin is the content of the message that accepts an OUCH login.
 type OUCHLogin struct {
-	// Carried is the count of reports from before a reset that this login repeats. They come first
-	// in the new SoupBinTCP session.
+	// Carried is the count of undelivered reports from before a reset of the sequence numbers. They
+	// are sent again, as the first messages of the new SoupBinTCP session.
 	Carried int
 	// DayStart is the sequence number of the System Event with which the current day began.
 	DayStart uint64

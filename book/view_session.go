@@ -5,9 +5,9 @@ package book
 // sequence numbers.
 
 // NextInbound returns the inbound sequence number that the event's session expects after the
-// command. For an OUCH session, this is the next UserRefNum of channel 0, except that a
-// SessionMessageSent has that of the request's channel. The result has no meaning for a CarriedOver
-// or a TradeLogged.
+// command. For an OUCH session, this is the next UserRefNum of channel 0 (UserRefIdx). In a
+// SessionMessageSent, it is the next UserRefNum of the request's channel instead. The result has no
+// meaning in the events CarriedOver and TradeLogged.
 func (e *Event) NextInbound() uint64 { return e.NextIn }
 
 func (e *Event) setNextInbound(number uint64) { e.NextIn = number }
@@ -42,19 +42,21 @@ func (c *Command) appendText(dst []byte) []byte {
 // sent on that connection, including resent messages.
 type Receipt struct{ From, To uint64 }
 
-// Confirm adds a receipt to a Disconnect or a SessionMessage. The market accepts the receipt until
-// the session's next Logon, even if the connection has ended. A Logon that resets the sequence
-// numbers within a connection may also have a receipt, of which only From is used. Cluster versions
-// before 11 ignore receipts.
+// Confirm adds a receipt for delivered messages to a Disconnect or a SessionMessage. The market
+// accepts the receipt until the session's next Logon, even if the connection has ended. A Logon
+// that resets the sequence numbers within a connection may also have a receipt, of which only From
+// is used. Cluster versions before 11 ignore receipts.
 func (c *Command) Confirm(r Receipt) { c.Qty, c.Price = int64(r.From), int64(r.To) }
 
 func (c *Command) receipt() Receipt { return Receipt{From: uint64(c.Qty), To: uint64(c.Price)} }
 
-// LastOutbound returns the last outbound sequence number that the session has used. Only two events
-// have this value:
+// LastOutbound returns the last outbound sequence number that the session has used. Only these
+// events have this value:
 //
-//   - A MsgLogout without an OutSeq, which the gateway sends under this sequence number.
-//   - A SessionClosed that ends the SoupBinTCP session of an OUCH account.
+//   - A MsgLogout without an OutSeq that refuses a FIX Logon. The gateway sends it under this
+//     sequence number.
+//   - A SessionClosed of an OUCH account whose sequence numbers were reset, or that was removed or
+//     moved to another participant.
 func (e *Event) LastOutbound() uint64 { return uint64(e.Qty) }
 
 func (e *Event) setLastOutbound(number uint64) { e.Qty = int64(number) }

@@ -57,8 +57,8 @@ func TestNothingIsProposedBehindAnUndecidedChange(t *testing.T) {
 	}
 }
 
-// asEarlierProgram returns a function that polls the node and clears its flagChangeable, so that it
-// looks like an older program.
+// asEarlierProgram returns a function that polls the node and clears its flagChangeable. The node
+// then looks like an older program, which does not support changes of members.
 func (s *stage) asEarlierProgram(id int) func() {
 	s.asleep[id] = true
 	return func() {

@@ -14,9 +14,9 @@ func (n *Node) Writer() rdmaio.NodeID {
 	return n.holder
 }
 
-// Led reports whether this node has a leader: either it leads, or its Writer is alive and leads.
-// The second result reports whether the Writer's last published commit offset is ahead of this
-// node's.
+// Led reports whether this node has a leader: either it leads, or the member that may write its log
+// (Writer) is alive and leads. The second result reports whether that member has published a higher
+// commit offset than this node has.
 func (n *Node) Led() (led, behind bool) {
 	h := n.byID[n.Writer()]
 	if h == nil {
@@ -36,8 +36,9 @@ func (n *Node) Alive(id rdmaio.NodeID) (alive, died bool) {
 }
 
 // PushCommit makes a leader write its commit offset to one follower, without waiting for
-// Config.CommitPush. It returns false if this node is not the leader, if the follower is not
-// confirmed or has not been sent all committed entries, or if the WRITE cannot be posted.
+// Config.CommitPush. It returns false if this node is not the leader, if it is not replicating to
+// that follower, if it has not yet sent the follower all committed entries, or if the WRITE cannot
+// be posted.
 func (n *Node) PushCommit(id rdmaio.NodeID) bool {
 	p := n.byID[id]
 	if n.role != Leader || p == nil || p.state != confirmed || p.sent < n.fuo.Offset {

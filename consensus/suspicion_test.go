@@ -12,8 +12,8 @@ import (
 const (
 	testSuspectAfter = time.Millisecond
 	testSilentAfter  = silentIntervals * DefaultHeartbeatInterval * time.Nanosecond
-	// testElection is an upper bound for the READs and the election after a suspicion, with
-	// calmFabric.
+	// testElection is an upper bound on the time from when a follower suspects the leader until a
+	// new leader is elected, on the simulated network calmFabric.
 	testElection = testSuspectAfter / 2
 )
 
@@ -63,7 +63,7 @@ func (s *stage) stall() (old int, took time.Duration) {
 	return old, time.Duration(s.net.Now() - start)
 }
 
-// elections returns the number of attempts to lead, without the first one.
+// elections returns the number of attempts to lead, not counting the cluster's first election.
 func (s *stage) elections() (all uint64) {
 	for _, n := range s.last[1:] {
 		all += n.stats.Elections
@@ -144,8 +144,9 @@ func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s.wantNoElection()
 }
 
-// Older programs neither publish nor read suspicions. The normal failure timeout applies if the
-// leader or its successor runs an older program, or if the newer followers are no majority.
+// Older programs neither publish nor read suspicions that the leader has stalled. The normal,
+// longer failure timeout applies if the leader or its successor runs an older program, or if the
+// newer followers are no majority.
 func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	for _, c := range []struct {
 		size  int
@@ -160,8 +161,8 @@ func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	}
 }
 
-// A client repeats a request that keeps each leader busy for ten suspicion timeouts. The timeout
-// grows until the request fits, and falls back when such requests end.
+// A client repeats a request that keeps each leader busy for ten times SuspectAfter. The timeout
+// grows until a leader can finish the request, and shrinks again when such requests end.
 func TestALongCommandDeposesFewLeaders(t *testing.T) {
 	s := watchful(t, 3)
 	for range 12 {
@@ -206,8 +207,9 @@ func TestSuspicionAdaptsToDelays(t *testing.T) {
 	}
 }
 
-// Moving a permission takes some hundred microseconds. That says nothing about the host's load, so
-// it must not raise the suspicion timeout.
+// During an election, moving the write permission to another replica takes some hundred
+// microseconds. That says nothing about the host's load, so it must not raise the timeout for
+// suspecting a leader.
 func TestTheWorkOfAnElectionDoesNotRaiseTheTimeout(t *testing.T) {
 	s := watchful(t, 3)
 	old, _ := s.stall()
@@ -235,8 +237,9 @@ func TestNoSleepOutlastsTheTimeout(t *testing.T) {
 	}
 }
 
-// Pauses and partitions of about the length of the timeout cause overlapping false alarms. The
-// stage checks the invariants, and at the end one leader must have all followers.
+// Pauses and partitions of about the length of SuspectAfter make followers suspect healthy leaders,
+// at overlapping times. The simulation checks the invariants, and at the end one leader must have
+// all followers.
 func TestRandomFalseAlarms(t *testing.T) {
 	var alarms, elections uint64
 	for seed := range uint64(20) {

@@ -29,10 +29,10 @@ func (d *changingDetails) Participant(uint16) string     { return "" }
 var someFields = []string{"1=mine\x01", "453=1\x02448=a\x02452=3\x01", "50=desk\x01", "54=5\x01", "58=text\x01", "1028=Y\x01",
 	"5001=echoed\x01", "526=" + strings.Repeat("x", 250) + "\x01"}
 
-// compareDropCopies encodes random reports and their drop copies with and without Originals, and
-// checks that the bytes are equal. To provoke false hits in the cache, different reports get the
-// same session number, sequence number and index into the table of details. It returns how many
-// copies were built from the cache.
+// compareDropCopies encodes random reports and their drop copies with and without the cache
+// Originals, and checks that the bytes are equal. To provoke false hits in the cache, different
+// reports get the same session number, sequence number and index into the table of details. It
+// returns how many copies were built from the cache.
 func compareDropCopies(t *testing.T, originals *Originals, seed uint64, reports int) (made int) {
 	random, source := rand.New(rand.NewPCG(seed, 0)), &changingDetails{floor: newFloor()}
 	session := func(dropCopy bool) (with, without *EncodeContext) {

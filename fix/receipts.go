@@ -6,8 +6,8 @@ import (
 	"exchange/book"
 )
 
-// After a reset of the sequence numbers, the book sends again all reports that the client may have
-// missed. A receipt tells the book which reports the client has received, so that the book can drop
+// After a reset of the sequence numbers, the state machine sends again all reports that the client
+// may have missed. A receipt tells it which reports the client has received, so that it can drop
 // them. Writing a report to the socket proves nothing, because the client may be gone. A message
 // counts as received in these cases:
 //
@@ -16,13 +16,15 @@ import (
 //   - The client answers a Logout that we sent after the message.
 //   - The client logs out, we answer, and the connection then ends without an error.
 
-// receiptWindow is the number of later messages after which a receipt is due even if HeartBtInt has
-// not passed. So a busy session has about twice this many unconfirmed messages at most.
+// receiptWindow is a number of messages. Once that many have been written after a message, the
+// client's next message confirms its receipt, even if HeartBtInt has not passed. So a client that
+// keeps sending has about twice this many unconfirmed messages at most.
 const receiptWindow = 4096
 
 // receipts tracks the messages that a connection has written and the client has not yet confirmed.
 type receipts struct {
-	// from is the lowest sequence number that this connection has written, including resends.
+	// The field from is the lowest sequence number that this connection has written, including
+	// resends.
 	from uint64
 	// The field next is the receipt that will be submitted when it is due. It covers the messages
 	// that were written up to the time nextAt. next.To is 0 if all messages are confirmed. lastAt
@@ -31,8 +33,9 @@ type receipts struct {
 	next           book.Receipt
 	nextAt, lastAt int64
 	more           bool
-	// loggedOut is set if the client has sent a normal Logout, with the expected MsgSeqNum and
-	// without "too low". final is set if the client is known to have received every message.
+	// loggedOut is set if the client has sent a Logout with the expected MsgSeqNum, whose text does
+	// not say that our sequence number was too low. The field final is set if the client is known
+	// to have received every message.
 	loggedOut, final bool
 }
 
@@ -68,8 +71,8 @@ func (r *receipts) resent(now int64, from, last uint64) {
 	r.written(now, last)
 }
 
-// confirm submits the next receipt if it is due. It is called when a message from the client has
-// just arrived.
+// confirm tells the state machine which messages the client has received, if the next such receipt
+// is due. It is called when a message from the client has just arrived.
 func (a *Acceptor) confirm(now int64) {
 	r, delay := &a.receipts, a.timers.heartbeat
 	if delay == 0 {

@@ -238,8 +238,8 @@ func TestADropCopyAsksAboutOrdersOfOUCH(t *testing.T) {
 	tr.ask("C", "H", "11=12|54=5").has(t, "37=NONE 39=8")
 }
 
-// A SecurityList must omit removed instruments and the old numbers of changed instruments, even if
-// there are long runs of them.
+// A SecurityList must omit removed instruments, and the instrument numbers that a change of an
+// instrument has retired. That must hold even for long runs of such numbers.
 func TestALongListWithHoles(t *testing.T) {
 	tr := startTrading(t, func(string, *SessionConfig) {})
 	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)

@@ -67,9 +67,9 @@ type Acceptor struct {
 	state   acceptorState
 	reason  string
 	account Account
-	// An epoch identifies a login of the account. The field epoch is the account's latest login at
-	// this replica, and the field own is this connection's login. Both are 0 until the Logon
-	// command is accepted.
+	// Here an epoch is a number that identifies a login of the account. The field epoch is that of
+	// the account's latest login at this replica, and the field own is that of this connection's
+	// login. Both are 0 until the Logon command is accepted.
 	epoch, own uint32
 	requested  bool // this connection has submitted a request
 	// nonce identifies this connection's Logon command, so that Deliver can recognize the answer.
@@ -80,26 +80,27 @@ type Acceptor struct {
 		login   soupbin.Login
 		account Account
 	}
-	// wanted is the sequence number that the client's login asked for, or 0 for new messages only.
-	// Once the login is accepted, it is the sequence number of the first message.
+	// The field wanted is the sequence number that the client's login asked for, or 0 for new
+	// messages only. Once the login is accepted, it is the sequence number of the first message.
 	wanted        uint64
 	sessionClosed bool
 	retired       book.Reason // why an operator's change ended the session, if it did
-	// The field ending is true once the state machine has ended the stream, and the field last is
-	// then the stream's final sequence number. The field ended is true once all its messages and
-	// End of Session are in the output.
+	// The field ending is true once the state machine has ended the SoupBinTCP session or removed
+	// the account. The field last is then the final sequence number. The field ended is true once
+	// all messages up to that number, and End of Session, are in the output.
 	ending, ended bool
 	last          uint64
-	// held is true if a request waits until the reports of earlier days have been delivered. See
-	// repeated.go.
+	// The field held is true if a request waits until the reports of earlier days have been
+	// delivered. See repeated.go.
 	held     bool
 	repeats  repeats
 	receipts receipts
 
-	// throttle enforces the account's MaxRate. excess limits the packets beyond that rate that
-	// cannot be rejected, such as cancels and heartbeats. See throttle.go.
+	// The field throttle enforces the account's MaxRate. The field excess limits the packets that
+	// cannot be rejected: heartbeats, and requests such as cancels that exceed MaxRate. See
+	// throttle.go.
 	throttle, excess rate.Limiter
-	counted          bool   // throttle has already counted the current request
+	counted          bool   // true if the current request has already been counted against MaxRate
 	in               []byte // unprocessed input, at most maxInput bytes
 	out              []byte
 	message          []byte
@@ -194,8 +195,8 @@ func (a *Acceptor) inEarlierDay() bool {
 	return a.state == stateActive && !a.ending && a.soup.NextNumber() < a.repeats.dayStart
 }
 
-// readRequest turns a request into a command. It ignores the request if the stream has ended, or if
-// the request repeats one that was answered before the login.
+// readRequest turns a request into a command. It ignores the request if the SoupBinTCP session is
+// ending, or if the request repeats one that was answered before the login.
 func (a *Acceptor) readRequest(now int64, message []byte) {
 	if a.ending {
 		return
@@ -259,7 +260,7 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	a.cmds = append(a.cmds, logon)
 }
 
-// catchUp checks the waiting login again if the directory has caught up with the cluster.
+// catchUp checks the waiting login again if this replica has caught up with the cluster.
 func (a *Acceptor) catchUp(now int64, view Lagging) {
 	if !view.CaughtUp() {
 		return
@@ -272,8 +273,8 @@ func (a *Acceptor) catchUp(now int64, view Lagging) {
 	a.admit(now, &a.waitingLogin.login, account)
 }
 
-// CatchesUp reports whether a login is waiting for a Lagging directory to catch up. While it is,
-// Tick may call the directory's methods Stream and Claim.
+// CatchesUp reports whether a login is waiting for this replica to catch up with the cluster (see
+// Lagging). During that time, Tick may call the Directory's methods Stream and Claim.
 func (a *Acceptor) CatchesUp() bool { return a.state == stateCatchingUp }
 
 // Next returns the sequence number of the event that Deliver expects next. It returns 0 if the
@@ -327,14 +328,15 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		a.refuseOldNumber(now)
 	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && a.epoch != 0:
 		// This connection replaced an older one, but the older connection's login was committed
-		// last. This connection still owns the account, so it adopts that login's epoch.
+		// last. This connection still owns the account, so it adopts the number that identifies
+		// that login (e.Epoch).
 		a.epoch = e.Epoch
 		if a.state == stateClosed {
 			a.disconnect()
 		} else if a.requested && !a.ending {
-			// The state machine will drop the requests in flight, because they have the old epoch.
-			// A later request must not overtake them, or the exchange would ignore their lower
-			// UserRefNums when the client resends them.
+			// The state machine will drop the requests in flight, because they were sent under the
+			// previous login. A later request must not overtake them, or the exchange would ignore
+			// their lower UserRefNums when the client resends them.
 			a.close(underAnotherLogin)
 		}
 	case e.Kind == book.CommandDropped && e.Reason == book.CredentialsChanged:
@@ -355,9 +357,9 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	}
 }
 
-// endIfAllSent closes the connection if the stream has ended and its last message is in the output.
-// It sends End of Session first, unless the account was removed: the stream of a removed account
-// continues if the account is added again.
+// endIfAllSent closes the connection if a.ending is set and the last report is in the output. It
+// sends End of Session first, unless the account was removed. The SoupBinTCP session of a removed
+// account continues if the account is added again.
 func (a *Acceptor) endIfAllSent(now int64) {
 	if !a.ending || a.Next() <= a.last {
 		return
@@ -374,7 +376,8 @@ func (a *Acceptor) endIfAllSent(now int64) {
 	a.close(why)
 }
 
-// refuseOldNumber rejects a login whose sequence number belongs to a stream that has ended.
+// refuseOldNumber rejects a login whose sequence number belongs to a SoupBinTCP session that has
+// ended.
 func (a *Acceptor) refuseOldNumber(now int64) {
 	a.nonce = 0
 	if a.state == stateClosed {
@@ -397,7 +400,7 @@ func (a *Acceptor) refuseOldPassword(now int64) {
 }
 
 // logonAccepted handles the state machine's acceptance of this connection's Logon. It sends Login
-// Accepted, unless the connection has closed or a new stream has begun in the meantime.
+// Accepted, unless the connection has closed or a new SoupBinTCP session has begun in the meantime.
 func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 	a.epoch, a.own = e.Epoch, e.Epoch
 	a.nonce = 0
@@ -412,8 +415,8 @@ func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 		return
 	}
 	a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
-	// The stream may begin with reports that were carried over from the previous stream. The client
-	// has not received them, so it gets them even if it asked for new messages only.
+	// A SoupBinTCP session may begin with reports that the client did not receive in the previous
+	// one. The client gets them even if it asked for new messages only.
 	if a.wanted == 0 && e.OUCHLogin().Carried > 0 {
 		a.wanted = 1
 	}
@@ -424,7 +427,7 @@ func (a *Acceptor) logonAccepted(now int64, e *book.Event) {
 }
 
 // Tick sends heartbeats, closes the connection after a timeout, and retries a login that waits for
-// the replica to catch up. The caller calls it about four times a second.
+// the replica to catch up. The caller calls it several times a second.
 func (a *Acceptor) Tick(now int64) {
 	if a.state == stateCatchingUp {
 		a.catchUp(now, a.dir.(Lagging))
@@ -469,9 +472,10 @@ func (a *Acceptor) close(reason string) {
 	a.disconnect()
 }
 
-// disconnect submits a Disconnect command. The command needs the login's epoch, so disconnect does
-// nothing before the Logon is answered, and Deliver calls it again then. If the state machine has
-// already closed the session, the command is needed only to carry a receipt.
+// disconnect submits a Disconnect command. The command must identify the login (a.epoch), so
+// disconnect does nothing before the Logon is answered, and Deliver calls it again then. If the
+// state machine has already closed the session, the command is needed only to confirm which reports
+// the client has received.
 func (a *Acceptor) disconnect() {
 	if a.epoch != 0 && (!a.sessionClosed || a.receipts.To != 0) {
 		a.submitWithReceipt(book.Disconnect)
@@ -513,8 +517,8 @@ func (a *Acceptor) Over() bool {
 	return a.state == stateClosed && a.nonce == 0 && (a.epoch == 0 || a.sessionClosed)
 }
 
-// Session returns the book's number for the account's session. It returns 0 until a login has
-// passed its checks.
+// Session returns the session number that package book uses for the account. It returns 0 until a
+// login has passed its checks.
 func (a *Acceptor) Session() uint16 { return a.account.Session }
 
 // Pending reports whether input has to wait. Input waits while a login is in progress, and until

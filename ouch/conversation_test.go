@@ -283,7 +283,7 @@ func TestSilence(t *testing.T) {
 }
 
 // The client detects a silent exchange within about two seconds. If the client itself was paused,
-// it does not count the pause, because it may have unread input.
+// it does not count the pause as silence, because it may have unread input.
 func TestVanishedExchange(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

@@ -8,8 +8,8 @@ type DetailsSource interface {
 	Details(number uint32) (book.Details, bool)
 }
 
-// addDetailTags adds three tags to a Replaced report, if the order has these terms: its minimum
-// quantity, its display size, and the seconds until it expires.
+// addDetailTags adds a tag to a Replaced report for each of these terms that the order has: a
+// minimum quantity, a display size, and an expiry (in seconds from the event's time).
 func (r *Report) addDetailTags(e *book.Event, instrument *Instrument, table InstrumentTable) {
 	source, ok := table.(DetailsSource)
 	if !ok || e.Details() == 0 {

@@ -22,9 +22,10 @@ const (
 // receipts tracks which messages the client of one connection has received.
 type receipts struct {
 	book.Receipt
-	// due is the sequence number of the latest message that needs a receipt. mark is the sequence
-	// number up to which the next receipt will confirm messages. A packet from the client causes
-	// that receipt, once receiptAfter has passed since markedAt.
+	// A receipt tells the state machine which messages the client has received. The field due is
+	// the sequence number of the latest message that needs a receipt. The field mark is the
+	// sequence number up to which the next receipt will confirm messages. A packet from the client
+	// causes that receipt, once receiptAfter has passed since markedAt.
 	due, mark uint64
 	markedAt  int64
 }
@@ -39,12 +40,13 @@ func makeReceipts(now int64, asked, first uint64) receipts {
 	return p
 }
 
-// needsReceipt marks the types of reports that the state machine always keeps until a receipt.
+// needsReceipt marks the types of reports that the state machine keeps until it learns that the
+// client has received them.
 var needsReceipt = [256]bool{Executed: true, BrokenTrade: true, Canceled: true, AIQCanceled: true}
 
-// written records that a report was written with the given sequence number. Once receiptMessages
-// messages have been written after p.mark, it backdates p.markedAt, so that the client's next
-// packet causes a receipt.
+// written records that a report was written with the given sequence number. If the report is at
+// least receiptMessages after p.mark, the method backdates p.markedAt. The client's next packet
+// then confirms the messages up to p.mark.
 func (p *receipts) written(now int64, number uint64, r *Report) {
 	if needsReceipt[r.Type] || r.Type == Replaced && r.State == StateDead {
 		p.due = number
@@ -54,8 +56,8 @@ func (p *receipts) written(now int64, number uint64, r *Report) {
 	}
 }
 
-// confirm submits a receipt for the messages up to receipts.mark, if a report still needs a
-// receipt. It then moves the mark to the last written message.
+// confirm tells the state machine that the client has received the messages up to receipts.mark, if
+// a report still needs that confirmation. It then sets receipts.mark to the last written message.
 func (a *Acceptor) confirm(now int64) {
 	p := &a.receipts
 	if p.due > p.To && p.mark > p.To {
@@ -65,9 +67,9 @@ func (a *Acceptor) confirm(now int64) {
 	p.mark, p.markedAt = a.soup.NextNumber()-1, now
 }
 
-// confirmAll extends the receipt to all written messages, so that the connection's Disconnect
-// command confirms them. It does so only if a report still needs a receipt, and reports whether it
-// did.
+// confirmAll makes the connection's Disconnect command confirm that the client has received all
+// written messages. It does so only if the client is logged in or was sent End of Session, and a
+// report still needs that confirmation. It reports whether it did.
 func (a *Acceptor) confirmAll() bool {
 	p := &a.receipts
 	if a.state != stateActive && !a.ended || p.due <= p.To {

@@ -31,9 +31,9 @@ const (
 type Opcode uint8
 
 const (
-	// Write copies Local to the peer's region at RemoteOffset.
+	// Write copies WorkRequest.Local to the peer's region at RemoteOffset.
 	Write Opcode = 1 + iota
-	// Read copies the peer's region at RemoteOffset into Local.
+	// Read copies the peer's region at RemoteOffset into WorkRequest.Local.
 	Read
 )
 
@@ -63,8 +63,8 @@ type SendFlags uint8
 // of the same pair completes.
 const Unsignaled SendFlags = 1
 
-// MaxInline is the maximum length in bytes of a Write whose Local does not lie in memory from the
-// Provider.
+// MaxInline is the maximum length in bytes of a Write whose source (WorkRequest.Local) does not lie
+// in memory from the Provider.
 const MaxInline = 64
 
 // Status is the outcome of a work request. The names follow libibverbs.
@@ -72,7 +72,7 @@ type Status uint8
 
 const (
 	// Success means that all bytes of a Write are in the peer's memory, or that a Read has filled
-	// all of Local.
+	// all of WorkRequest.Local.
 	Success Status = iota
 	// RemoteAccessError means that the peer refused the request, because the permission is missing
 	// or the range is outside the region. The pair is then in StateError. If the peer revoked the
@@ -134,14 +134,14 @@ type AsyncEvent struct {
 // The methods of the interfaces below return these errors. The outcome of a posted work request is
 // a Status, not an error.
 var (
-	// ErrNotReady means that the queue pair is not in StateReady, or that ModifyAccess has no live
-	// peer to grant a permission to.
+	// ErrNotReady means that the queue pair is not in StateReady, or that ModifyAccess cannot grant
+	// a permission, for example because the peer is dead.
 	ErrNotReady = errors.New("rdmaio: queue pair not ready")
 	// ErrQueueFull means that the send queue or the completion queue has no room. Poll for
 	// completions, and then post again.
 	ErrQueueFull = errors.New("rdmaio: queue full")
-	// ErrBadRequest means that the contract does not allow the request's opcode, flags, length or
-	// local memory. It indicates a bug in the caller.
+	// ErrBadRequest means that a work request has an invalid opcode, flags, length or local memory,
+	// or that ModifyAccess got an unknown permission. It indicates a bug in the caller.
 	ErrBadRequest = errors.New("rdmaio: bad work request")
 	// ErrNotFenced means that ModifyAccess could not make sure that the peer's writes have stopped.
 	// The caller must not grant write permission to another peer.
@@ -162,7 +162,7 @@ type Provider interface {
 	// memory. Call it once for each domain, before the first Connect in that domain. No peer can
 	// access the region until ModifyAccess grants a permission.
 	Register(pd PD, size int) (MemoryRegion, error)
-	// AllocLocal returns size bytes that work requests may use as Local. No peer can access them.
+	// AllocLocal returns size bytes that may be used as WorkRequest.Local. No peer can access them.
 	AllocLocal(size int) ([]byte, error)
 	// CreateCQ creates a completion queue with room for depth completions.
 	CreateCQ(depth int) (CompletionQueue, error)

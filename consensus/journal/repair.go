@@ -6,8 +6,8 @@ import (
 )
 
 // A repair never changes a segment in place. It writes a new file with the intact records of the
-// old one, and with another replica's records in the gap. It syncs that file, and then renames it
-// over the old one.
+// old one, and with another replica's records in place of the damaged ones. It syncs that file, and
+// then renames it over the old one.
 
 // Source returns records in order, and io.EOF after the last one. A Reader of another replica's
 // journal is a Source.
@@ -82,7 +82,8 @@ func (f *files) repair(d *Damage, from Source) error {
 	return nil // the segment has been pruned or repaired meanwhile
 }
 
-// splice replaces a segment's file with a copy in which records from the source fill the gap.
+// splice replaces a segment's file with a copy, in which records from the source take the place of
+// the damaged or missing range g.
 func (f *files) splice(s *segment, g gap, from Source) error {
 	fresh, err := f.disk.Create(s.name+newSuffix, 0)
 	if err != nil {

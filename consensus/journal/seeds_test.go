@@ -32,7 +32,7 @@ type world struct {
 	stored    uint64             // highest index that the journal has reported as stored
 	snapshots map[uint64]bool    // indexes of the snapshots that the journal must have
 
-	intact int // number of silent faults before the last group of records was written
+	intact int // number of undetected disk faults before the last batch of records was written
 
 	syncFails float64
 	seen      outcomes
@@ -87,7 +87,7 @@ func (w *world) position(index uint64) consensus.Position {
 	return w.record(index).After
 }
 
-// from is a journal.Source that returns the committed records, as another replica would.
+// from implements journal.Source. It returns the committed records, as another replica would.
 type from struct {
 	w     *world
 	index uint64
@@ -98,7 +98,7 @@ func (f *from) Next() (journal.Record, error) {
 	return f.w.record(f.index), nil
 }
 
-// open opens the journal, and repairs it as often as it is damaged.
+// open opens the journal, and repairs it each time that Open reports damage.
 func (w *world) open() error {
 	fails := w.syncFails
 	w.syncFails = 0
@@ -149,14 +149,15 @@ func (w *world) repair(d *journal.Damage, repair func(journal.Source) error) err
 }
 
 // check compares the reopened journal with the model. The first parameter is the index that the
-// journal must reach. The second is the number of silent faults before the journal was opened.
+// journal must reach. The second is the number of undetected disk faults before the journal was
+// opened.
 func (w *world) check(least uint64, made int) error {
 	last := w.j.Last()
 	if last.Index < least {
 		if made <= w.intact || w.j.Unbroken() {
 			return fmt.Errorf("record %d was stored, the last one there is %d", least, last.Index)
 		}
-		w.seen.hidden++ // the disk silently lost the last group, which no journal can detect
+		w.seen.hidden++ // the disk silently lost the last batch of records, which no journal can detect
 	}
 	if last.Index > w.appended || last != w.position(last.Index) {
 		return fmt.Errorf("the last position is %v; %d records were appended", last, w.appended)

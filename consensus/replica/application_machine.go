@@ -39,9 +39,9 @@ type Machine interface {
 // while the state is being written.
 type Copier interface {
 	// Copy is called instead of Snapshot, and returns a value that writes the state. Its WriteTo
-	// runs while later commands are applied, so it may write one part of the state before such a
-	// command, and another part after it. A replica that restores this state applies all commands
-	// since Copy again, and that must give the correct state.
+	// runs while later commands are applied. So the written state may reflect such a command only
+	// in part. A replica that restores this state applies all commands since Copy again, and that
+	// must give the correct state.
 	Copy() (io.WriterTo, error)
 }
 
@@ -58,14 +58,14 @@ const (
 	// MaxCommand is the largest size of a command, in bytes. A command that does not fit into one
 	// log entry is split over several entries.
 	MaxCommand = 64 << 20
-	// maxWaiting limits the total bytes of the commands that wait to be proposed. Execute blocks
-	// until there is room. A longer command is accepted when the queue is empty.
+	// maxWaiting limits the total bytes of the commands in the queue Service.waiting. Execute
+	// blocks until there is room. A longer command is accepted when the queue is empty.
 	maxWaiting = 4 << 20
 	// partFollows is set in the length of a command's part if another part follows.
 	partFollows = 1 << 31
 	partHeader  = 4
-	// maxEnded is how many answered calls may stay in the list of proposed calls while later calls
-	// are still waiting.
+	// maxEnded is the number of answered calls at which they are removed from Service.proposed,
+	// even though later calls are still waiting.
 	maxEnded = 1024
 )
 
@@ -79,21 +79,21 @@ type Service struct {
 	room    *sync.Cond // Execute waits on this for room in the queue
 	open    bool
 	waiting []*call
-	bytes   int // the total size of the commands in waiting
+	bytes   int // the total size of the commands in the field waiting
 
 	// Only the loop uses the following fields.
 	leads    bool
-	woke     bool    // set if a caller of Execute was woken in this turn
-	sending  []*call // calls taken from waiting and not yet fully proposed
-	sent     int     // how many bytes of the first call in sending are proposed
+	woke     bool    // set if a caller of Execute was woken in this iteration of the loop
+	sending  []*call // calls taken from the field waiting and not yet fully proposed
+	sent     int     // how many bytes of the command of sending[0] are proposed
 	proposed []*call // the proposed calls, in the order of the log
-	// In the list proposed, the first `applied` calls have been applied, and the first `ended`
-	// calls have been answered. So ended <= applied.
+	// These fields count the calls at the start of the field proposed that have been applied, and
+	// that have been answered. So ended <= applied.
 	applied int
 	ended   int
 	partial []byte // the parts so far of a command whose last part is not applied yet
 
-	released uint64 // the index of the last released entry
+	released uint64 // the index of the last entry that meets the durability policy
 }
 
 // call is one call of Execute that waits for its answer.
@@ -167,7 +167,7 @@ func (s *Service) Execute(dst, command []byte) ([]byte, error) {
 	c.command, c.answer = nil, nil
 	calls.Put(c)
 	if err != nil {
-		return dst, err // c.answer may hold an answer that is not released, so return dst
+		return dst, err // c.answer may hold an answer that is not durable yet, so return dst
 	}
 	return answer, nil
 }
@@ -221,7 +221,7 @@ func (s *Service) Released(index uint64) {
 	s.answer()
 }
 
-// answer wakes the callers whose commands are applied and released.
+// answer wakes the callers whose commands are applied and meet the durability policy.
 func (s *Service) answer() {
 	for s.ended < s.applied &&
 		(s.proposed[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
@@ -309,14 +309,15 @@ func (s *Service) Propose(_ int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// Room reports whether the machine can take more commands. That is always so unless the machine is
-// Paced.
+// Room reports whether the machine can take more commands. It returns true unless the machine
+// implements Paced and has no room.
 func (s *Service) Room() bool {
 	paced, ok := s.machine.(Paced)
 	return !ok || paced.Room()
 }
 
-// Turn lets the callers that got their answers in this turn run at once, on another thread.
+// Turn is called in each iteration of the replica's loop. It lets the callers that have just got
+// their answers run at once, on another thread.
 func (s *Service) Turn(int64) bool {
 	if s.woke {
 		s.woke = false
@@ -332,8 +333,8 @@ func (s *Service) Rest() bool {
 	return len(s.waiting) == 0
 }
 
-// State returns the machine's state, together with the parts applied so far of an incomplete
-// command.
+// State returns the machine's state. If a command is split over several entries, the state includes
+// the parts that have been applied so far.
 func (s *Service) State(string) (State, error) {
 	return &machineState{machine: s.machine, partial: bytes.Clone(s.partial)}, nil
 }
@@ -363,8 +364,8 @@ func (m *machineState) WriteTo(w io.Writer) (int64, error) {
 	return n + int64(len(head)), err
 }
 
-// Stage returns a Staged that restores directly into the machine. That is safe, because the loop
-// applies nothing while the replica waits for a state.
+// Stage returns a Staged that restores a fetched state directly into the machine. That is safe,
+// because the loop applies nothing while the replica waits for that state.
 func (s *Service) Stage() Staged { return stagedMachine{s} }
 
 type stagedMachine struct{ s *Service }

@@ -9,8 +9,9 @@ import (
 )
 
 func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
-	// In the field voters, "-" is a voter that does not answer. The prefix "~" marks a voter that
-	// follows the cluster's policy, and "+" a joined voter with a policy of its own.
+	// The field voters lists each voter's durability policy, or "-" if the voter does not answer.
+	// The prefix "~" marks a voter that follows the cluster's policy. The prefix "+" marks a voter
+	// that joined the running cluster and has a policy of its own.
 	for _, c := range []struct{ logged, voters, want string }{
 		{"disk", "none", "none"},
 		{"disk", "disk none", "disk"},
@@ -47,8 +48,8 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 	}
 }
 
-// A joined host takes the stronger policy before it is in effect. So it gets a journal at its next
-// start, and the policy can then rise.
+// A host that has joined the cluster adopts a stronger durability policy before that policy is in
+// effect. So it gets a journal at its next start, and the cluster can then switch to that policy.
 func TestAJoinedHostTakesAPolicyThatWaitsForItsJournal(t *testing.T) {
 	joined := durabilityAnswer{Configured: DurabilityNone, Follows: true, Joined: true}
 	if got := askedPolicy([]durabilityAnswer{{Configured: DurabilityDisk}, joined, joined}, policyNone); got != policyDisk {
@@ -75,7 +76,8 @@ func TestALoweredPolicyIsShownForADay(t *testing.T) {
 	}
 }
 
-// mixedTrio is a trio in which each replica has its own policy. All begin with disk.
+// mixedTrio is a cluster of three replicas, each with its own durability policy. All begin with
+// DurabilityDisk.
 type mixedTrio struct {
 	*trio
 	policies [4]string
@@ -96,7 +98,7 @@ func newMixedTrio(t *testing.T) *mixedTrio {
 
 func (c *mixedTrio) replica(id int) *Replica { return c.services[id].Replica() }
 
-// restart gives a replica another policy, and waits until it votes again.
+// restart gives a replica another durability policy, and waits until it votes again.
 func (c *mixedTrio) restart(id int, durability string) {
 	c.t.Helper()
 	c.stop(id)
@@ -156,8 +158,9 @@ func TestOneVoterDoesNotLowerThePolicy(t *testing.T) {
 	}
 }
 
-// The leader is configured for a weaker policy. It lowers the policy as soon as a second of the
-// three voters has that configuration too. The leader need not restart or hand over for that.
+// The leader is configured for a weaker durability policy. It lowers the cluster's policy as soon
+// as one more of the three voters has that configuration. The leader need not restart or hand over
+// for that.
 func TestMostVotersLowerThePolicy(t *testing.T) {
 	c := newMixedTrio(t)
 	c.restart(3, DurabilityMemory)

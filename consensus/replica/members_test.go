@@ -25,7 +25,7 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 					t.Errorf("%+v", p)
 				}
 			}
-			g.stop(3) // it misses all following changes, and then knows only members that have left
+			g.stop(3) // it misses all following changes, and then knows only members that were removed
 			for id := 1; id <= 2; id++ {
 				g.must(RemoveMember, Member{ID: id})
 				g.leaves(id)
@@ -54,7 +54,8 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 	}
 }
 
-// A voter is moved while its old process still runs. The old process later starts again.
+// A voter is moved to another host while its old process still runs. The old process later starts
+// again.
 func TestAVoterMoves(t *testing.T) {
 	g := newGrowing(t, "tcp", DurabilityMemory)
 	g.start(1, 2, 3)
@@ -129,8 +130,8 @@ func TestChangesAreRefusedWithTheReason(t *testing.T) {
 	g.execute(3)
 }
 
-// Without journals, the last members of a cluster that has ended found the next one, whatever their
-// configuration files say.
+// The replicas have no journals, so their cluster ends when they all stop (see Config.Over). Its
+// last members then start the next cluster, whatever their configuration files say.
 func TestTheNextClusterHasTheSameMembers(t *testing.T) {
 	g := newGrowing(t, "tcp", DurabilityNone)
 	usual := g.change

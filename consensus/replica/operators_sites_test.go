@@ -73,7 +73,8 @@ func operateSites(t *testing.T, seed uint64) *operator {
 	})
 }
 
-// withTwoSites runs a script on three voters and a standby of three.
+// withTwoSites runs a script on two sites. One has three voters, and the standby site has three
+// non-voters.
 func withTwoSites(t *testing.T, seed uint64, policy string, script func(o *operator, voters, standby []*host)) *operator {
 	return operateBy(t, seed, 3, policy, func(o *operator) {
 		o.end(stopped, o.hosts...)
@@ -135,7 +136,7 @@ func (o *operator) loseSite(old, standby []*host) {
 	if o.takeOver(standby[0], seatsOf(standby), func() {}) == nil {
 		o.find("a takeover is carried out while the cluster runs")
 	}
-	if o.random.IntN(2) == 0 { // one member of the standby gets fewer entries than the others
+	if o.random.IntN(2) == 0 { // one member at the standby site gets fewer entries than the others
 		behind := pick(o.random, standby...)
 		o.cutOff(behind, true)
 		o.tradeMuch()
@@ -181,8 +182,8 @@ func (o *operator) loseSite(old, standby []*host) {
 	}
 }
 
-// takeOverWithFaults repeats the takeover until the standby has a leader. During the first attempt,
-// one of its hosts may be stopped or killed.
+// takeOverWithFaults repeats the takeover until the standby site has a leader. During the first
+// attempt, one of its hosts may be stopped or killed.
 func (o *operator) takeOverWithFaults(standby []*host) {
 	fault := func() {
 		o.run(time.Duration(o.random.IntN(1200))*time.Millisecond, nil)
@@ -257,7 +258,8 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 	o.bringBack()
 }
 
-// listsLost reports whether the order is in a folder that the host has set aside for a takeover.
+// listsLost reports whether the order is among the journal entries that a takeover discarded, which
+// the host has saved in a folder.
 func (o *operator) listsLost(h *host, order string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

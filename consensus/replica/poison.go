@@ -34,7 +34,8 @@ import (
 // Position.Chain, so a journal with the original entry never passes as part of the cluster's
 // history.
 
-// Amender is a Staged whose payloads consist of commands, and which can set aside a single command.
+// Amender is a Staged whose payloads consist of commands. It can rewrite a payload so that a
+// command which crashes the process is not executed. That is called setting the command aside.
 type Amender interface {
 	// ApplyEach is like Apply, but executes one command at a time. It calls begin() before each
 	// command.
@@ -42,8 +43,8 @@ type Amender interface {
 	// Describe says in words what a command in the next payload is, and who sent it. The first
 	// command has the number 1.
 	Describe(payload []byte, command int) string
-	// Amend returns the next payload with the command p.Command set aside, and changes no state.
-	// The result must depend only on the arguments and the state.
+	// Amend returns the next payload, rewritten so that the command p.Command is not executed. It
+	// changes no state. The result must depend only on the arguments and the state.
 	Amend(payload []byte, p Poison) ([]byte, error)
 }
 
@@ -54,10 +55,10 @@ type Poison struct {
 	Command int    `json:"command"` // the command's number within the entry, from 1
 	Text    string `json:"text"`    // the result of Amender.Describe
 	// Executed is true if the replica has executed the whole entry before, so that clients may have
-	// its answers.
+	// received its answers.
 	Executed bool `json:"executed,omitempty"`
-	// Operator is the name of the operator who has set the command aside, or empty if nobody has.
-	// SetAside is when that happened, in ns since the Unix epoch.
+	// Operator is the name of the operator who has decided to skip the command, or empty if nobody
+	// has. SetAside is when that happened, in ns since the Unix epoch.
 	Operator string `json:"operator,omitempty"`
 	SetAside int64  `json:"set_aside_ns,omitempty"`
 }
@@ -85,18 +86,21 @@ func (r *Replica) heldEntry() *heldEntry {
 	return r.storage.poison.held.Load()
 }
 
-// heldEntry is what other goroutines see while a replica waits before a poisoned entry.
+// heldEntry describes, for other goroutines, an entry that the replica refuses to execute because
+// it has crashed on it.
 type heldEntry struct {
 	standing Standing
 	// amend calls Amender.Amend for the entry. The caller holds poisonWatch.mu.
 	amend func(Poison) ([]byte, error)
 }
 
-// poisonPollEvery is how often a replica that waits before a poisoned entry asks the others.
+// poisonPollEvery is how often a replica asks the others for news while it refuses to execute an
+// entry that has crashed it.
 const poisonPollEvery = 200 * time.Millisecond
 
-// openPoisoned loads the state and opens the journal, in place of loadAndOpen, if the journal has a
-// poisoned entry. It waits until the command is set aside, or the cluster is past the entry.
+// openPoisoned loads the state and opens the journal, in place of loadAndOpen, if an entry of the
+// journal has crashed the replica twice. It waits until an operator decides to skip the command, or
+// the cluster is past the entry.
 func (r *Replica) openPoisoned(entry journal.Record) error {
 	s := r.storage
 	if err := r.load(entry.After.Index - 1); err != nil {
@@ -109,7 +113,7 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 	}
 	if err == nil && s.at == entry.After {
 		// The original entry is dropped in any case. The other replicas have that entry or its
-		// amended form, or have continued without it.
+		// rewritten form, or have continued without it.
 		err = s.dropLastEntry(before)
 	}
 	if err != nil {
@@ -137,8 +141,9 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 	return err
 }
 
-// awaitWayOut waits until there is a way past a poisoned entry. It returns the amended entry if an
-// operator has set the command aside, or nil if the cluster runs and is past the entry.
+// awaitWayOut waits until there is a way past an entry that crashes the replica. If an operator
+// decides to skip the command, it returns the rewritten entry. If the cluster runs and is past the
+// entry, it returns nil.
 func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) {
 	r, w := s.r, &s.poison
 	held := s.hold(entry)
@@ -178,7 +183,8 @@ func (s *storage) awaitWayOut(entry journal.Record) (amended []byte, err error) 
 	return nil, cmp.Or(s.changeNote(func(n *poisonNote) { n.Deaths = poisonDeaths - 1 }), ErrStopping)
 }
 
-// hold returns the description of a poisoned entry. The state before that entry must be loaded.
+// hold returns the description of an entry that crashes the replica. The state before that entry
+// must be loaded.
 func (s *storage) hold(entry journal.Record) *heldEntry {
 	state := s.r.loaded.staged.(Amender)
 	note := s.poison.copied()
@@ -230,7 +236,7 @@ func (s *storage) clusterPassed(index uint64) bool {
 	})
 }
 
-// dropLastEntry sets the journal aside in a folder, and then removes its last entry.
+// dropLastEntry saves the journal in a separate folder, and then removes its last entry.
 func (s *storage) dropLastEntry(before consensus.Position) error {
 	err := s.setAside(before, fmt.Sprintf("replicas have died at entry %d", s.at.Index))
 	if err != nil {
@@ -240,9 +246,9 @@ func (s *storage) dropLastEntry(before consensus.Position) error {
 	return s.cut(before)
 }
 
-// dropAmendedEntry drops the journal's last entry if the cluster has amended it. That is needed in
-// a replica that was away meanwhile, and did not crash on the original entry. The original must not
-// get into its daily records.
+// dropAmendedEntry drops the journal's last entry if the cluster has rewritten it to skip a command
+// that crashed replicas. That is needed in a replica that was down meanwhile, and did not crash on
+// the original entry. The original must not get into the replica's trade history.
 func (s *storage) dropAmendedEntry() error {
 	if !s.r.cfg.Amends || s.at.Index <= s.journal.First().Index {
 		return nil
@@ -263,7 +269,8 @@ func (s *storage) dropAmendedEntry() error {
 	return nil
 }
 
-// decisions answers queryDecisions.
+// decisions answers queryDecisions with the operators' decisions to skip commands that crashed
+// replicas.
 func (r *Replica) decisions() (io.WriterTo, error) {
 	var all []Poison
 	if r.storage != nil {

@@ -93,8 +93,8 @@ func (c *wordCopy) Amend(payload []byte, p Poison) ([]byte, error) {
 	return []byte(strings.Join(words, " ")), nil
 }
 
-// poisoned is a cluster of three replicas of a wordList. Unless a replica is immune, it crashes at
-// words that begin with "!" or with its id.
+// poisoned is a cluster of three replicas of a wordList. A replica crashes at words that begin with
+// "!" or with its id, unless the field immune is set for it.
 type poisoned struct {
 	*trio
 	durability string
@@ -296,7 +296,7 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	c.mustRefuse("no replica waits before entry", entry-1)
 	c.mustRefuse("replica 3 answers", entry, 3)
 	c.mustSetAside(entry)
-	c.dies(1) // it crashes at the next poisoned word
+	c.dies(1) // it crashes at the next word that begins with "!"
 	c.start(1)
 	c.dies(1)
 	c.start(1)
@@ -388,9 +388,9 @@ func TestAReplicaThatDiesAloneTakesTheStateOfTheOthers(t *testing.T) {
 	follower := c.replicas[1].Status().Leader%3 + 1
 	word := fmt.Sprint(follower, "only")
 	c.propose(word)
-	c.dies(follower) // the first crash is in the loop
+	c.dies(follower) // the first crash is while the replica runs
 	c.start(follower)
-	c.dies(follower) // the second crash is in the replay
+	c.dies(follower) // the second crash is while it replays its journal
 	c.start(follower)
 	entry := c.holds(word, follower)
 	c.mustRefuse("may have answered", entry)
@@ -418,7 +418,7 @@ func TestAnAnsweredEntryIsNotSetAside(t *testing.T) {
 		t.Errorf("a backup would end at entry %d, before the answered entry %d", last, entry)
 	}
 
-	c.stop(1, 2, 3) // a stop allows them one more try
+	c.stop(1, 2, 3) // after an orderly stop, they try the entry once more
 	immunize(true)
 	c.start(1, 2, 3)
 	c.haveText("first !a ", 1, 2, 3)
@@ -434,7 +434,7 @@ func TestAReplicaThatHasPassedAnEntryForgetsItsDeath(t *testing.T) {
 		c.stop(1)
 		c.immune[1].Store(false)
 		c.start(1)
-		c.dies(1) // it would wait instead, if the earlier crash still counted
+		c.dies(1) // it would refuse the entry instead, if the earlier crash still counted
 	}
 }
 

@@ -34,13 +34,14 @@ const answerTime = time.Second
 // explainEvery is how often a waiting replica updates the text that says why it waits.
 const explainEvery = 100 * time.Millisecond
 
-// errDiverged means that the application's state has entries which are not in the cluster's
-// history.
+// errDiverged means that the application has executed entries that are not, or may not be, part of
+// the cluster's history.
 var errDiverged = errors.New("this replica has executed entries that the cluster has continued without; " +
 	"start it again, and it loads its state from disk")
 
-// resume takes steps 2 to 4: it finds out which epoch this replica joins, and whether it votes at
-// once, and prepares the state.
+// resume loads the state if necessary, and finds out which epoch this replica joins and whether it
+// votes at once. It then prepares the state for that epoch. These are steps 2 to 4 at the top of
+// this file.
 func (r *Replica) resume() (err error) {
 	s, due := r.storage, nextStart()
 	if !s.opened.Load() {
@@ -66,7 +67,7 @@ func (r *Replica) resume() (err error) {
 			return err
 		}
 		if r.unlisted(r.Members()) != nil {
-			continue // an answer has brought a newer list, which lacks this replica
+			continue // an answer has brought a newer list of members, which lacks this replica
 		}
 		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
 			runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left")
@@ -118,7 +119,8 @@ func (r *Replica) openStorage() error {
 // journal stays unchanged.
 func (r *Replica) loadAndOpen() (err error) {
 	s := r.storage
-	// Log is 0 for a backup. A backup is loaded later, and only if a new cluster begins with it.
+	// Record.Log is 0 if the journal is a restored backup. A backup is loaded later, and only if a
+	// new cluster begins with it.
 	if s.view != nil && s.file.Record.Log > 0 {
 		if err = r.load(math.MaxUint64); err != nil && !errors.Is(err, errNoBeginning) {
 			return err
@@ -149,14 +151,14 @@ func (s *storage) lose() {
 // journal with a lower incarnation than Config.Dir is an old copy, or the replica has used another
 // journal since.
 //
-// The incarnation is at least the value from the clock. Config.Dir may have been replaced or rolled
-// back, and a member that has seen a later start may not answer now. That member would never admit
-// a lower incarnation.
+// The incarnation is at least a value that is derived from the clock (nextStart). The stored value
+// is not enough, because Config.Dir may have been replaced or rolled back. A member that has seen a
+// later start may not answer now, and it would never admit a lower incarnation.
 func (r *Replica) countStart(due startTime, start epoch.Start) error {
 	s, seen := r.storage, uint64(0)
-	// The new voters of a takeover do not ask for earlier incarnations, because they would have to
-	// wait for the lost site. They need not ask: all members begin this epoch with new nodes, which
-	// have seen no incarnation.
+	// The new voters of a takeover do not ask the other members which incarnation they have seen,
+	// because they would have to wait for the lost site. They need not ask: all members begin this
+	// epoch with new consensus nodes, which have seen no incarnation.
 	if e := start.Epoch; !start.Voter || e.TakeOver.At == 0 || e.TakeOver.Base != e.Base {
 		seen = r.seenBefore()
 	}
@@ -235,7 +237,7 @@ func (s *storage) agree() (epoch.Start, error) {
 		}
 		select {
 		case <-s.event:
-		case q := <-r.requests: // the request was meant for the loop of the epoch that this replica has left
+		case q := <-r.requests: // the request was meant for the loop of the previous epoch
 			q.refuse()
 		case <-time.After(tickEvery):
 		}
@@ -243,8 +245,8 @@ func (s *storage) agree() (epoch.Start, error) {
 }
 
 // enter prepares the state for an epoch. A replica that votes at once begins with the state at the
-// epoch's base. A learner drops the entries that the cluster has continued without, and keeps the
-// rest.
+// position where the epoch's log begins (its base). A learner drops the entries that are not part
+// of the cluster's history, and keeps the rest.
 func (r *Replica) enter(start epoch.Start) error {
 	s, base := r.storage, start.Epoch.Base
 	if start.Voter {
@@ -270,15 +272,15 @@ func (r *Replica) enter(start epoch.Start) error {
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&
 		!planted.Bug("joins with a state of its own") {
-		return errDiverged // the replica would serve and release entries that the cluster may not have
+		return errDiverged // the replica would answer clients from entries that the cluster may not have
 	}
 	if unproven && s.at.Index > base.Index {
-		// The cluster has continued without the last entries of this journal.
+		// The last entries of this journal are not part of the cluster's history.
 		if r.intact && r.applied.Index > base.Index {
 			return errDiverged
 		}
 		if !s.leadsTo(base) {
-			r.unload() // the state at the base cannot be loaded, so the whole state is fetched
+			r.unload() // the journal cannot rebuild the state at the epoch's start, so the whole state is fetched
 			return nil
 		}
 		if err := s.cut(base); err != nil {
@@ -286,7 +288,7 @@ func (r *Replica) enter(start epoch.Start) error {
 		}
 		s.tellEnd()
 	}
-	_, err = r.replayTo(s.at.Index) // the journal may have grown towards a base while the others began the epoch
+	_, err = r.replayTo(s.at.Index) // the journal may have received entries while the others began the epoch
 	return err
 }
 
@@ -337,7 +339,7 @@ func (r *Replica) leave() error {
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
-		r.leaving.Store(false) // under s.mu, because each earlier call of the epoch.Member sets the flag again
+		r.leaving.Store(false) // under s.mu, because each call of m before Left would set the flag again
 		s.tellMembers(m)
 		s.tellPolicy(m)
 	})

@@ -137,7 +137,7 @@ func TestWhatOtherMembersNeed(t *testing.T) {
 }
 
 // When a state was sent to another member, the journal keeps the entries after that state until
-// every member's journal has reached it.
+// every member's journal has reached the state's position.
 func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)

@@ -11,12 +11,12 @@ import (
 // fetches them from another member's memory or journal, and appends them to its own journal. If no
 // member has them any more, the replica fetches the whole state.
 
-// liveEntries is how many entries one turn of the loop applies while a running application catches
-// up.
+// liveEntries is the most fetched entries that the loop applies at a time while a running
+// application catches up.
 const liveEntries = 256
 
-// begin chooses the state that the transfer starts from: the running application's state, the state
-// that was loaded from the journal, or an empty one. It runs on the loop.
+// begin chooses the state to which the fetched entries are applied: the running application's
+// state, the state that was loaded from the journal, or an empty one. It runs on the loop.
 func (f *fetch) begin() {
 	r := f.r
 	if r.storage != nil && (r.storage.gap.Load() || f.refused > 0) {
@@ -78,8 +78,8 @@ func (f *fetch) request() string {
 	return fmt.Sprint(entriesRequest, f.at.Index)
 }
 
-// take applies the entries of an answer. If the transfer continues the journal, take also appends
-// them to it.
+// take applies the entries that another member has sent. If they continue this replica's journal,
+// take also appends them to it.
 func (f *fetch) take(entries []byte) error {
 	for f.live && len(entries) > 0 {
 		err := ErrStopping
@@ -115,10 +115,10 @@ func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 	return entries, nil
 }
 
-// reached checks that the fetched state is recent enough to be installed. A state that continues
-// the journal must have reached the base of the present epoch. A whole state replaces the journal,
-// so it must include every entry that other members rely on this journal for. A follower's state
-// may be older than that.
+// reached checks that the fetched state is recent enough to be installed. If only entries were
+// fetched, they must reach the position at which the current epoch's log begins. If a whole state
+// was fetched, it replaces the journal. So it must include every entry for which other members rely
+// on this journal. That check is needed because a state from a follower may be older.
 func (f *fetch) reached() error {
 	if !f.continues {
 		if s := f.r.storage; s != nil && s.counts.Load() && f.at.Index < s.at.Index {

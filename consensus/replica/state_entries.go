@@ -27,7 +27,7 @@ type entryTail struct {
 	chunks []tailChunk // the oldest first; nil if no entries are being kept
 	first  uint64      // the index of the oldest entry that is kept, or of the next one to come
 	asked  int64       // when the entries were last asked for, in monotonic ns
-	held   bool        // true while the journal needs the entries (snapshot_begin.go)
+	held   bool        // true while the journal needs the entries, so that they do not expire (snapshot_begin.go)
 }
 
 type tailChunk struct {
@@ -37,10 +37,11 @@ type tailChunk struct {
 
 const (
 	tailChunkBytes = 1 << 20 // the size of a chunk, unless a single entry is longer
-	// tailChunks bounds the chunks kept. A replica that needs older entries has to take a newer
-	// state.
+	// tailChunks is the maximum number of chunks in an entryTail. A replica that needs older
+	// entries gets them from the journal, or has to fetch a newer state.
 	tailChunks = 128
-	// tailTimeout is how long the entries are kept after the last request for them.
+	// tailTimeout is how long an entryTail keeps its entries after the last request for them,
+	// unless entryTail.held is set.
 	tailTimeout = 30 * time.Second
 	// tailPiece and longestPiece are the lowest and the highest result of pieceBytes.
 	tailPiece    = 4 << 20
@@ -49,17 +50,18 @@ const (
 	tailMagic    = "RPENTRY1"
 )
 
-// pieceBytes bounds the bytes of one answer with entries, but an answer may always have one entry.
-// Each answer costs a round trip. So a cluster with a large log, which a far standby needs, sends
-// longer answers.
+// pieceBytes returns the approximate size limit of one answer to a replica that fetches entries. An
+// answer may exceed it by one entry. Each answer costs a round trip. So a cluster with a large log,
+// as a distant site needs, sends longer answers.
 func (c *Config) pieceBytes() int { return min(max(c.LogBytes/2, tailPiece), longestPiece) }
 
-// nearBytes is the size of an answer at or below which a replica stops fetching entries, and
-// continues from the log. Such a short answer was not cut off by pieceBytes. It also shows that the
-// log is large enough for the entries that are committed meanwhile.
+// nearBytes returns the size of an answer at or below which a replica that fetches entries has
+// nearly caught up, and tries to continue from the log. Such a short answer was not cut off by
+// pieceBytes. It also shows that the log is large enough for the entries that are committed
+// meanwhile.
 func (c *Config) nearBytes() int { return min(c.LogBytes/4, c.pieceBytes()/2) }
 
-// begin starts to keep the entries after index, unless entries are being kept already.
+// begin starts to collect the entries after index, unless t is collecting entries already.
 func (t *entryTail) begin(index uint64, now int64) {
 	t.asked = now
 	if t.chunks == nil {
@@ -86,7 +88,7 @@ func (t *entryTail) add(after consensus.Position, payload []byte) {
 	last.data = append(last.data, payload...)
 }
 
-// expire drops the entries if nobody asks for them any more.
+// expire drops the entries if nobody has asked for them for tailTimeout, unless t.held is set.
 func (t *entryTail) expire(now int64) {
 	if t.chunks != nil && !t.held && now-t.asked > int64(tailTimeout) {
 		*t = entryTail{}
@@ -104,8 +106,8 @@ func (t *entryTail) after(index uint64, now int64) ([]tailChunk, error) {
 	return append([]tailChunk(nil), t.chunks[max(i, 0):]...), nil
 }
 
-// copyEntries returns the applied entries after index, in the format of entryTail, with about
-// pieceBytes at most. It reads them from the journal if they are not in memory.
+// copyEntries returns the applied entries after index, in the format of entryTail. The answer is
+// limited to about Config.pieceBytes. The entries come from the journal if they are not in memory.
 func (r *Replica) copyEntries(index uint64, chain string) (io.WriterTo, error) {
 	a, err := r.keptEntries(index)
 	if err != nil && r.storage != nil {
@@ -155,8 +157,8 @@ func entriesAfter(at consensus.Position) string {
 	return fmt.Sprintf("%s%d&chain=%d", entriesRequest, at.Index, at.Chain)
 }
 
-// entries reads the answer of copyEntries from the journal. chain is the receiver's Position.Chain
-// at index, or empty.
+// entries builds the answer of copyEntries from the journal. The parameter chain is the requesting
+// replica's checksum of all entries up to index (Position.Chain), or empty.
 func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 	out := []byte(tailMagic)
 	last := s.journal.Last()

@@ -46,8 +46,8 @@ func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 	}
 }
 
-// The link is blocked before replica 2 becomes the leader, so not even the member's wish for a
-// stream reaches that leader.
+// The link is blocked before replica 2 becomes the leader. So not even replica 3's request to open
+// a command stream reaches that leader.
 func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w := openRelays(t, nil)
 	w.net.BlockRequests(3, 2)
@@ -60,7 +60,8 @@ func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w.wantOpen(1, 2)
 }
 
-// Only the connection for streams fails, so the member still sees its leader.
+// Only the connection that forwards clients' commands to the leader fails, so the member still sees
+// its leader.
 func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
 	w := openRelays(t, nil)
 	leader := w.apps[1].r
@@ -78,11 +79,11 @@ type lostWrites struct{ rdmaio.QueuePair }
 
 func (lostWrites) State() rdmaio.QPState { return rdmaio.StateInit }
 
-// An earlier version of the program writes no beat. Such a member keeps its stream while it is
-// idle.
+// An earlier version of the program writes no heartbeat counter (wordBeat) for its command stream.
+// The leader must not close the stream of such a member while it is idle.
 func TestAnIdleMemberWithoutBeatsKeepsItsStream(t *testing.T) {
 	w := openRelays(t, nil)
-	w.apps[3].r.cfg.StreamSilence *= 1000 // keeps its beat from changing
+	w.apps[3].r.cfg.StreamSilence *= 1000 // keeps its heartbeat counter from changing
 	*w.apps[1].r.streams.rings.word(controlAt(3, wordBeat)) = 0
 	w.run(3 * w.cfg.StreamSilence)
 	wantReasons(t, w.apps[1].ended)

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// ringWithRecord returns a ring with one sealed record, which wraps around the ring's end.
+// ringWithRecord returns a ring buffer with one forwarded request and its checksum. The request
+// wraps around the ring's end.
 func ringWithRecord() (r ring, number, offset uint64, data []byte) {
 	r, number, offset, data = make(ring, 64), 3<<incarnationShift, 5*64+48, []byte("buy 100 at 1001, then")
 	r.put(offset, data)

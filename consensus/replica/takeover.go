@@ -38,8 +38,8 @@ func (r *Replica) TookOver() (at time.Time) {
 }
 
 // Overtaken reports whether the replica with this journal directory knows of a takeover, but has
-// not yet set aside the entries that the takeover gave up. The journal's last entries may then not
-// be part of the cluster's history.
+// not yet moved the entries that the takeover discarded out of its journal. The journal's last
+// entries may then not be part of the cluster's history.
 func Overtaken(dir string) bool {
 	f, _ := readEpochFile(journal.SystemDisk(), dir)
 	begun := f.Record.Begun
@@ -47,15 +47,18 @@ func Overtaken(dir string) bool {
 	return missed || f.Record.Yields != nil
 }
 
-// Succession describes the last takeover. Every later list of members keeps it unchanged.
+// Succession describes the last takeover, in which an operator replaced the voters. Later changes
+// of members do not change it.
 type Succession struct {
-	// Voters are the members that took over. Version is the list's version before the takeover.
+	// Voters are the members that took over. Version is the version of the list of members before
+	// the takeover.
 	Voters  consensus.Seats `json:"voters"`
 	Version uint64          `json:"version"`
-	// Follows is the Membership.TookOver of the history that the takeover has replaced.
+	// Follows is the time of the previous takeover (its Membership.TookOver), or 0 if there was
+	// none.
 	Follows uint64 `json:"follows,omitempty"`
-	// Others has the HTTP addresses of the other members at that time. The replaced history may
-	// still run on those hosts.
+	// Others has the HTTP addresses of the members that did not take over. Those hosts may still
+	// run the cluster as it was before the takeover.
 	Others []string `json:"others,omitempty"`
 }
 
@@ -85,8 +88,8 @@ func (m Membership) after(e epoch.Epoch) Membership {
 	return m
 }
 
-// journalMembers returns the ids of the members at the end of the journal. A takeover that
-// continues this journal has only these members.
+// journalMembers returns the ids of the members as of the journal's last entry. After a takeover
+// that continues from this journal, the cluster has only these members.
 func (s *storage) journalMembers(in epoch.Epoch) (ids consensus.Seats) {
 	cfg := &s.r.cfg
 	if list := s.members.Load(); list != nil && list.ofEpoch().Holds(in) {
@@ -106,10 +109,10 @@ func idsOfMembers(members []Member) (ids consensus.Seats) {
 	return ids
 }
 
-// withOwnAddresses replaces the addresses in a list by those of this replica's configuration, if a
-// takeover made the list from the configuration of some replica. In that configuration, the
-// replica's own address may be a wildcard, which other replicas cannot use. A host with Config.Join
-// keeps the list unchanged.
+// withOwnAddresses replaces the addresses in a list of members by those in this replica's
+// configuration. It does so only if a takeover built the list from some replica's configuration.
+// That replica may have a wildcard as its own address, which other replicas cannot use. If
+// Config.Join is set, the list stays unchanged.
 func (c *Config) withOwnAddresses(list Membership) Membership {
 	if list.TookOver == 0 || list.Index != 0 || c.Join != "" {
 		return list
@@ -124,8 +127,8 @@ func (c *Config) withOwnAddresses(list Membership) Membership {
 	return list
 }
 
-// followTakeOver passes news of a takeover between m and the replica's list of members, because
-// either of them may learn of it first. The caller holds s.mu.
+// followTakeOver passes news of a takeover in both directions between the epoch.Member m and the
+// replica's list of members, because either may learn of it first. The caller holds s.mu.
 func (s *storage) followTakeOver(m *epoch.Member) {
 	if known := s.r.Members(); m.Begun().TakeOver.At > known.TookOver {
 		s.r.hear(known.after(m.Begun()))
@@ -133,21 +136,22 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 	m.SetNewestList(s.r.Members().ofEpoch())
 }
 
-// mustYield reports whether a list names a takeover that has ended the epoch in which the loop
-// runs. Package epoch then makes the replica leave that epoch, and yield sets the lost entries
-// aside. The replica must not stop before that, even if the list has removed it.
+// mustYield reports whether a list of members shows a takeover that has ended this replica's
+// current epoch. The replica then leaves that epoch, and storage.yield saves the discarded entries
+// in a folder. The replica must not stop before that, even if the list has removed it.
 func (r *Replica) mustYield(list Membership) bool {
 	in := r.members.epoch
 	return r.storage != nil && list.ofEpoch().Holds(in) && list.TookOver > in.TakeOver.At
 }
 
-// errOvertaken stops a replica whose application has executed entries that a takeover gave up.
+// errOvertaken stops a replica whose application has executed entries that a takeover discarded.
 var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w",
 	errDiverged)
 
-// yield sets aside the journal's entries after the base of a takeover, and cuts the journal there.
-// If the state at the base cannot be loaded from this journal, the entries are set aside but not
-// cut. They stay until the journal is replaced with the state of another replica.
+// yield handles the journal's entries that a takeover has discarded, which are those after t.Base.
+// It saves them in a folder, and truncates the journal. If this journal cannot rebuild the state at
+// t.Base, it is not truncated. The entries then stay until another replica's state replaces the
+// journal.
 func (s *storage) yield(t epoch.Fork) (err error) {
 	r := s.r
 	t.Base = s.lastCommon(t.Base)
@@ -175,10 +179,10 @@ func (s *storage) yield(t epoch.Fork) (err error) {
 	return err
 }
 
-// lastCommon returns the last position that this journal shares with the history of a takeover.
-// That is usually the takeover's base. It is earlier if the old voters lost entries in a power cut
-// which the other site kept, and then used the same indexes for new entries. An entry that can no
-// longer be compared counts as shared.
+// lastCommon returns the last position that this journal shares with the journals of the members
+// that took over. That is usually the argument base, from which those members continued. It is
+// earlier if the old voters lost entries in a power cut and reused their indexes, while the other
+// site kept the originals. An entry that can no longer be compared counts as shared.
 func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	if s.lost || s.has(base) || planted.Bug("a takeover gives up only what follows its base") {
 		return base
@@ -202,9 +206,9 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	return base
 }
 
-// awaitTakeOverMembers returns the members whose journals belong to the takeover's history. The
-// news of a takeover may arrive before any of them has answered, so it waits for up to
-// probeTimeout.
+// awaitTakeOverMembers returns the other members that answer, and whose journals continue from the
+// last takeover. News of a takeover may arrive before any of them has answered, so the function
+// waits for up to probeTimeout.
 func (s *storage) awaitTakeOverMembers() (all []Member) {
 	for end := time.Now().Add(probeTimeout); ; time.Sleep(tickEvery) {
 		for _, m := range s.r.others() {
@@ -219,7 +223,7 @@ func (s *storage) awaitTakeOverMembers() (all []Member) {
 	}
 }
 
-// noteTakeOver marks a set-aside folder as holding the entries that a takeover gave up.
+// noteTakeOver records in a folder of saved journal entries that a takeover has discarded them.
 func (s *storage) noteTakeOver(a *journal.Aside, t epoch.Fork) error {
 	if t.At == 0 || !a.TookOver.IsZero() {
 		return nil
@@ -260,7 +264,7 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 }
 
 // answerWithdrawal withdraws the operator's request for a takeover. It answers with the replica's
-// Standing, which shows whether the takeover has begun already.
+// status (the type Standing), which shows whether the takeover has begun already.
 func (r *Replica) answerWithdrawal() (io.WriterTo, error) {
 	if err := r.asOperator(func(m *epoch.Member) error {
 		m.Withdraw()

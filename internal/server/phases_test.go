@@ -81,7 +81,7 @@ func TestTheClosingAuctionComesBeforeTheNextDay(t *testing.T) {
 }
 
 // If the cluster was down at the close, the previous day's orders must not trade afterwards. That
-// holds with and without a schedule of days.
+// holds whether or not a time for the change of the trading day is configured.
 func TestAClusterThatWasDownOverTheClose(t *testing.T) {
 	for _, beginsAt := range []string{"", "16:00"} {
 		cfg := calendarConfig(beginsAt)

@@ -26,7 +26,8 @@ func (s *staged) Describe(payload []byte, command int) string {
 	return s.Market.Explain(&commands[command-1])
 }
 
-// Amend returns the payload of the next entry, with the poisoned command set aside.
+// Amend returns the payload of the next entry, rewritten so that the command which crashes replicas
+// is not executed.
 func (s *staged) Amend(payload []byte, p replica.Poison) ([]byte, error) {
 	return amend(s.Market, payload, p)
 }

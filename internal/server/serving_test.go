@@ -38,8 +38,8 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 		}
 		trade(func() bool { return c.leader() != 0 && c.leader() != leader })
 	}
-	// The leader stalls with orders in its inbox. It learns of the new leader only when it
-	// continues.
+	// The leader stalls with clients' orders in its input queue. It learns of the new leader only
+	// when it continues.
 	if c.leader() != 1 {
 		c.handOver(1)
 	}
@@ -55,9 +55,9 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 	o.undisturbed(orders)
 }
 
-// A leader begins each turn by moving commands from its inbox into its stream. So when it learns of
-// a new leader, its inbox has only the commands that did not fit into the stream. It must keep
-// those commands.
+// In each iteration of its loop, a leader first moves clients' commands from its input queue into
+// its command stream. So when it learns of a new leader, the queue has only the commands that did
+// not fit into the stream. It must keep those commands.
 func TestADeposedLeaderKeepsWhatItsStreamHadNoRoomFor(t *testing.T) {
 	const orders = 2000
 	c := newVirtualCluster(t, allServe, func(c *VirtualConfig) {
@@ -269,7 +269,8 @@ func TestALogonThatIsCheckedAtAFollowerIsNoAbsence(t *testing.T) {
 	if c.market().Resting() != 1 {
 		t.Fatal("the order was cancelled during the check")
 	}
-	// A logon with a wrong password delays the cancel only for as long as its check takes.
+	// A logon with a wrong password delays the cancel on disconnect only for as long as its check
+	// takes.
 	a.venue.Hangup()
 	c.run(virtualGrace - 200*time.Millisecond)
 	wrong := c.dialFIX(2, "A", a.next, "553=other")

@@ -14,8 +14,8 @@ type Change struct {
 	// before the message. It can differ from Price in an execution and in a replace.
 	Price, OrderPrice uint32
 	// Shares is the quantity that was added, executed, cancelled or deleted. In a replace, Shares
-	// is the new quantity and OldShares is the previous one. Left is the order's remaining
-	// quantity.
+	// is the new quantity and OldShares is the previous one. The field Left is the order's
+	// remaining quantity.
 	Shares, OldShares, Left uint64
 	// LevelShares is the total quantity at the order's price level after the message. That level is
 	// at OrderPrice in an execution, and at Price otherwise.

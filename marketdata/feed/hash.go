@@ -39,7 +39,7 @@ func hashMessage(h uint64, message []byte) uint64 {
 
 // HashAt returns the rolling hash over all messages up to and including the given feed number. It
 // computes that from the nearest stored hash. It returns ErrDropped if the feed number is below
-// First-1, and ErrNotYet if the message is not yet published.
+// Store.First()-1, and ErrNotYet if the message is not yet published.
 func (s *Store) HashAt(number uint64) (uint64, error) {
 	dir := s.dir.Load()
 	c := dir.find(number)
@@ -50,8 +50,8 @@ func (s *Store) HashAt(number uint64) (uint64, error) {
 		}
 		return 0, fmt.Errorf("hash after message %d: %w", number, ErrDropped)
 	}
-	// Use the chunk's count and not Next, which rises slightly later. A caller that has already
-	// read a message must be able to get its hash.
+	// Use the chunk's count and not Store.Next, which rises slightly later. A caller that has
+	// already read a message must be able to get its hash.
 	if number-c.first >= uint64(c.count.Load()) {
 		return 0, fmt.Errorf("hash after message %d: %w", number, ErrNotYet)
 	}

@@ -160,8 +160,8 @@ func TestEachProductResumesAtItsOwnSequence(t *testing.T) {
 	c.expect("subscriptions", "open")
 }
 
-// This test never runs the client's writer, as could happen on an overloaded machine. The events
-// must still begin with the answer to the subscription.
+// This test never runs the goroutine that writes to the client, as could happen on an overloaded
+// machine. A trade that follows the answer to the subscription must still be queued for the client.
 func TestEventsBeginWithTheAnswerToASubscription(t *testing.T) {
 	v := openWebVenue(t)
 	r := v.replica(nil)
@@ -206,7 +206,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 	}
 	last := uint64(0)
 	for cut := false; !cut; {
-		v.trade(100) // far less than a queue holds, so the quick client is safe even if it runs late
+		v.trade(100) // far less than a queue holds, so the client that reads is safe even if it runs late
 		r.news()
 		for end := uint64(0); end < v.market.Trades(); {
 			m, err := quick.receive()
@@ -347,8 +347,9 @@ func TestWebSocketLimitOfConnections(t *testing.T) {
 	}
 }
 
-// TestPortHasTwoSides checks that the inner side accepts long request headers, and that the public
-// side does not. A request that arrives byte by byte must still reach the correct side.
+// TestPortHasTwoSides checks that the port accepts long request headers for internal routes such as
+// /v1/, but not for public routes. A request that arrives byte by byte must still reach the correct
+// handler.
 func TestPortHasTwoSides(t *testing.T) {
 	r := openWebVenue(t).replica(nil)
 	long := strings.Repeat("x", 100_000)

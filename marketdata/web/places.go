@@ -15,7 +15,8 @@ import (
 // authenticates the client, it replaces another client. Otherwise it is refused. A server without a
 // private channel refuses the client at once.
 
-// standbyTime is how long a client on standby may take to send its first message.
+// standbyTime is how long a client that arrived at the connection limit may take to send its first
+// message.
 const standbyTime = time.Second
 
 var errBroken = errors.New("the replica is stopping, or cannot show the market: try another one")
@@ -25,7 +26,9 @@ func noRoom(why error) []byte {
 	return ws.AppendClose(ws.AppendError(nil, "no connection is possible now", why.Error()), ws.CloseGoingAway, "too many")
 }
 
-// add admits a new client or puts it on standby. It returns an error if the client is refused.
+// add admits a new client. At a connection limit, it may instead let the client wait on standby,
+// until its first message shows whether it has an API key. It returns an error if the client is
+// refused.
 func (w *market) add(c *client) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -49,9 +52,9 @@ func (w *market) add(c *client) error {
 	return nil
 }
 
-// place admits a client, which disconnects another client if a limit is reached. The parameter
-// holder says who the client has authenticated as, and is empty for an anonymous client. The caller
-// holds mu.
+// place admits a client. If a connection limit is reached, another client is disconnected to make
+// room. The parameter holder says who the client has authenticated as, and is empty for an
+// anonymous client. The caller holds mu.
 func (w *market) place(c *client, holder string) {
 	c.slot = w.places.EnterAs(holder, addressOf(c.raw.RemoteAddr()), c.giveWay)
 	c.full = nil
@@ -75,7 +78,8 @@ func (w *market) identify(c *client, holder string) bool {
 	return true
 }
 
-// giveWayTime is how long a replaced client has to receive the reason before its socket is closed.
+// giveWayTime is how long a client that must make room for another has to receive the reason,
+// before its socket is closed.
 const giveWayTime = 20 * time.Millisecond
 
 // giveWay disconnects a client to make room for another client.

@@ -31,7 +31,7 @@ type venue struct {
 	infos    []itch.InstrumentInfo
 	time     int64
 	names    int
-	listed   sync.Map // listing.Terms by feed symbol, for instruments listed by a change record
+	listed   sync.Map // listing.Terms by feed symbol, for the instruments that were listed by a book.Record
 }
 
 // replica is the part of a replica that serves market data: a port, and a copy of the feed that may

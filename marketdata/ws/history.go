@@ -16,14 +16,15 @@ import (
 // Within a minute, a trade changes only the open minute's candle and the ring of trades. If the
 // market's time was set back, the layers can overlap in time, and can have candles in the future.
 type history struct {
-	open    Candle                // candle of the last trade's minute; not yet added to candles
-	trades  []Trade               // ring of TradesKept trades; a cancelled trade stays, with Size 0
+	open    Candle                // candle of the last trade's minute; not yet added to the field candles
+	trades  []Trade               // ring of up to TradesKept trades; a cancelled trade stays, with Size 0
 	count   uint64                // number of trades ever added to the ring
 	candles [granularities]series // the current session's candles, indexed like Granularities
 	earlier *packedHistory        // nil if earlier sessions had no trades
 
 	totals totals
-	// generation identifies the Figures that may change this history in place. See Figures.Clone.
+	// generation identifies the one copy of Figures that may change this history in place. Other
+	// copies must clone it first. See Figures.Clone.
 	generation uint64
 }
 
@@ -69,7 +70,8 @@ func (h *history) addToRing(t Trade) {
 	h.count++
 }
 
-// closeMinute adds the open minute's candle to the series of every granularity.
+// closeMinute adds the candle of the last trade's minute (h.open) to the series of every
+// granularity.
 func (h *history) closeMinute() {
 	if h.open.Volume == 0 {
 		return
@@ -137,8 +139,8 @@ func (h *history) lastTrade() (last Trade) {
 	return last
 }
 
-// placeOf returns the id of the original trade, for a correction that follows the cancel c. The
-// result becomes the correction's Trade.first.
+// placeOf takes a trade cancel that a corrected trade follows. It returns the trade id at whose
+// position the corrected trade is ordered among the trades. The result is stored in Trade.first.
 func (h *history) placeOf(c *tradeCancel) uint64 {
 	if c.trade.Auction && c.match+1 == c.trade.ID { // correcting an auction's last fill changes the last price
 		return c.trade.ID
@@ -248,8 +250,8 @@ func (h *history) month(now int64) uint64 {
 func dayBegins(now int64) int64   { return (now/nanosPerMinute+1)*60 - secondsPerDay }
 func monthBegins(now int64) int64 { return (now/nanosPerDay + 1 - daysOfMonth) * secondsPerDay }
 
-// totalsAt returns the cached totals. It recomputes them if now is in a different minute, or if the
-// candles have changed.
+// totalsAt returns the cached totals. It recomputes them if the given time is in a different
+// minute, or if the candles have changed.
 func (h *history) totalsAt(now int64) *totals {
 	t, until := &h.totals, (now/nanosPerMinute+1)*60
 	if t.until == until {

@@ -21,8 +21,8 @@ type Request struct {
 	// Subscribe is true for a subscribe message, and false for an unsubscribe message.
 	Subscribe bool
 	Items     []Item
-	// Resume is true if the client wants to continue after the sequence number After. Session is
-	// the feed session that the client names, if any.
+	// Resume is true if the client wants to continue after a sequence number, which is in the field
+	// After. Session is the feed session that the client names, if any.
 	Resume  bool
 	After   uint64
 	Session string
@@ -146,8 +146,8 @@ func (q *Request) add(c Channel, products []string) error {
 // clip truncates a text from the client before it is quoted in an error.
 func clip(s string) string { return s[:min(len(s), 64)] }
 
-// AppendError appends the frame of an error message. message says what failed, and reason says why
-// and what to do.
+// AppendError appends the frame of an error message. The argument message says what failed, and the
+// argument reason says why and what to do.
 func AppendError(dst []byte, message, reason string) []byte {
 	o := openMessage(dst, "error")
 	o.raw("message", quoted(message))
@@ -204,7 +204,7 @@ func (s *Subscriptions) Remove(c Channel, p *Product) bool {
 		s.status = false
 		return true
 	}
-	// Change a copy, because Each may be iterating over the list.
+	// Change a copy, because the method Each may be iterating over the list.
 	s.products[c] = slices.DeleteFunc(slices.Clone(s.products[c]), func(q *Product) bool { return q == p })
 	return true
 }

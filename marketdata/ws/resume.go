@@ -23,14 +23,14 @@ var (
 	ErrNotYet = errors.New("not_yet")
 )
 
-// Cursor is a position in the replay of one product's kept events. It replays the channels Full and
-// Matches, and Level2 together with either of them.
+// Cursor is a position in the replay of one product's recent events. It can replay the channels
+// Full and Matches. It can also replay Level2, together with at least one of those two.
 type Cursor struct {
 	p     *Product
 	set   Set
-	next  uint64 // ring position of the next record to read
+	next  uint64 // position of the next event to read, in the ring of recent events
 	after uint64 // the client's last sequence number; events up to it are not sent again
-	past  *past  // the price levels before the next record, or nil without Level2
+	past  *past  // the price levels before the next event, or nil without Level2
 }
 
 // Product returns the product whose events the cursor replays.
@@ -57,9 +57,9 @@ func (m *Market) Resume(p *Product, channel Channel, after uint64) (Cursor, erro
 // ErrTooOld or ErrNotYet.
 //
 // The client may lack the level2 update of the command that caused its last event. So the replay of
-// Level2 starts with that update, whose prev_sequence is then the given sequence number. But if
-// that is the product's newest sequence number, the cursor does not repeat the update, and the
-// caller must get it from CatchUp.
+// Level2 starts with that update, and its prev_sequence is the given sequence number. There is one
+// exception: at the product's newest sequence number, the cursor does not repeat the update. The
+// caller must then get it from CatchUp.
 func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	n, err := m.positionAfter(p, after)
 	c := Cursor{p: p, set: set, next: n, after: after}
@@ -74,8 +74,9 @@ func (m *Market) Replay(p *Product, set Set, after uint64) (Cursor, error) {
 	return c, err
 }
 
-// positionAfter returns the ring position of the product's first event after the given sequence
-// number. If there is no such event yet, it returns the ring's next position.
+// positionAfter returns the position, in the ring of recent events, of the product's first event
+// after the given sequence number. If there is no such event yet, it returns the ring's next
+// position.
 func (m *Market) positionAfter(p *Product, after uint64) (uint64, error) {
 	if after > p.sequence {
 		return 0, fmt.Errorf("%w: %s is at sequence %d here, not at %d", ErrNotYet, p.ID, p.sequence, after)
@@ -98,14 +99,14 @@ func (m *Market) positionAfter(p *Product, after uint64) (uint64, error) {
 	}
 }
 
-// Read appends the frames of the cursor's next commands. It stops at the end of a command once it
-// has appended the given number of bytes. done is true if the cursor has reached the newest event,
-// so that the live frames continue from there. The error wraps ErrTooOld if the ring has
-// overwritten events that the cursor has not read.
+// Read appends the WebSocket frames of the cursor's next events. Once it has appended the given
+// number of bytes, it stops after the last event of the current command. The result done is true if
+// the cursor has reached the newest event, so that the live frames continue from there. The error
+// wraps ErrTooOld if events were dropped before the cursor could read them.
 func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, err error) {
 	var matches []byte
 	var touched []priceLevel
-	var last *record // the last record read of the current command
+	var last *record // the last event read of the current command
 	end := func() {
 		if last == nil {
 			return
@@ -156,8 +157,8 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 // wraps ErrTooOld or ErrNotYet.
 //
 // The update also covers the command that caused the event with that sequence number. The client
-// may have seen the event in another channel, and lack its update. CatchUp appends nothing if that
-// command changed no level and no event followed.
+// may have seen the event in another channel, but not that command's level2 update. CatchUp appends
+// nothing if that command changed no level and no event followed.
 func (m *Market) CatchUp(dst []byte, p *Product, after uint64) ([]byte, error) {
 	if _, err := m.positionAfter(p, after); err != nil {
 		return dst, err

@@ -90,8 +90,8 @@ func ParseLogin(payload []byte) (l Login, err error) {
 }
 
 // Decide checks the login's session id and sequence number. Its parameters are the server's current
-// session, the lowest sequence number that the server keeps, and the sequence number of the next
-// new message.
+// session, the lowest sequence number that the server can still send, and the sequence number of
+// the next new message.
 //
 // Decide returns the sequence number at which to start sending. If it returns false, the caller
 // rejects the login with SessionNotAvailable. That happens for another session, and for a message

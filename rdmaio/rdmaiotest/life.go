@@ -129,8 +129,8 @@ func deadRights(t *testing.T, f *Fabric) {
 }
 
 // eachDeath kills four incarnations of a peer, one after the other, and expects PeerUp and PeerDown
-// for each. After the second death it does not poll until the third incarnation has started. State
-// left over from one incarnation must not hide the death of the next.
+// for each. After the second death, the test does not poll until the third incarnation has started.
+// State left over from one incarnation must not hide the death of the next.
 func eachDeath(t *testing.T, f *Fabric) {
 	h := startHost(t, f, 1, 1, 2)
 	var want []rdmaio.AsyncEvent

@@ -20,27 +20,28 @@ import (
 //     are still protected, the WRITE enters the wait queue instead: see wait_queue.go.
 //  3. Poll executes a memory barrier, so that the WRITEs are visible, and returns the completions.
 
-// queuePair is this process's end of a pair. link and target give this process access to the peer's
-// region. fence controls the peer's access to this process's region.
+// queuePair is this process's end of a pair. The fields link and target give this process access to
+// the peer's region. The field fence controls the peer's access to this process's region.
 //
-// Invariant: target, link, life and mayWrite are set exactly while the pair is ready. PeerDown has
-// then not been queued for the link's incarnation.
+// Invariant: the fields target, link, life and mayWrite are set exactly while the pair is ready.
+// PeerDown has then not been queued for the link's incarnation.
 type queuePair struct {
-	owner       *Provider
-	peer        rdmaio.NodeID
-	pd          rdmaio.PD
-	state       rdmaio.QPState
-	access      rdmaio.Access
-	cq          *completionQueue
-	target      *target
-	link        *link
-	life        *lifePage // the peer's life page
-	mayWrite    *uint64   // the word in that page with this process's grant, which is 0 if there is none
+	owner  *Provider
+	peer   rdmaio.NodeID
+	pd     rdmaio.PD
+	state  rdmaio.QPState
+	access rdmaio.Access
+	cq     *completionQueue
+	target *target
+	link   *link
+	life   *lifePage // the shared page in which the peer shows that it is alive, and what it has granted
+	// the word in the peer's lifePage that identifies this process's write permission, or holds 0
+	mayWrite    *uint64
 	fence       *fence
 	incarnation uint64
 	unfenced    bool   // the last revocation failed
 	unretired   int    // the number of unsignaled requests since the last signaled request
-	slidTo      uint64 // the peer's last window request that slideWindows has served
+	slidTo      uint64 // the peer's last request to unprotect a part of the region that slideWindows has served
 	waitQueue          // the requests that wait for the peer to unprotect its memory
 	piece       []byte // the block of local memory that a request used last; it saves a search
 }
@@ -102,7 +103,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		return nil
 	}
 	status := q.perform(wr.Opcode, wr.RemoteOffset, wr.Local)
-	// This is the fast path for a successful signaled request. It saves the call of finish.
+	// This is the fast path for a successful signaled request. It saves the call of q.finish.
 	if status == rdmaio.Success && wr.Flags == 0 {
 		q.unretired = 0
 		q.complete(wr.ID, wr.Opcode, status)
@@ -157,7 +158,7 @@ func (q *queuePair) notReady() error {
 func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmaio.Status {
 	t := q.target
 	if q.life.dead() {
-		q.owner.news.Store(1) // so that the owner loop processes the death at its next poll
+		q.owner.news.Store(1) // so that the next poll processes the death
 		return rdmaio.RetryExceeded
 	}
 	if !t.fits(offset, uint64(len(local))) {
@@ -245,15 +246,16 @@ func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 		if q.grantWrite() != nil {
 			return rdmaio.ErrNotReady
 		}
-		q.access &^= rdmaio.RemoteWrite // so that setAccess publishes a new grant
+		q.access &^= rdmaio.RemoteWrite // so that setAccess publishes the permission as a new one
 	}
 	q.unfenced = false
 	q.setAccess(a)
 	return nil
 }
 
-// revoke revokes the peer's write permission. It updates the life page before it protects the
-// memory, so that a peer whose store is denied can see that its grant has ended.
+// revoke revokes the peer's write permission. It publishes the revocation in the shared lifePage
+// before it protects the memory. So a peer whose store is denied can see that its permission has
+// ended.
 func (q *queuePair) revoke() error {
 	life := q.owner.life
 	atomic.StoreUint64(&life.mayWrite[q.peer][q.pd], 0)
@@ -277,8 +279,8 @@ func (q *queuePair) grantWrite() error {
 	return nil
 }
 
-// acknowledge publishes that this process has seen all of the peer's revocations so far. Only the
-// owner loop executes WRITEs, and only it calls acknowledge. So no copy from before those
+// acknowledge publishes that this process has seen all of the peer's revocations so far. A single
+// goroutine executes all WRITEs and also calls acknowledge. So no WRITE from before those
 // revocations can still be in progress.
 func (p *Provider) acknowledge(l *link) {
 	if revoked := atomic.LoadUint64(&l.life.revoked[p.cfg.Local]); revoked != l.acked {

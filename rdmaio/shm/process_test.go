@@ -60,7 +60,7 @@ func TestRevocationsAgainstATightLoop(t *testing.T) {
 }
 
 // TestRevocationsOfAWindow is like TestRevocationsAgainstATightLoop, but the writer cycles through
-// 16 pages, and the window has only 8 pages.
+// 16 pages, of which only 8 are writable at a time.
 func TestRevocationsOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	owner, err := newEndWithWindow(dir, 1, 1, 2, windowParts*pageSize)
@@ -151,8 +151,8 @@ func TestKillNoticeAndRestart(t *testing.T) {
 	}
 }
 
-// TestNoticeWithoutPidfd checks that the kernel marks the life word of a killed process, so that a
-// peer can see the death without the pidfd.
+// TestNoticeWithoutPidfd checks that the kernel marks the robust futex in the lifePage of a killed
+// process, so that a peer can see the death without the pidfd.
 func TestNoticeWithoutPidfd(t *testing.T) {
 	dir := t.TempDir()
 	owner := openEnd(t, dir, 1, 1, 2)

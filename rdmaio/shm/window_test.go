@@ -16,7 +16,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestPartsOfARegion checks which regions get a window, and the size of its parts.
+// TestPartsOfARegion checks which regions are made writable only a few parts at a time (the
+// window), and the size of those parts.
 func TestPartsOfARegion(t *testing.T) {
 	for _, c := range []struct {
 		size, window int
@@ -39,9 +40,9 @@ func TestPartsOfARegion(t *testing.T) {
 	}
 }
 
-// TestWindowIsWhatItSays grants, revokes and moves a window at random. After each step, it tries to
-// write to every part. A write must succeed exactly in the parts that f.open lists, because a
-// revocation protects only those parts.
+// TestWindowIsWhatItSays grants and revokes the write permission at random, and moves the window of
+// writable parts. After each step, it tries to write to every part. A write must succeed exactly in
+// the parts that f.open lists, because a revocation protects only those parts.
 func TestWindowIsWhatItSays(t *testing.T) {
 	const parts = 20
 	length := parts*pageSize*2 - pageSize // the last part has half the size of the others
@@ -101,8 +102,8 @@ func TestWindowIsWhatItSays(t *testing.T) {
 	}
 }
 
-// TestWantsOutOfOrder checks that an old window request which arrives late does not replace a newer
-// request as the one served.
+// TestWantsOutOfOrder sends requests to make a part of the region writable, out of order. An old
+// request that arrives late must not replace a newer one as the last request served.
 func TestWantsOutOfOrder(t *testing.T) {
 	writer, owner := windowEnds(t)
 	owner.hold(false)
@@ -123,7 +124,7 @@ func TestWantsOutOfOrder(t *testing.T) {
 }
 
 // TestPorterFarBehind fills the socket to a listener that does not read. The connection must stay
-// usable, and the window request must be sent when there is room again.
+// usable. A request to make a part of the region writable must be sent when there is room again.
 func TestPorterFarBehind(t *testing.T) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -155,7 +156,8 @@ func TestPorterFarBehind(t *testing.T) {
 }
 
 // windowEnds returns two connected ends in this process. The writer has write permission for the
-// owner's region, but the window does not move until the test calls owner.hold(false).
+// owner's region, of which only a few parts (the window) are writable at a time. The window does
+// not move until the test calls owner.hold(false).
 func windowEnds(t *testing.T) (writer, owner *end) {
 	t.Helper()
 	dir := t.TempDir()
@@ -178,7 +180,8 @@ func windowEnds(t *testing.T) (writer, owner *end) {
 	return writer, owner
 }
 
-// hold stops the window from moving if on is true, and otherwise lets it move again.
+// hold stops the window of writable parts from moving if the argument is true, and otherwise lets
+// it move again.
 func (e *end) hold(on bool) {
 	f := e.pair.(*queuePair).fence
 	f.mu.Lock()
@@ -186,7 +189,7 @@ func (e *end) hold(on bool) {
 	f.mu.Unlock()
 }
 
-const farPart = 12 // this part is outside the window directly after a grant
+const farPart = 12 // this part of the region is still write-protected directly after a grant
 
 func (e *end) post(t *testing.T, id uint64, op rdmaio.Opcode, flags rdmaio.SendFlags, offset int, local []byte) {
 	t.Helper()
@@ -204,8 +207,8 @@ func (e *end) outcomes() (text string) {
 	return text
 }
 
-// TestWritesWaitInLine checks that a WRITE outside the window waits, together with all later
-// requests. When the window moves, they must take effect in the order of posting.
+// TestWritesWaitInLine checks that a WRITE outside the window of writable parts waits, together
+// with all later requests. When the window moves, they must take effect in the order of posting.
 func TestWritesWaitInLine(t *testing.T) {
 	writer, owner := windowEnds(t)
 	local, err := writer.AllocLocal(testRegion)
@@ -286,7 +289,7 @@ func TestWhatWaitsEnds(t *testing.T) {
 		{"the right is taken and given again", "1:1 2:3 ", func(t *testing.T, _, owner *end) {
 			owner.setAccess(t, 0)
 			owner.setAccess(t, rdmaio.RemoteWrite)
-			owner.PollAsync(nil) // lets the owner serve the window request of the waiting WRITE
+			owner.PollAsync(nil) // lets the owner handle the waiting WRITE's request to unprotect memory
 		}},
 		{"the pair is reset", "1:3 2:3 ", func(t *testing.T, writer, _ *end) {
 			if err := writer.pair.Reset(); err != nil {
@@ -319,8 +322,8 @@ func TestWhatWaitsEnds(t *testing.T) {
 	}
 }
 
-// TestWindowNeedsNoOwnerLoop checks that the listener moves the window while the owner loop does
-// not poll.
+// TestWindowNeedsNoOwnerLoop checks that the listener goroutine moves the window of writable parts
+// while the region's owner does not poll.
 func TestWindowNeedsNoOwnerLoop(t *testing.T) {
 	writer, owner := windowEnds(t)
 	owner.hold(false)
@@ -337,8 +340,8 @@ func TestWindowNeedsNoOwnerLoop(t *testing.T) {
 	}
 }
 
-// TestStoppedOwnerOfAWindow stops the owner's process. WRITEs within the window must succeed, and
-// WRITEs outside it must wait until the owner resumes.
+// TestStoppedOwnerOfAWindow stops the process that owns the region. WRITEs to the parts that are
+// already writable (the window) must succeed. Other WRITEs must wait until the owner resumes.
 func TestStoppedOwnerOfAWindow(t *testing.T) {
 	dir := t.TempDir()
 	e := openEnd(t, dir, 1, 1, 2)

@@ -14,53 +14,57 @@ import "cmp"
 //     table.
 //  5. When a command needs a forgotten id, Recall brings that id back for the one command.
 
-// sealing is the part of a Store that deals with ids outside the present table.
+// sealing is the part of a Store that deals with older client order ids, which are on disk or on
+// their way there.
 type sealing struct {
-	sealed *Table // nil if no table is sealed
+	sealed *Table // the table that is on its way to disk, or nil
 	spare  *Table // a table for the next Seal, or nil; not part of the replicated state
-	// The field last is the highest order id at the time of the Seal. The field left counts the
-	// open orders that have not been carried over yet.
+	// The field last is the highest order id at the last call of Seal. The field left counts the
+	// open orders whose ids still have to be copied from the sealed table to the present table.
 	last uint64
 	left int
-	// carried counts the ids that were copied from the sealed table to the present table.
+	// The field carried counts the ids that were copied from the sealed table to the present table.
 	carried     int
-	forgotten   []uint64 // the marks of the forgotten tables, oldest first; only ever appended to
+	forgotten   []uint64 // identifies each table that is only on disk, oldest first; only ever appended to
 	recalled    []recalled
 	outcomeCopy Outcome // the copy that was last returned for an outcome of an older table
 }
 
-// recalled is an id of a forgotten table that has been brought back for the next command.
+// recalled is a client order id that has been read back from disk for the next command.
 type recalled struct {
 	key     Key
-	outcome Outcome // zero if the id leads to no outcome
+	outcome Outcome // zero if no ended order has this id
 }
 
 const (
-	// MaxForgotten is the maximum number of tables that can be forgotten in one day.
+	// MaxForgotten is the maximum number of tables of ids that can move to disk in one day.
 	MaxForgotten = 1 << 12
-	// RecallsAtOnce is how many ids can be recalled for one command. A command has at most two
-	// client order ids.
+	// RecallsAtOnce is how many ids can be read back from disk for one command. A command has at
+	// most two client order ids.
 	RecallsAtOnce = 2
 )
 
-// newDay resets all fields, but keeps one table as the spare, so that its memory can be reused.
+// newDay resets all fields, but keeps one table in the field spare, so that its memory can be
+// reused.
 func (s *sealing) newDay() { *s = sealing{spare: cmp.Or(s.sealed, s.spare)} }
 
-// New returns how many ids have been added since the last Seal, or since the day began if there was
-// no Seal. Ids that were carried over do not count.
+// New returns how many ids have been added since the last call of Seal, or since the day began if
+// there was none. Ids that were only copied from the previous table do not count.
 func (s *Store) New() int { return s.present.count - s.carried }
 
-// Uncarried returns how many open orders must still be carried over from the sealed table.
+// Uncarried returns how many open orders have ids that Carry must still copy from the sealed table
+// to the present table.
 func (s *Store) Uncarried() int { return s.left }
 
-// Sealed returns the sealed table, or nil if there is none.
+// Sealed returns the table that Seal has closed for new ids so that it can move to disk, or nil if
+// there is none.
 func (s *Store) Sealed() *Table { return s.sealed }
 
-// Forgotten returns the marks of the tables that Forget has dropped today, oldest first.
+// Forgotten returns the values that identify today's tables which are only on disk, oldest first.
 func (s *Store) Forgotten() []uint64 { return s.forgotten }
 
-// NeedsSpare reports whether the store has neither a spare table nor a sealed table that will
-// become the spare. The next Seal would then have to allocate a table.
+// NeedsSpare reports whether the next call of Seal would have to allocate a table. That is so if
+// the store has no spare table, and no sealed table whose memory it will reuse.
 func (s *Store) NeedsSpare() bool { return s.sealed == nil && s.spare == nil }
 
 // Spare gives the store a table to use at the next Seal.
@@ -71,9 +75,9 @@ func (s *Store) MaySeal() bool {
 	return s.sealed == nil && len(s.forgotten) < MaxForgotten && len(s.present.older) == 0
 }
 
-// Seal makes the present table the sealed table, and starts an empty present table. Its parameters
-// are the mark that identifies the sealed table, the highest order id so far, and the count of open
-// orders.
+// Seal closes the present table for new ids, so that it can move to disk, and starts an empty
+// present table. Its parameters are a value that identifies the closed (sealed) table, the highest
+// order id so far, and the count of open orders.
 func (s *Store) Seal(mark, last uint64, open int) {
 	s.present.mark = mark
 	s.sealed, s.present = s.present, s.takeSpare()
@@ -101,16 +105,16 @@ func (s *Store) CarryRequest(session uint16, id *ID) {
 	}
 }
 
-// InSealed reports whether an open order has not been carried over yet, so that e.Number still
-// refers to the sealed table. order is the order id.
+// InSealed reports whether Carry has yet to copy an open order's id to the present table, so that
+// e.Number still refers to the sealed table. The first parameter is the order id.
 func (s *Store) InSealed(order uint64, e *Entry) bool {
 	return s.left > 0 && order <= s.last && e.carriedFrom != s.sealed.mark
 }
 
-// Carry carries an open order over from the sealed table to the present table. It adds the order's
-// current id to the present table, and makes the order's ids in the sealed table forward to that
-// id. InSealed must be true for the order. Carry returns false if the order had no id in the sealed
-// table, so that no id was added.
+// Carry copies an open order's current id from the sealed table, which is moving to disk, to the
+// present table. The order's ids in the sealed table then point to that copy. InSealed must be true
+// for the order. Carry returns false if the order had no id in the sealed table, so that no id was
+// added.
 func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	e.carriedFrom = s.sealed.mark
 	s.left--
@@ -147,8 +151,9 @@ func (s *sealing) numbersToCarry() int {
 	return min(s.left, s.sealed.numbered)
 }
 
-// Forget drops the sealed table, and keeps its memory as the spare. It does nothing unless the
-// table has the given mark and all open orders have been carried over.
+// Forget drops the sealed table, which is on disk by now, and keeps its memory for the next Seal.
+// It does nothing unless the argument identifies that table, and Carry has been called for all open
+// orders.
 func (s *Store) Forget(mark uint64) {
 	if t := s.sealed; t != nil && s.left == 0 && t.mark == mark {
 		s.forgotten, s.sealed, s.spare, s.last = append(s.forgotten, mark), nil, t, 0

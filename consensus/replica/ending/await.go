@@ -9,9 +9,9 @@ import (
 // stays in its process group until it is reaped.
 const awaitTimeout = 250 * time.Millisecond
 
-// Await waits until the watchdog of the ended process pid has ended too, because the watchdog
-// outlives a killed process. The parent of that process calls it. The process must have had its own
-// process group.
+// Await is called by the parent of the process pid, after that process has ended. It waits, for at
+// most awaitTimeout, until the process's watchdog has ended too. The watchdog is a helper process
+// that outlives a killed replica. The process pid must have had its own process group.
 func Await(pid int) {
 	for began := time.Now(); syscall.Kill(-pid, 0) == nil && time.Since(began) < awaitTimeout; {
 		time.Sleep(time.Millisecond)

@@ -6,11 +6,12 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file determines which directory of a member counts. See "A lost directory" in the package
-// comment.
+// This file detects that a member's journal directory has been lost, replaced, or restored from an
+// old copy. See "A lost directory" in the package comment.
 
-// claim gives the directory a number, if it has none, because it is about to take part. The number
-// is higher than every directory number that the other members have reported for this member.
+// claim gives this member's journal directory a number, if it has none, because the member is about
+// to take part in an epoch. The number is higher than every directory number that the other members
+// have reported for this member.
 func (m *Member) claim() {
 	if r := &m.record; r.Directory == 0 {
 		r.Directory = max(m.cfg.Directory, m.highest+1)
@@ -19,10 +20,10 @@ func (m *Member) claim() {
 	}
 }
 
-// replaced marks this directory as stale, because another directory, or a later version of this
-// one, has taken part in the meantime. The journal stays, and counts again when the member has
-// joined an epoch. Unless the member is running or starting, the directory stays without a number,
-// so that it does not replace the other directory in turn.
+// replaced marks this member's journal directory as stale. The member has meanwhile run with
+// another directory, or with a later version of this one. The journal stays, and is valid again
+// when the member has joined an epoch. Unless the member is running or starting, the directory
+// stays without a number, because a new number would make the other directory stale.
 func (m *Member) replaced() {
 	r := &m.record
 	r.Directory = 0
@@ -37,8 +38,9 @@ func (m *Member) replaced() {
 	}
 }
 
-// compareDirectories stores the sender's directory number, and checks whether the sender knows a
-// newer directory of this member. It returns false if the sender's own directory has been replaced.
+// compareDirectories stores the number that identifies the sender's journal directory. It also
+// checks whether the sender knows a newer directory of this member. It returns false if the
+// sender's own directory has been replaced by a newer one.
 func (m *Member) compareDirectories(from int, i *Info) bool {
 	r := &m.record
 	if i.Begun.Number == 0 && r.Begun.Number > 0 {
@@ -58,9 +60,9 @@ func (m *Member) compareDirectories(from int, i *Info) bool {
 	return i.Directory == 0 || i.Directory >= known
 }
 
-// Note records how far the other members' journals go, and what this member has released. It keeps
-// what is known about members that do not answer. The member calls it regularly, and the host also
-// calls it when it stops.
+// Note records how far the other members' journals go, and up to which entry this member has seen
+// the durability policy met. It keeps what is known about members that do not answer. The member
+// calls it regularly, and package replica also calls it when the replica stops.
 func (m *Member) Note() {
 	r := &m.record
 	m.noted = m.tick
@@ -104,9 +106,9 @@ func outdated(id int, of Info, others map[int]Message) bool {
 	return false
 }
 
-// valid returns the promises from directories that have not been replaced, and are not old copies.
-// With an operator's request, old copies are included, because the operator may choose to continue
-// from one. The caller must not change the result.
+// valid returns the promises of the members whose journal directories have not been replaced, and
+// are not old copies. With an operator's request, old copies are included, because the operator may
+// choose to continue from one. The caller must not change the result.
 func (m *Member) valid(promises map[int]Message) map[int]Message {
 	all := valid(promises)
 	for id, p := range promises {
@@ -117,8 +119,9 @@ func (m *Member) valid(promises map[int]Message) map[int]Message {
 	return all
 }
 
-// valid returns the promises from directories that have not been replaced. A directory without a
-// number is included, because it gets a new number when it promises.
+// valid returns the promises of the members whose journal directories have not been replaced by
+// newer ones. A directory without a number is included, because it gets a new number when its
+// member promises.
 func valid(promises map[int]Message) map[int]Message {
 	all := promises
 	if planted.Bug("replaced directory not registered") {

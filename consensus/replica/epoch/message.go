@@ -14,7 +14,7 @@ const (
 	Tell                 // carries only the sender's Info
 	Prepare              // asks for a promise to leave the current epoch
 	Promise              // gives that promise
-	Accept               // asks the receiver to accept the base of the next epoch
+	Accept               // asks the receiver to accept the position (base) at which the next epoch begins
 	Accepted             // confirms that the base is accepted
 )
 
@@ -33,15 +33,17 @@ type Message struct {
 	// Prepare, Promise, Accept and Accepted.
 	Epoch  uint64 `json:"epoch,omitempty"`
 	Ballot Ballot `json:"ballot,omitempty"`
-	// Forced is set if an operator has named the member to continue from. Members with empty
-	// directories then take part too.
+	// Forced is set if the message results from an operator's request, such as to continue from a
+	// named member. Members with empty directories then take part too.
 	Forced bool `json:"forced,omitempty"`
-	// Base is the proposed base, in Accept and Accepted.
+	// Base is the proposed position at which the next epoch's log begins. It is set in Accept and
+	// Accepted.
 	Base consensus.Position `json:"base"`
-	// Origin belongs to Base in an Accept, and to Value in a Promise.
+	// Origin names the cluster and the history that a position belongs to. That position is the
+	// field Base in an Accept, and the field Value in a Promise.
 	Origin
-	// In a Promise, Took is the last ballot that the sender has accepted, and Value is the base of
-	// that ballot. Took is 0 if the sender has accepted nothing.
+	// In a Promise, the field Took is the last ballot that the sender has accepted, and the field
+	// Value is the Base of that ballot. Took is 0 if the sender has accepted nothing.
 	Took  Ballot             `json:"took,omitempty"`
 	Value consensus.Position `json:"value"`
 }
@@ -56,10 +58,10 @@ type Info struct {
 	Last      consensus.Position `json:"last"`   // the end of its journal
 	Broken    bool               `json:"broken,omitempty"`
 	Policy    Policy             `json:"policy"`
-	// Left is set if the member has promised to leave the epoch Begun.
+	// The field Left is set if the member has promised to leave the epoch in the field Begun.
 	Left   bool           `json:"left,omitempty"`
-	Runs   bool           `json:"runs,omitempty"`  // it runs consensus in the epoch Begun
-	Lives  bool           `json:"lives,omitempty"` // it runs, and sees a leader and a majority
+	Runs   bool           `json:"runs,omitempty"`  // the member runs consensus in the epoch Info.Begun
+	Lives  bool           `json:"lives,omitempty"` // the member runs, and sees a leader and a majority
 	Others map[int]uint64 `json:"others,omitempty"`
 	Stored map[int]uint64 `json:"stored,omitempty"`
 
@@ -72,13 +74,15 @@ type Info struct {
 	Since    uint64         `json:"since,omitempty"`
 	Ran      bool           `json:"ran,omitempty"` // see Config.Ran
 	Released uint64         `json:"released,omitempty"`
-	// Seats are the voters at the position Last. Earlier versions of the program send 0. List is
-	// the List.Version at that position. If List is 0, Seats comes from the member's configuration.
+	// Seats are the voters as of the journal's end. Earlier versions of the program send 0. The
+	// field List is the version of the list of members at that position. If it is 0, Seats comes
+	// from the member's configuration.
 	Seats consensus.Seats `json:"seats,omitempty"`
 	List  uint64          `json:"list,omitempty"`
-	// Learns is set if the member runs, but does not vote until a leader has admitted it.
+	// The field Learns is set if the member runs, but does not vote until a leader has admitted it.
 	Learns bool `json:"learns,omitempty"`
-	// Claim is set by the host, and this package does not read it.
+	// Claim says whether the sender's takeover overrides the earlier history. Package replica sets
+	// it, and this package does not read it.
 	Claim Claim `json:"claim,omitempty"`
 }
 
@@ -98,7 +102,7 @@ func (m *Member) Info() Info {
 	return i
 }
 
-// info is like Info, but shares its maps with the record. The caller must not keep the result.
+// info is like Info, but shares its maps with m.record. The caller must not keep the result.
 func (m *Member) info() Info {
 	r := &m.record
 	i := Info{

@@ -15,8 +15,8 @@ import (
 // The request names the instrument by its symbol, or by its product id if the page does not know
 // the symbol.
 
-// callPause is the shortest time between two /page/call requests on the loop. Anybody may send
-// these requests, so they must not take much time from orders.
+// callPause is the shortest time between two /page/call requests that are passed to the replica's
+// main loop. Anybody may send these requests, so they must not take much time from orders.
 const callPause = 2 * time.Millisecond
 
 // pageCall is the answer of /page/call. It has the earliest and the latest end of the call phase,
@@ -26,7 +26,8 @@ type pageCall struct {
 	InCall   bool  `json:"in_call"`
 	Earliest int64 `json:"earliest_end_ms,omitempty"`
 	Latest   int64 `json:"latest_end_ms,omitempty"`
-	// Now is the replica's time, so that a browser with a wrong clock can show a correct countdown.
+	// The field Now is the replica's time, so that a browser with a wrong clock can show a correct
+	// countdown.
 	Now int64 `json:"now_ms"`
 }
 

@@ -17,9 +17,9 @@ import (
 // down a client that repeats a refused request immediately.
 const clientStatePause = 100 * time.Millisecond
 
-// state sends what another replica needs to catch up: the state, a part of the stores, entries, the
-// list of members, or data from disk (Replica.StoredParts). It also sends the state to other
-// clients, at a limited rate.
+// state sends what another replica needs to catch up: the replicated state, log entries, the list
+// of members, or stored data (Replica.StoredParts). It also sends the state to clients that are not
+// replicas, at a limited rate.
 func (h *Server) state(c *fasthttp.RequestCtx) {
 	person := string(c.RequestURI()) == replicaapi.StatePath // a replica's request always has a query
 	if person {

@@ -31,8 +31,8 @@ import (
 // goroutine may call the methods. All times in this file are offsets from the monotonic clock, in
 // ns.
 type Clock struct {
-	// FollowsJumps turns off the limits largestJump and longestStop. It must be set before the
-	// first call of Follow.
+	// FollowsJumps makes the Clock follow the majority of the clocks without an operator, even
+	// beyond largestJump and longestStop. It must be set before the first call of Follow.
 	FollowsJumps bool
 
 	ahead atomic.Int64
@@ -40,7 +40,7 @@ type Clock struct {
 
 	mu       sync.Mutex
 	readings Readings
-	market   MarketTime // the market's time at the last call of Follow or Review
+	market   MarketTime // the argument of the last call of Follow or Review
 }
 
 // trust says how reliable the time of a Clock is.
@@ -59,10 +59,12 @@ const (
 	// clocksAgree is the largest difference at which two clocks still count as agreeing.
 	clocksAgree = int64(time.Second)
 	// largestJump is the largest jump of the clocks that a running market follows without an
-	// operator.
+	// operator. It is also the tolerance with which clocks are compared with the time of the
+	// market's last command.
 	largestJump = int64(10 * time.Minute)
-	// longestStop is how far the clocks may be ahead of the market's time at a start. A longer gap
-	// more likely means wrong clocks than a long downtime.
+	// longestStop is how far the clocks may be ahead of the market's last command at a start, if
+	// MarketTime.LimitsStop is set. A larger difference more likely means wrong clocks than a long
+	// downtime.
 	longestStop = int64(100 * 24 * time.Hour)
 )
 
@@ -72,22 +74,22 @@ type Readings struct {
 	// this host's clock if this replica is a voter.
 	Own    int64
 	Voters []int64
-	// Kept has the time of the Clock of each other voter, but only if a majority has agreed with
-	// that time (Clock.Agreed). Majority is the number of voters that form a majority.
+	// The field Kept has the time of each other voter's Clock, if that Clock reports Agreed. The
+	// field Majority is the number of voters that form a majority.
 	Kept     []int64
 	Majority int
 }
 
-// MarketTime is the time according to a replica's state. The zero value means that the replica has
-// no state yet.
+// MarketTime is the time of the last command in the replicated state. The zero value means that the
+// replica has not loaded that state yet.
 type MarketTime struct {
 	HasState bool
 	// Begun is true if the market has applied a command. The field Last is then the time of the
 	// market's last command.
 	Begun bool
 	Last  int64
-	// LimitsStop is true if longestStop applies. A market with an older cluster version opens after
-	// a downtime of any length, as it does under the older program.
+	// LimitsStop is true if the limit on downtime (longestStop) applies. It is false under older
+	// cluster versions, whose markets open after a downtime of any length.
 	LimitsStop bool
 }
 
@@ -165,16 +167,16 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 	if !c.Agreed() {
 		return m.HasState && !m.isFarBefore(majority) && !m.isFarAfter(majority)
 	}
-	// A large jump is allowed if the market's time has already made it. An operator has then
-	// confirmed the jump at another replica.
+	// A large jump is allowed if the market's last command already has such a time. An operator has
+	// then confirmed the jump at another replica.
 	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
 		planted.Bug("the market follows any jump of the clocks")
 }
 
 // suffice reports whether enough clocks have been read to choose a time although they disagree. A
-// clock that has not been read may be the only correct one. So it takes 2*Majority-1 clocks, which
-// means all voters if their number is odd. A majority of the clocks is enough if one of them is
-// close to the market's time.
+// clock that has not been read may be the only correct one. So 2*Majority-1 clocks are needed,
+// which means all voters if their number is odd. A majority of the clocks is enough if one of them
+// is close to the time of the market's last command.
 func (r *Readings) suffice(m MarketTime) bool {
 	short := func(clock int64) bool { return m.Begun && distance(clock, m.Last) <= largestJump }
 	return len(r.Voters) >= 2*r.Majority-1 || len(r.Voters) >= r.Majority && slices.ContainsFunc(r.Voters, short)
@@ -206,7 +208,7 @@ func (c *Clock) takeEarliest(m MarketTime) {
 	switch {
 	case backed && !tooLate:
 		c.set(earliest, possible)
-	case c.has(doubted): // the market is already open, so keep its time
+	case c.has(doubted): // the market is already open, so the Clock keeps its time
 	case tooLate:
 		c.set(m.Last, tooFar)
 	default:
@@ -214,12 +216,12 @@ func (c *Clock) takeEarliest(m MarketTime) {
 	}
 }
 
-// isFarAfter reports whether the market's time is so far after a clock that one of the two must be
-// wrong.
+// isFarAfter reports whether the market's last command is so much later than a clock that one of
+// the two times must be wrong.
 func (m MarketTime) isFarAfter(clock int64) bool { return m.Begun && clock < m.Last-largestJump }
 
-// isFarBefore reports whether the market's time is so far before a clock that no downtime explains
-// the gap.
+// isFarBefore reports whether the market's last command is so much earlier than a clock that no
+// downtime explains the difference. It returns false unless m.LimitsStop is set.
 func (m MarketTime) isFarBefore(clock int64) bool {
 	return m.Begun && m.LimitsStop && clock-m.Last > longestStop
 }
@@ -280,11 +282,11 @@ func (c *Clock) Confirm(earliest int64) error {
 }
 
 // TimeWasSet is called when an operator has set the market's time at another replica. It drops the
-// readings, because they may be from before the clocks were corrected.
+// readings of the other hosts' clocks, because they may be from before the clocks were corrected.
 //
-// The Clock takes the new time only if its own time was Known, and within largestJump of the
-// market's previous time. If it was further away, the Clock has already followed the corrected
-// clocks, or the replica is applying old commands.
+// The Clock takes the new time only if Known is true, and the Clock was within largestJump of the
+// market's previous time. If it was further away, it has already followed the corrected clocks, or
+// the replica is applying old commands.
 func (c *Clock) TimeWasSet(ahead int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,7 +6,8 @@ import "exchange/book"
 // makes the lowest settings among the voters the limits of the market. A non-voter never lowers
 // these limits. If its tables are too small for them, it stops.
 
-// noteTables stores the table sizes from another replica's answer, if the answer has them.
+// noteTables stores the sizes of another replica's tables of orders and client order ids, if its
+// answer has them.
 func (s *Monitor) noteTables(id int, tables book.Bounds) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -15,10 +16,10 @@ func (s *Monitor) noteTables(id int, tables book.Bounds) {
 	}
 }
 
-// RoomOfAll returns the highest limits that fit into the tables of all voters that have answered.
-// The second result is true if every voter has answered. The argument has the limits in effect, or
-// the zero value for a new market. A running non-voter also counts if the limits in effect fit into
-// its tables, because higher limits would stop it.
+// RoomOfAll returns the highest limits on orders and client order ids for which all voters that
+// have answered have room. The second result is true if every voter has answered. The argument has
+// the limits in effect, or the zero value for a new market. A running non-voter also counts if it
+// has room for the limits in effect, because limits beyond its room would stop it.
 func (s *Monitor) RoomOfAll(inEffect book.Bounds) (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

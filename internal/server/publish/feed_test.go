@@ -22,11 +22,11 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// servedDays is a Feed whose sessions the test fills with messages.
+// servedDays is a Feed for which the test supplies the messages of each day's feed session.
 type servedDays struct {
 	*Feed
 	t     testing.TB
-	line  string // the address to which the MoldUDP64 line is sent
+	line  string // the address to which the MoldUDP64 datagrams are sent
 	store *feed.Store
 	day   int
 }
@@ -138,9 +138,10 @@ func (d *servedDays) soup(day int, from uint64) (codes string, err error) {
 	return codes, err
 }
 
-// endedSessionsAreServed begins two days in quick succession. The line must send all messages of a
-// session, then its end, and only then the next session. It must repeat the ends, and lost messages
-// must still be available meanwhile.
+// endedSessionsAreServed begins two days in quick succession. The MoldUDP64 publisher must send all
+// messages of a feed session, then its End of Session, and only then the next session. It must
+// repeat each End of Session, and lost messages must still be available for retransmission
+// meanwhile.
 func endedSessionsAreServed(t testing.TB) {
 	d := serveDays(t, time.Hour)
 	line := udpSocket(t, d.line)
@@ -191,8 +192,8 @@ func TestEndedSessionsGo(t *testing.T) {
 	d.await("day 1 to go", func() bool { return len(d.answered()) == 1 })
 }
 
-// A replica that has copied a later state lacks the old session's last messages. So it must not
-// announce an end of that session.
+// A replica that has caught up by copying a later state lacks the old feed session's last messages.
+// So it must not announce an end of that session.
 func TestAnIncompleteSessionHasNoEnd(t *testing.T) {
 	d := serveDays(t, time.Hour)
 	line := udpSocket(t, d.line)
@@ -217,7 +218,7 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	d.publish("OSQ")
 	var codes string
 	var change sync.Once
-	losing := false // no lock is needed: only the goroutine that reads the line uses it
+	losing := false // no lock is needed: only the goroutine that reads the datagrams uses it
 	mold := client.Mold{Lines: []string{d.line}, RequestServers: []string{d.requests.Addr().String()}}
 	mold.Drop = func(datagram []byte) bool {
 		p, _ := moldudp64.Parse(datagram)
@@ -259,8 +260,8 @@ func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
 }
 
-// After a takeover, the feed continues in the same store, but with other messages than the lost
-// site has sent. So the old session's ports must be closed when Await returns.
+// After a takeover, the feed continues in the same store, but its messages differ from those that
+// the lost site has sent. So the old feed session's ports must be closed when Await returns.
 func TestANewHistoryIsNeverServedUnderTheOldName(t *testing.T) {
 	days := serveDays(t, time.Minute)
 	days.publish("O")

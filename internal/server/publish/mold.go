@@ -15,35 +15,37 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// moldLine sends one feed session in MoldUDP64 datagrams. It is this replica's line of the feed.
+// moldLine sends one feed session in MoldUDP64 datagrams. Each replica's copy of the feed is called
+// a line, like the lines A and B of other exchanges.
 type moldLine struct {
 	config    moldudp64.PublisherConfig
-	receivers []moldReceiver // empty if this replica sends no line
+	receivers []moldReceiver // empty if this replica sends no datagrams
 	log       zerolog.Logger
 	store     *feed.Store
-	fromFirst bool // the previous session was sent to its end, so begin with message 1
+	fromFirst bool // the previous session was sent to its end, so the method from prefers message 1
 	place     *linePosition
-	publisher atomic.Pointer[moldudp64.Publisher] // nil before start
+	publisher atomic.Pointer[moldudp64.Publisher] // nil until moldLine.start is called
 	noting    sync.WaitGroup
 	closed    chan struct{} // closed to end the goroutines that the field noting waits for
 	closing   sync.Once
 }
 
 const (
-	// lineOverlap is how many old messages a line repeats at least when it starts, if the store has
-	// that many. Receivers simply drop duplicates, whereas a gap would cost them a retransmission
-	// request.
+	// lineOverlap is how many old messages a moldLine repeats at least when it starts, if the store
+	// has that many. Receivers simply drop duplicates, whereas a gap would cost them a
+	// retransmission request.
 	lineOverlap = 256
-	// lineCatchUp is the most messages that a restarted line sends to make up for its downtime.
-	// That is a few thousand packets. A subscriber that has missed more is better served by a
-	// request server or a snapshot.
+	// lineCatchUp is the most old messages that a moldLine sends when it starts, for example to
+	// make up for its downtime. That is a few thousand packets. A subscriber that has missed more
+	// is better served by a request server or a snapshot.
 	lineCatchUp = 1 << 18
-	// savePositionEvery is how often the line saves its position. After a kill, the line repeats
-	// the messages that it sent since then.
+	// savePositionEvery is how often a moldLine saves the feed number that it has reached. After a
+	// kill, it may repeat the messages that it sent since then.
 	savePositionEvery = 50 * time.Millisecond
 )
 
-// openMoldLine prepares the line for a feed session. The line sends nothing until start is called.
+// openMoldLine prepares the MoldUDP64 sender for a feed session. It sends nothing until
+// moldLine.start is called.
 func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.Store,
 	log zerolog.Logger) (*moldLine, error) {
 	session, err := soupbin.MakeSession(name)
@@ -59,7 +61,7 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 		if err != nil {
 			return nil, fmt.Errorf("member %d: %w", m.ID, err)
 		}
-		l.lookUpReceivers() // resolve the names now, because start runs on the loop and must not wait
+		l.lookUpReceivers() // resolve the names now, because l.start runs on the replica's loop and must not wait
 		l.place, err = openLinePosition(cfg.Path("line"), name)
 		if err != nil {
 			return nil, err
@@ -88,8 +90,8 @@ func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.Request
 	return requests, nil
 }
 
-// start starts to send the line. It does nothing if there are no receivers, or if the line is
-// already running.
+// start starts to send the feed's datagrams. It does nothing if there are no receivers, or if it
+// has started already.
 func (l *moldLine) start() error {
 	if len(l.receivers) == 0 || l.publisher.Load() != nil {
 		return nil
@@ -106,10 +108,10 @@ func (l *moldLine) start() error {
 	return nil
 }
 
-// from returns the feed number at which the line starts. By default, that is lineOverlap messages
-// before the end of the feed. To leave no gap, the line starts earlier in two cases: at the first
-// message after a change of day, and at its saved position after a restart. If that would mean
-// sending more than lineCatchUp messages, the line uses the default instead. It never starts before
+// from returns the feed number at which sending starts. By default, that is lineOverlap messages
+// before the end of the feed. To leave no gap, sending starts earlier in two cases: at the first
+// message after a change of day, and at the saved position after a restart. If that would mean
+// sending more than lineCatchUp messages, the default applies instead. The result is never before
 // the oldest message in the store.
 func (l *moldLine) from() uint64 {
 	from, next := uint64(1), l.store.Next()
@@ -126,7 +128,7 @@ func (l *moldLine) from() uint64 {
 	return max(from, l.store.First())
 }
 
-// savePosition saves the line's position regularly, until the line is closed.
+// savePosition regularly saves the next feed number to be sent, until l is closed.
 func (l *moldLine) savePosition(p *moldudp64.Publisher) {
 	tick := time.NewTicker(savePositionEvery)
 	defer tick.Stop()
@@ -140,8 +142,8 @@ func (l *moldLine) savePosition(p *moldudp64.Publisher) {
 	}
 }
 
-// endSession announces the end of the session on the line. It returns false if the line has not
-// started yet, so that the caller tries again.
+// endSession sends End of Session to the receivers. It returns false if sending has not started
+// yet, so that the caller tries again.
 func (l *moldLine) endSession() bool {
 	if len(l.receivers) == 0 {
 		return true
@@ -153,8 +155,9 @@ func (l *moldLine) endSession() bool {
 	return p != nil
 }
 
-// finish sends the remaining messages and the end of the session. The line then repeats that end
-// until it is closed. finish closes the position file, which the next session's line uses.
+// finish sends the remaining messages and End of Session. End of Session is then repeated until l
+// is closed. finish also closes the file with the saved position, because the next session's
+// moldLine uses it.
 func (l *moldLine) finish() { l.end((*moldudp64.Publisher).Finish) }
 
 func (l *moldLine) close() {
@@ -163,11 +166,11 @@ func (l *moldLine) close() {
 	}
 	l.end((*moldudp64.Publisher).Close)
 	if p := l.publisher.Load(); p != nil {
-		p.Close() // needed after finish, because l.end has an effect only once
+		p.Close() // needed after l.finish, because l.end has an effect only once
 	}
 }
 
-// end stops the line's goroutines, calls the given function to let the publisher send its last
+// end stops the goroutines of l, calls the given function to let the publisher send its last
 // messages, and saves the final position. Only the first call has an effect.
 func (l *moldLine) end(last func(*moldudp64.Publisher)) {
 	l.closing.Do(func() {
