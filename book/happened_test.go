@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// happened counts the cases that a random flow has produced in the naive market. A case that never
-// occurs has not been tested. A nil *happened counts nothing.
+// happened counts the cases that random commands have produced in the simple reference model of the
+// market (type naive). A case that never occurs has not been tested. A nil *happened counts
+// nothing.
 type happened struct {
 	times  map[string]int
 	trades [len(traits)][len(traits)]int // indexed by the traits of the incoming and the resting order
@@ -136,9 +137,10 @@ func (h *happened) sawReplace(o *naiveOrder, c *Command, price int64, keeps bool
 	}
 }
 
-// mayTrade reports whether an incoming order can trade with a resting order. The arguments are a
-// trait of each order, in that sequence. An order that cannot rest is never the resting order. An
-// incoming post-only order can trade only with waiting all-or-none orders.
+// mayTrade reports whether an incoming order can trade with a resting order. The arguments are
+// indexes into the array traits, and give one property of each order. An order that cannot rest is
+// never the resting order. An incoming post-only order can trade only with waiting all-or-none
+// orders.
 func mayTrade(in, rest int) bool {
 	is := func(trait int, names ...string) bool { return slices.Contains(names, traits[trait]) }
 	switch {
@@ -150,8 +152,8 @@ func mayTrade(in, rest int) bool {
 	return true
 }
 
-// mustHappen lists the cases, other than trades, that a random flow must produce. In its patterns,
-// a list in braces stands for each of its words.
+// mustHappen lists the cases, other than trades, that the random commands must produce. In its
+// patterns, a list in braces stands for each of its words.
 var mustHappen []string // filled by init
 
 const (

@@ -14,7 +14,8 @@ func (m *Market) Best(instrument uint16, side Side) (price int64, ok bool) {
 }
 
 // Statistics sum up an instrument's trades of the day: Last and LastQty, Open, High, Low, Trades,
-// Volume, and the sum of price times quantity. Prices are in ticks, and quantities are in lots.
+// Volume, and the sum of price times quantity. Prices are in ticks and quantities are in lots,
+// except in the result of Market.StatisticsInUnits.
 type Statistics refdata.Statistics
 
 // StatisticsInUnits returns an instrument's statistics for the whole day, including trades from
@@ -30,8 +31,9 @@ func (m *Market) Statistics(instrument uint16) Statistics {
 	return Statistics(m.ref.Instruments[instrument].Day)
 }
 
-// EarlierTrade returns an instrument's last trade if that trade took place before a change of the
-// tick or lot size, and otherwise 0, 0. The values are in the units of the instrument's Decimals.
+// EarlierTrade returns the price and quantity of an instrument's last trade, if that trade took
+// place before a change of the tick or lot size. Otherwise it returns 0, 0. The values are in the
+// units of the instrument's Decimals.
 func (m *Market) EarlierTrade(instrument uint16) (price, qty int64) {
 	if before := &m.ref.Entries[instrument].Before; m.ref.Instruments[instrument].Day.LastQty == 0 {
 		return before.Last, before.LastQty

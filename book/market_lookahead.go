@@ -8,8 +8,8 @@ import (
 // In a large market, ApplyAll prefetches the memory that the next commands will need. Each command
 // goes through the four prefetch steps of internal/levels/lookahead.go.
 const (
-	// These constants say how many commands in advance each of the four steps runs. The gap between
-	// two steps is a little longer than a read from main memory.
+	// These constants say how many commands in advance each of the four prefetch steps runs. The
+	// time between two steps is a little longer than a read from main memory.
 	aheadIDs   = 14
 	aheadOrder = 10
 	aheadChain = 7

@@ -1,26 +1,27 @@
 package book
 
-// From IsolationBehaviour on, matching has a budget of steps, so that no order can delay the
-// commands after it for long:
+// From cluster version IsolationBehaviour on, matching has a budget of steps, so that no order can
+// delay the commands after it for long:
 //
 //  1. A fill costs fillSteps. Moving or executing a triggered stop or a queued order costs the
 //     same. Examining an order costs one step.
 //  2. Each command adds commandSteps to the budget. Unused steps are saved, up to savedSteps.
-//  3. If the budget does not cover an instrument's work, the instrument becomes busy
-//     (match_backlog.go). Each Tick command does one piece of work, of savedSteps, for one busy
-//     instrument.
+//  3. If the budget does not cover an instrument's work, the rest is postponed, and the instrument
+//     is called busy (match_backlog.go). A Tick command does one batch of that work for one busy
+//     instrument. Such a batch is called a piece, and has a budget of savedSteps.
 //  4. Some work cannot be divided, such as a fill-or-kill order. Such work begins only if the
 //     budget covers all of it, or if it is the first work of a piece. MaxFillsAtOnce bounds it.
 //
-// So n commands in a row take at most savedSteps + n * commandSteps, not counting the pieces that
-// Ticks do. The budget is part of the replicated state, because it decides which command produces
-// an event.
+// So n commands in a row spend at most savedSteps + n * commandSteps of this budget, not counting
+// the pieces that Ticks do. The budget is part of the replicated state, because it decides which
+// command produces an event.
 const (
 	fillSteps    = 128
 	commandSteps = 8 * fillSteps
 	savedSteps   = 256 * fillSteps
-	// retrySteps is how many steps one search may spend on a participant's all-or-none orders
-	// (match_all_or_none.go).
+	// retrySteps limits the search for an all-or-none order that can be filled. When a
+	// participant's orders have cost that many steps without success, the search skips the
+	// participant (match_all_or_none.go).
 	retrySteps = 1024
 )
 
@@ -43,9 +44,9 @@ var (
 // work is the budget of steps for matching.
 type work struct {
 	left int
-	// A Tick does one batch of work, called a piece. The field first is true until the piece has
-	// completed its first action. That action may exceed the budget, so that every piece makes
-	// progress.
+	// A Tick command does one batch of postponed matching. The field first is true from the start
+	// of that batch until its first action is complete, at the latest. That action may exceed the
+	// budget, so that every batch makes progress.
 	first bool
 	workSizes
 	// looked counts the orders and levels that were examined, regardless of the budget. It is not
@@ -57,7 +58,8 @@ type work struct {
 func (m *Market) boundWork() {
 	m.work.workSizes, m.work.left = boundedWork, savedSteps
 	for i := range m.trails {
-		// Older snapshots lack the threshold, so replicas may have different values. Reset it.
+		// Older snapshots lack the price threshold for moving trailing stops, so replicas may have
+		// different values. Reset it.
 		m.trails[i].threshold = [2]int64{-endless, -endless}
 	}
 }

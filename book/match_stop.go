@@ -2,20 +2,21 @@ package book
 
 import "exchange/book/internal/levels"
 
-// A stop order waits outside the book, in a ladder that is sorted by stop price:
+// A stop order waits outside the book, in a list that is sorted by stop price:
 //
-//  1. A trade at or beyond the stop price triggers the stop. Every trade counts, also a trade in
-//     the middle of an order's matching. If the instrument has no last price, the stop waits for a
-//     trade.
+//  1. A trade at or beyond the stop price triggers the stop. That includes a trade in the middle of
+//     an order's matching, but not an operator's correction of a trade. If the instrument has no
+//     last price, the stop waits for a trade.
 //  2. The triggered stops enter the book one by one, after the order that triggered them has
 //     finished matching. Buy stops enter before sell stops. On each side, the stop price that was
 //     reached first goes first, and at equal prices the oldest order.
 //  3. The trades of those stops may trigger further stops, which enter after them.
 //
-// A new stop order triggers at once if the last price has already reached its stop price.
+// In continuous trading, a new stop order triggers at once if the last price has already reached
+// its stop price.
 
-// untriggered reports whether a waiting or queued order is a stop that has not had its Triggered
-// event yet.
+// untriggered reports whether an order outside the book is a stop that has not had its Triggered
+// event yet. The order may be waiting for its stop price, or be queued for matching.
 func (t *matching) untriggered(orders *openOrders, slot uint32) bool {
 	return orders.waiting(slot) || t.arrivalOf(orders.order(slot)).untriggered
 }
@@ -34,7 +35,7 @@ func (ve *venue) reached(ref *catalog, orders *openOrders, slot uint32) bool {
 	return last <= stop
 }
 
-// wait puts a stop order into the ladder of untriggered stops, at its stop price.
+// wait puts a stop order into the sorted list of untriggered stops, at its stop price.
 func (m *Market) wait(slot uint32) {
 	o := m.order(slot)
 	t := m.orders.Terms(slot)
@@ -45,8 +46,9 @@ func (m *Market) wait(slot uint32) {
 	}
 }
 
-// waitAnew makes a stop order wait after it was queued or being matched. The room for its price
-// level may have been used up meanwhile, and the order is then cancelled.
+// waitAnew puts a stop order back among the untriggered stops, after it was queued or being
+// matched. It cancels the order instead if the market, or the order's participant, has no room left
+// for a price level.
 func (m *Market) waitAnew(slot uint32) {
 	switch {
 	case !m.orders.LastRoom():
@@ -58,8 +60,9 @@ func (m *Market) waitAnew(slot uint32) {
 	}
 }
 
-// traded adds a trade to the instrument's statistics, and then moves and triggers the stops by its
-// price. From IsolationBehaviour on, it only adds the work on the stops to the backlog.
+// traded adds a trade to the instrument's statistics. The trade's price must also move the trailing
+// stops and trigger stops. Before cluster version IsolationBehaviour, traded does that at once.
+// From that version on, it only queues the price for that work.
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
@@ -104,9 +107,9 @@ func (m *Market) takesStop(o *order) bool {
 		o.conditions()&AllOrNone == 0 && !m.buysWithoutHold(o)
 }
 
-// joinCall handles a triggered stop without a limit price whose matching a call phase has
-// interrupted. The order joins the call phase, unless it is a pre-funded buy. Such a buy waits for
-// its stop price again, or is cancelled if its owner lacks the buying power.
+// joinCall handles a triggered stop whose matching was interrupted by the start of a call phase.
+// The order joins the call phase, unless it is a pre-funded buy without a limit price. Such a buy
+// waits for its stop price again, or is cancelled if its owner lacks the buying power.
 func (m *Market) joinCall(slot uint32) {
 	switch o := m.order(slot); {
 	case !m.buysWithoutHold(o):

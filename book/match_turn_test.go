@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// lineStory returns a market in which ABC is busy: a buy order of FIRM is in the middle of 1,000
-// fills at 100. After those fills, the order will trade with an offer of OTHER at 120. OTHER also
-// has the OUCH account O.
+// lineStory returns a market in which ABC has postponed matching work: a buy order of FIRM is in
+// the middle of 1,000 fills at 100. After those fills, the order will trade with an offer of OTHER
+// at 120. OTHER also has the OUCH account O.
 func lineStory(t *testing.T) webStory {
 	s := backlogStory(t, TurnsBehaviour)
 	s.play("session O of=OTHER ouch; O logon; A enter s sell 1000@100 ABC show=1; B enter high sell 1@120 ABC")
@@ -19,9 +19,9 @@ func lineStory(t *testing.T) webStory {
 	return s
 }
 
-// reportsOfOther plays the lines, and then applies Ticks until no work is left. It restores the
-// market from a snapshot before each Tick. It returns OTHER's reports for the lines, the word
-// "then", and OTHER's reports for the Ticks.
+// reportsOfOther executes the given script lines, and then applies Ticks until no work is left. It
+// restores the market from a snapshot before each Tick. It returns the reports of the firm OTHER
+// for the script, the word "then", and that firm's reports for the Ticks.
 func (s webStory) reportsOfOther(lines string) string {
 	var parts []string
 	note := func(events []Event) {
@@ -50,7 +50,7 @@ func (s webStory) reportsOfOther(lines string) string {
 func TestWhatMeetsABusyInstrument(t *testing.T) {
 	const high = "high filled 0/1"
 	for lines, want := range map[string]string{
-		// These requests wait for their turn.
+		// These requests wait until the large order has finished matching.
 		"B enter b buy 5@110 ABC post":                              "then, " + high + ", b accepted 5/5",
 		"B replace more high 2@120":                                 "then, " + high + ", more cancel-rejected 0/1 too late to cancel",
 		"B enter b buy 5@90 ABC; B status q b":                      "then, " + high + ", b accepted 5/5, b told 5/5",

@@ -25,8 +25,8 @@ func (c *cell) fills() string {
 	return strings.Join(all, ", ")
 }
 
-// playLines plays story lines that are separated by "; ". The line "trade N" makes a trade at the
-// price N. A line that begins with "buy" or "sell" is an order of the session B. The market is
+// playLines executes script lines that are separated by "; ". The line "trade N" makes a trade at
+// the price N. A line that begins with "buy" or "sell" is an order of the session B. The market is
 // restored from a snapshot after each line.
 func (c *cell) playLines(lines string) *cell {
 	for line := range strings.SplitSeq(lines, "; ") {

@@ -79,8 +79,8 @@ func (n *naive) tell(c *Command, id, request ClientID) {
 	n.send(e, c.Session)
 }
 
-// named returns the order that a request refers to. It fills in the terms that the request has left
-// out from that order.
+// named returns the order that a request refers to. If the request leaves terms out, named copies
+// them into the request from that order.
 func (n *naive) named(c *Command) *naiveOrder {
 	id := c.OrigID
 	if n.newest && id == (ClientID{}) && c.NextIn != 0 {

@@ -23,8 +23,8 @@ func tradeOnce(m *Market, userRefNum uint32) []Event {
 func TestATakeOverUsesNoIDAgain(t *testing.T) {
 	at := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 	orders, matches := map[uint64]bool{}, map[uint64]bool{}
-	// The four histories are the lost site, two takeovers from the same state, and a takeover with
-	// a wrong clock.
+	// The test continues the same state in four ways: at the lost site without a takeover, by two
+	// different takeovers, and by a takeover with a wrong clock.
 	for _, history := range []time.Time{{}, at, at.Add(time.Second), time.Unix(1, 0)} {
 		m := asideMarket(knownBehaviour)
 		if !history.IsZero() {
@@ -87,7 +87,7 @@ func TestTakeOversSoonAfterAnotherOneUseOtherIDs(t *testing.T) {
 	}
 }
 
-// The test begins new histories from random earlier states, by a restore or a takeover, while the
+// The test continues the market from random earlier states, by a restore or a takeover, while the
 // clock advances. No order id or match number may occur twice.
 func TestNoHistoryUsesAnIDAgain(t *testing.T) {
 	if err := playHistories(); err != nil {

@@ -53,8 +53,8 @@ const MaxFields = 800
 // commands carry optional fields for this command.
 const Described Conditions = 1 << 4
 
-// These bits for Command.Say tell which terms a Replace states, besides price and quantity. A term
-// that is not stated, or is stated with its current value, does not change.
+// These bits for Command.Say mark the terms that a Replace states, besides price and quantity. A
+// term that is not stated, or is stated with its current value, does not change.
 const (
 	SaidTIF uint16 = 1 << iota // covers both TIF and Expire
 	SaidConditions
@@ -65,8 +65,9 @@ const (
 	SaidSlide
 )
 
-// Amended is a bit in Event.Flags. It says that the order was replaced or reduced at least once. It
-// is set in a Told or a CancelRejected, and in a Triggered or Reduced that does not answer a
+// Amended is a bit in Event.Flags. It says that the order was replaced or reduced at least once.
+// Not every event reports that. A Told (the answer to a status request) and a CancelRejected do.
+// From cluster version answersBehaviour on, so do a Triggered, and a Reduced that does not answer a
 // request.
 const Amended uint8 = 1 << 1
 
@@ -87,14 +88,14 @@ type DetailsTable struct {
 	limit int
 	key   []byte
 	// renews is true if details from an earlier day get a new number when an order uses them again.
-	// The order's reports can then be read until the next day ends.
+	// The details of that order's reports then stay readable until the next day ends.
 	renews bool
 }
 
 // detailsView is the list of chunks that hold the encoded details. Readers use it without a lock.
 // Chunks never move, and the market publishes a new view when it adds or drops a chunk.
 type detailsView struct {
-	first  uint32 // the lowest details number that is kept, which lies in chunks[0]
+	first  uint32 // the lowest details number still stored; its details are in chunks[0]
 	chunks []*detailsChunk
 }
 
@@ -172,13 +173,14 @@ func decodeDetails(b []byte) Details {
 	d := Details{Expire: word(0), Trail: word(1), MinQty: word(2), Display: word(3), SelfTrade: SelfTrade(b[32]),
 		Fields: textOf(b[detailsFixed:end])}
 	if end < len(b) {
-		// This cannot fail, because appendTo wrote the bytes under rules that this program knows.
+		// This cannot fail, because appendTo wrote the bytes, and this program knows all their
+		// fields.
 		_, _ = decodeAdded(b, end+1, d.added())
 	}
 	return d
 }
 
-// left returns how many new details can still be added today.
+// left returns how many details numbers can still be assigned today.
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
 // ofToday reports whether a details number was assigned today. If so, a lookup of equal details
@@ -229,9 +231,9 @@ func (t *DetailsTable) beginDay() (kept uint32) {
 	return kept
 }
 
-// takeOver keeps the details of an order that stays open over a change of day. The argument kept is
-// the result of beginDay, and details with a lower number may be dropped. So if *number is lower,
-// takeOver replaces it with a newer number for the same details.
+// takeOver preserves the details of an order that stays open over a change of day. The argument
+// kept is the first details number of the day that ended, and details with a lower number may be
+// dropped. So if *number is lower, takeOver replaces it with a newer number for the same details.
 func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
 	if *number != 0 && *number < kept {
 		d, _ := t.Get(*number)
@@ -240,15 +242,17 @@ func (t *DetailsTable) takeOver(number *uint32, kept uint32) {
 	}
 }
 
-// These constants limit how many details from before yesterday are kept, and their total size.
+// These constants limit how many details from before yesterday stay in the table, and their total
+// size.
 const (
 	maxOlderDetails      = 1 << 21
 	maxOlderDetailsBytes = 128 << 20
 )
 
-// endDay completes a change of day by dropping old details. The argument kept is the result of
-// beginDay, and all details from that number on stay. Older details down to the number inUse stay
-// too, newest first, as far as maxOlderDetails and maxOlderDetailsBytes allow.
+// endDay completes a change of day by dropping old details. The argument kept is the first details
+// number of the day that ended, and all details from that number on stay. Older details stay too,
+// newest first, down to the number in the argument inUse. maxOlderDetails and maxOlderDetailsBytes
+// limit those older details.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
 	t.index.endDay(kept)
@@ -298,8 +302,8 @@ func (t *DetailsTable) hash(h uint64) uint64 {
 	return state.HashWords(h, uint64(t.next), uint64(t.today))
 }
 
-// withFields merges two lists of fields. A field in the second list replaces the field of the same
-// name in the first list.
+// withFields merges two lists of client fields, which have the form of Details.Fields. A field in
+// the second list replaces the field of the same name in the first list.
 func withFields(fields, more string) string {
 	if fields == "" || more == "" {
 		return fields + more

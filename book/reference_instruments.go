@@ -7,22 +7,23 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// InstrumentSpec has the settings of an instrument, as an InstrumentChange record carries them.
+// InstrumentSpec has the settings of an instrument, as an InstrumentChange carries them.
 type InstrumentSpec struct {
 	// Name is the instrument's name in FIX, REST and WebSocket, such as "EUR/USD". Symbol is its
-	// name in ITCH and OUCH. If a record leaves Symbol empty, a listed instrument keeps its symbol,
-	// and a new instrument gets a symbol that is derived from Name. Name, Symbol and Decimals
-	// cannot change while the instrument is listed.
+	// name in ITCH and OUCH. If an InstrumentChange leaves Symbol empty, a listed instrument keeps
+	// its symbol, and a new instrument gets a symbol that is derived from Name. Name, Symbol and
+	// Decimals cannot change while the instrument is listed.
 	Name     string   `record:"name"`
 	Symbol   string   `record:"symbol"`
 	Decimals Decimals `record:"decimals"`
-	// Tick, Lot and ReferencePrice are in the units of Decimals. Auctions, collars and price bands
-	// use ReferencePrice in place of the last price, until the next trade. It is 0 if it is not
-	// set.
+	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice is 0 if it is not
+	// set. Auctions, collars and price bands use it in place of the last price, until the next
+	// trade.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
 	ReferencePrice int64 `record:"reference_price"`
-	// Base and Quote are the instrument's currencies. If they are empty, Moves derives them.
+	// Base and Quote are the instrument's currencies. If they are empty, the method Moves derives
+	// them.
 	Base  string `record:"base"`
 	Quote string `record:"quote"`
 	// MinValue is the minimum value of an order in the units of Decimals.Fee, or 0 for no minimum.
@@ -33,18 +34,19 @@ type InstrumentSpec struct {
 // InstrumentEntry has the reference data that the market stores under one instrument number.
 type InstrumentEntry struct {
 	InstrumentSpec
-	// Locate is the instrument's stock locate on the feed. It is the instrument number of the first
-	// revision.
+	// Locate is the instrument's stock locate on the feed. It is the instrument number under which
+	// the instrument was listed, and a change of the tick or lot size does not affect it.
 	Locate uint16
 	// Revision starts at 1, and rises with each change of the tick or lot size. Each revision has
 	// its own instrument number.
 	Revision int
 	// PendingTick and PendingLot take effect on the next day. They are 0 if no change is pending.
 	PendingTick, PendingLot int64
-	// Retired is true if the instrument was removed, or has a later revision.
+	// Retired is true if the instrument was removed, or has moved to a new instrument number after
+	// a change of its tick or lot size.
 	Retired bool
-	// Complete is true if an InstrumentChange has set the entry, and false if only a Listing or a
-	// ListInstrument has.
+	// Complete is true if an InstrumentChange has set the entry. It is false if the entry comes
+	// only from one of the older ways to list an instrument, Listing and ListInstrument.
 	Complete bool
 }
 
@@ -52,7 +54,8 @@ type InstrumentEntry struct {
 // NumInstruments.
 func (m *Market) InstrumentEntry(number uint16) InstrumentEntry { return m.ref.entry(number) }
 
-// Current returns the instrument number of an instrument's newest revision.
+// Current returns the number that an instrument has now. An instrument gets a new number with each
+// change of its tick or lot size.
 func (m *Market) Current(instrument uint16) uint16 { return m.ref.Current(instrument) }
 
 // OpenOrders returns how many open orders an instrument has. It takes time in proportion to the
@@ -74,8 +77,7 @@ type InstrumentChange struct {
 	Op Op `record:"op"`
 }
 
-// listed returns the number of the instrument that the record names, or 0 if that instrument is not
-// listed.
+// listed returns the number of the instrument that r names, or 0 if that instrument is not listed.
 func (r *InstrumentChange) listed(m *Market) uint16 {
 	number, _ := m.ref.BySymbol(r.Name)
 	if r.Op != OpChange && r.Op != OpRemove && m.ref.Entries[number].Name != r.Name {
@@ -202,7 +204,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	return old
 }
 
-// newInstrument lists an instrument under a new number, as its first revision.
+// newInstrument lists an instrument under a new number, and returns that number.
 func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Decimals) uint16 {
 	e := refdata.Entry{Name: name}
 	e.Decimals, e.Revision = int64(decimals), 1

@@ -2,15 +2,17 @@ package book
 
 import "exchange/book/internal/session"
 
-// DropCopy is a flag with two uses. In an AddSession command and in Session.Flags, it marks a
-// drop-copy session. Such a session gets a copy of each report about its participant's orders, in
-// the original order and under its own sequence numbers.
+// DropCopy is a flag with two uses. In an AddSession command and in a session's Flags, it marks a
+// drop-copy session. Such a session gets a copy of each report that accepts, rejects or changes an
+// order of its participant. The copies come in the original order, under the session's own sequence
+// numbers.
 //
 // In Event.Flags, it marks such a copy. The copy has the same fields about the order as the
-// original report, which Event.Source identifies.
+// original report. Event.Source identifies the original.
 const DropCopy = session.DropCopy
 
-// copyReports sends drop copies of the reports in m.out[first:].
+// copyReports sends the drop copies for the events in m.out[first:]. It skips the events that
+// drop-copy sessions do not get.
 func (m *Market) copyReports(first int) {
 	for i, events := first, m.out; i < len(events); i++ {
 		report := &events[i] // the pointer stays valid even if m.out is reallocated

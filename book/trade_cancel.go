@@ -11,13 +11,14 @@ import (
 	"exchange/internal/planted"
 )
 
-// An operator cancels or corrects a trade with the change record TradeCancel:
+// An operator cancels or corrects a trade with a TradeCancel, which is a Record in the log:
 //
-//  1. TradeCancel.trade finds the trade in memory, or rebuilds it from the record if it is too old.
+//  1. TradeCancel.trade finds the trade in memory. It rebuilds an older trade from the values in
+//     the TradeCancel.
 //  2. TradeCancel.check refuses a change that is invalid or cannot be paid for (see also
 //     trade_cancel_bounds.go).
 //  3. TradeCancel.apply reverses the trade in the statistics, positions and balances, and reports
-//     the cancel to both owners. For a correction, retrade then makes the new trade.
+//     the cancel to both owners. For a correction, Market.retrade then makes the new trade.
 //  4. The last price and the trailing stops are computed again (trade_last_price.go). An auction's
 //     volume is published again (auction_reprint.go).
 
@@ -37,14 +38,14 @@ type TradeCancel struct {
 	// Qty cannot be higher than the trade's quantity.
 	Price int64 `record:"price"`
 	Qty   int64 `record:"qty"`
-	// StoredTrade can be left empty at first. If the market then refuses the record with
-	// TradeNotKept, send the record again with StoredTrade filled in.
+	// StoredTrade can be left empty at first. If the market then refuses the TradeCancel with
+	// TradeNotKept, send it again with StoredTrade filled in.
 	StoredTrade
 }
 
 // StoredTrade describes a trade that is too old to be in the market's memory. The sender of the
-// record reads these values from the day's stored events. Prices are in ticks, and quantities are
-// in lots.
+// TradeCancel reads these values from the day's stored events. Prices are in ticks, and quantities
+// are in lots.
 type StoredTrade struct {
 	Instrument   uint16 `record:"instrument"`
 	TradePrice   int64  `record:"trade_price"`
@@ -60,11 +61,12 @@ type StoredTrade struct {
 	Index      uint64 `record:"index"`
 	BuyReport  uint64 `record:"buy_report"`
 	SellReport uint64 `record:"sell_report"`
-	// Through is the newest match number that the sender has read. The five fields after it sum up
-	// the instrument's other trades up to Through, without the cancelled trades. If there is no
-	// such trade, Open, High and Low are 0, and Last is the previous close. From IsolationBehaviour
-	// on, each correction counts at the position of its original trade, including the correction
-	// that this record makes.
+	// Through is the newest match number that the sender has read. Open, High, Low, Last and
+	// LastQty sum up the instrument's other trades up to Through, without the cancelled trades. If
+	// there is no such trade, Open, High and Low are 0, and Last is the previous close.
+	//
+	// From cluster version IsolationBehaviour on, a correction counts in these values at the time
+	// of its original trade. That includes the correction that this TradeCancel makes.
 	Through uint64 `record:"through"`
 	Open    int64  `record:"open"`
 	High    int64  `record:"high"`
@@ -72,12 +74,13 @@ type StoredTrade struct {
 	Last    int64  `record:"last"`
 	LastQty int64  `record:"last_qty"`
 	TradeFees
-	// TradeTime is in ns since the Unix epoch. It must be 0 before IsolationBehaviour.
+	// TradeTime is in ns since the Unix epoch. It must be 0 before cluster version
+	// IsolationBehaviour.
 	TradeTime int64 `record:"trade_time"`
 }
 
-// trade returns the trade that the record refers to, or the reason to refuse the record. It
-// rebuilds a trade that is no longer in memory from r.StoredTrade.
+// trade returns the trade that r refers to, or the reason to refuse r. It rebuilds a trade that is
+// no longer in memory from r.StoredTrade.
 func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
@@ -229,9 +232,12 @@ func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 }
 
 // staticPrice returns the centre of the static price band after a trade cancel, in the instrument's
-// units. That is the price of the newest auction that still has a trade in memory that was not
-// cancelled. If there is no such auction, it is the last price before the trades in memory, usually
-// the previous close. It is 0 if an operator has set the reference price since then.
+// units. It uses the newest of these prices:
+//
+//   - The price of an auction. At least one trade of that auction must be in memory and not
+//     cancelled.
+//   - A reference price that an operator has set. The result is then 0.
+//   - The last price before the trades in memory, which is usually the previous close.
 func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 	s, set := &ve.trades, ref.Entries[ref.Current(number)].Set
 	for i := s.Len() - 1; i >= 0 && s.At(i).Match > set.Match; i-- {
@@ -303,8 +309,8 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 	}
 }
 
-// aboutEnded fills in an event from the outcome of an order that has ended. It includes the effects
-// of the trade cancels and corrections that came after the order ended.
+// aboutEnded fills in an event from the stored final state of an order that has ended. It includes
+// the effects of the trade cancels and corrections that came after the order ended.
 func (ve *venue) aboutEnded(e *Event, over *clientid.Outcome) {
 	a := ve.trades.AdjustmentOf(over.ID)
 	e.setOutcome(over)

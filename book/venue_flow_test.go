@@ -14,7 +14,7 @@ import (
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
-// randomOrder returns a story line that enters an order of a random type.
+// randomOrder returns a script line that enters an order of a random type.
 func randomOrder(r *rand.Rand, session string, id int) string {
 	qty, price, stop := 1+r.IntN(12), 93+r.IntN(15), 95+r.IntN(11)
 	terms := strings.NewReplacer("P", fmt.Sprint(price), "S", fmt.Sprint(stop), "B", fmt.Sprint(qty*price)).Replace(oneOf(r,
@@ -28,8 +28,8 @@ func randomPhase(r *rand.Rand) string {
 	return "phase ABC " + oneOf(r, "continuous", "continuous", "continuous", "continuous", "closed", "opening", "opening", "closing", "intraday")
 }
 
-// venueFlow applies random commands, also between the batches of an auction. A second market, in
-// the field twin, gets the same commands, and is restored from a snapshot now and then.
+// venueFlow applies random commands, even while an auction is being executed in batches. A second
+// market, in the field twin, gets the same commands, and is restored from a snapshot now and then.
 type venueFlow struct {
 	*story
 	twin             *Market
@@ -124,8 +124,8 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds boo
 	})
 }
 
-// playVenueFlowWith plays the random venueFlow of a seed. It calls the function in its last
-// parameter before each step.
+// playVenueFlowWith plays the random commands of a seed. It calls the function "before" ahead of
+// each step.
 func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces bool,
 	before func(f *venueFlow, step int)) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))

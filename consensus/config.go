@@ -22,8 +22,8 @@ type Config struct {
 	Version uint64
 	// Incarnation counts the starts of this member, from 1.
 	Incarnation uint64
-	// Learner is true if the member has restarted and lost its memory. The node then does not vote
-	// until a leader has brought it up to date.
+	// Learner is true if the member has restarted and lost the log and state that it had in memory.
+	// The node then does not vote until a leader has brought it up to date.
 	Learner bool
 	// Start is the position of the state that the application has at the start. All voters must
 	// begin with the same position, because the cluster's log continues there. A learner may begin
@@ -40,28 +40,34 @@ type Config struct {
 	// up to that many bytes after the committed entries of each follower's log.
 	WindowBytes int
 
-	// DiskCopies is the number of voters' disks that must have an entry before it is Durable. It
-	// must be equal at all members. It is 0 if the application keeps no log on disk.
+	// DiskCopies is the number of voters' disks that must have an entry before Node.Durable
+	// includes it. It must be equal at all members. It is 0 if the application keeps no log on
+	// disk.
 	DiskCopies int
 
-	// HeartbeatInterval is the time between two READs of a peer's heartbeat counter, in ns.
+	// HeartbeatInterval is the time between two regular READs of a peer's heartbeat counter, in ns.
+	// Several timeouts are multiples of it.
 	HeartbeatInterval int64
 	// SuspectAfter is the shortest time without progress after which a follower suspects the
-	// leader, in ns. A leader that a majority suspects is replaced. The time grows with the host's
-	// delays and with false alarms. Set it only if a change of leader costs clients little. The
-	// caller must then not sleep longer than LongestNap between two Polls. If SuspectAfter is 0, a
-	// hanging leader is replaced only after the failure timeout of at least 14 heartbeats.
+	// leader, in ns. A leader that a majority suspects is replaced. The actual time grows when the
+	// host is slow to schedule this process, and after false alarms.
+	//
+	// Set SuspectAfter only if a change of leader costs clients little. The caller must then not
+	// sleep longer than Node.LongestNap between two Polls. If SuspectAfter is 0, a hanging leader
+	// is replaced only after the failure timeout of at least 14 heartbeats.
 	SuspectAfter int64
-	// CommitPush is how long the leader waits for another entry before it writes the commit offset
-	// alone to the followers, in ns.
+	// CommitPush is how long an idle leader waits after its last proposal before it writes the
+	// commit offset to the followers, in ns. Under load, the next entry carries that offset.
 	CommitPush int64
-	// MaxLogPin is how long a slow voter may keep the log from being reused, in ns. After that, the
-	// leader drops the voter, unless it needs the voter for its majority.
+	// MaxLogPin is how long a slow voter may keep the log's space from being reused, in ns. After
+	// that, the leader drops the voter from its followers, unless it needs the voter for its
+	// majority.
 	MaxLogPin int64
 }
 
-// These are the scores of the pull-score election (section 5.1 of the paper). A peer's score rises
-// by one for each heartbeat in which its counter has changed, and falls by one otherwise.
+// These are the scores of the pull-score election (section 5.1 of the Mu paper). A peer's score
+// rises by one for each heartbeat interval in which its heartbeat counter has changed, and falls by
+// one otherwise.
 const (
 	scoreMax   = 15
 	scoreDead  = 2 // a peer below this score has failed, unless the timeout is extended (timeout.go)

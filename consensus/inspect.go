@@ -20,7 +20,8 @@ func (n *Node) Decided() Position { return n.fuo }
 func (n *Node) Votes() bool { return n.votes() && n.err == nil }
 
 // Admitted reports whether the node is admitted to vote, which means that it has every entry that
-// it may have acknowledged. Unlike Votes, it does not check that the node is currently a voter.
+// it may have acknowledged. Unlike Node.Votes, it does not check that the node is one of the
+// cluster's voters.
 func (n *Node) Admitted() bool { return n.voter }
 
 // Epoch returns the proposal number in this node's log header, which the manual calls the term. On
@@ -46,8 +47,8 @@ func (n *Node) CheckDecided() error {
 	return nil
 }
 
-// Written returns the offset after the last entry that the node has proposed or adopted, in its
-// current or latest leadership.
+// Written returns the offset after the last entry that the node has written as the leader, in its
+// current or latest leadership. That includes entries that it has adopted from earlier leaders.
 func (n *Node) Written() uint64 { return cmp.Or(n.lead.end.Offset, n.ledTo) }
 
 // Holds reports whether the log has a complete entry after the position, and returns the position
@@ -69,9 +70,10 @@ func (n *Node) Undecided() uint64 {
 	return n.lead.end.Offset - n.fuo.Offset
 }
 
-// CheckCommit returns an error if a follower's FUO is below the commit offset in its log header,
-// although its log has all the entries up to that offset. A Poll that finds both the offset and the
-// entries must move the FUO there.
+// CheckCommit checks that a follower has acted on the commit offset in its log header. A Poll that
+// finds that offset, and all entries up to it, must move the first undecided offset (FUO) there.
+// CheckCommit returns an error if that has not happened. It reports nothing if more entries are
+// outstanding than one Poll handles.
 func (n *Node) CheckCommit() error {
 	told, chain := load(n.log.region, wordCommit), uint32(load(n.log.region, wordCommitChain))
 	if n.role != Follower || n.empty || n.err != nil || told <= n.fuo.Offset {
@@ -95,7 +97,7 @@ func (n *Node) CheckCommit() error {
 		n.cfg.Local, told, n.fuo.Offset)
 }
 
-// Writes reports whether this node is the leader and the member is its confirmed follower. If so,
+// Writes reports whether this node is the leader, and replicates its entries to the member. If so,
 // end is the offset after the last proposed entry.
 func (n *Node) Writes(member rdmaio.NodeID) (end uint64, ok bool) {
 	p := n.byID[member]

@@ -28,7 +28,8 @@ func (c *circle) untilEnd(offset uint64) uint64 { return uint64(len(c.ring)) - o
 func (c *circle) parse(at Position) (header, []byte, bool) { return parse(c.at(at.Offset), at) }
 
 // append writes an entry at the position, and returns the position after it. If the entry does not
-// fit before the end of the ring buffer, a skip record fills that space first.
+// fit before the end of the ring buffer, append fills that space with padding (a skip record), and
+// writes the entry at the start.
 func (c *circle) append(at Position, proposal, commit uint64, payload []byte, change bool) Position {
 	if left := c.untilEnd(at.Offset); left < entrySize(len(payload)) {
 		skip := header{
@@ -47,7 +48,8 @@ func (c *circle) append(at Position, proposal, commit uint64, payload []byte, ch
 	return h.after()
 }
 
-// needs returns the bytes that append would use at the offset, including a skip record.
+// needs returns the bytes that circle.append would use at the offset, including any padding at the
+// end of the ring buffer.
 func (c *circle) needs(at uint64, payload int) uint64 {
 	size := entrySize(payload)
 	if left := c.untilEnd(at); left < size {
@@ -73,9 +75,9 @@ func (c *circle) changeAt(offset uint64) bool {
 	return binary.LittleEndian.Uint32(c.at(offset)[24:])&changeBit != 0
 }
 
-// parseTrusted is a faster parse for an entry that this node has written, or has already found
-// complete. It skips the checksums, the proposal number and the commit offset. ok is false if the
-// entry there does not follow the position.
+// parseTrusted is a faster form of circle.parse, for an entry that this node has written or has
+// already found complete. It skips the checksums, the proposal number and the commit offset. ok is
+// false if the entry there does not follow the position.
 func (c *circle) parseTrusted(at Position) (after Position, payload []byte, skip, ok bool) {
 	b := c.at(at.Offset)[:headerBytes]
 	index := binary.LittleEndian.Uint64(b)

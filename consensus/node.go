@@ -30,7 +30,7 @@ type Node struct {
 	majority int    // number of voters that make a majority
 	voters   Voters // the last change of members that is in effect
 	change   Entry  // a committed change that is not yet in effect; its Payload is nil if there is none
-	changed  bool   // the node has seen a change of members, so it refuses older programs
+	changed  bool   // the node has seen a change of members, so it refuses peers of older releases
 
 	background []byte
 	log        circle
@@ -55,45 +55,47 @@ type Node struct {
 	handed  Position // end of the last entry that Next has returned
 	fuo     Position // first undecided offset: everything before it is committed and in this log
 	scan    Position // on a follower, the end of the complete entries found so far
-	floor   uint64   // offset at which this log began, at the start or at the last snapshot
-	ledTo   uint64   // where this node's last leadership ended in the log; see Written
-	commit  uint64   // highest offset known to be committed; a follower's fuo advances to it
+	floor   uint64   // offset at which this log began, at the start or at the last InstallSnapshot
+	ledTo   uint64   // where this node's last leadership ended in the log; see Node.Written
+	commit  uint64   // highest offset known to be committed; a follower advances fuo to it
 	ahead   Position // how far the log has been checked against a received commit offset
 
 	minProposal uint64 // the last proposal number that this node has taken
 	promised    uint64 // the proposal number in this log's header, as a follower last saw it
 	request     uint64 // counts this node's requests for write permission
-	// served has, for each peer, the number of its last request that this node has handled.
+	// served has, for each peer, the number of its last request for write permission that this node
+	// has handled.
 	served [rdmaio.MaxNodes + 1]uint64
-	// replied has, for each peer, the last request for which this node has posted a grant. The
-	// grant may have arrived even if its completion reported an error.
+	// replied has, for each peer, the last request for write permission for which this node has
+	// posted a grant. The grant may have arrived even if its completion reported an error.
 	replied [rdmaio.MaxNodes + 1]uint64
-	// void has, for each peer, a request that this node still has to answer with voidOf, or 0.
+	// void has, for each peer, a failed request for write permission, or 0. This node still has to
+	// tell the peer to make that request again.
 	void        [rdmaio.MaxNodes + 1]uint64
-	challenged  [rdmaio.MaxNodes + 1]uint64 // for each peer, the last request for which defers has READ records
-	grantedAt   int64                       // when the current holder got write permission for this log
+	challenged  [rdmaio.MaxNodes + 1]uint64 // per peer, the last request that made Node.defers READ peers' status
+	grantedAt   int64                       // when n.holder got write permission for this log
 	heartbeatAt int64
 	standAt     int64 // earliest time for the next attempt to lead
 
 	stored      uint64 // index up to which this node's disk has the log
 	durable     uint64 // index up to which enough disks have the log
 	copiesUntil uint64 // last index for which cfg.DiskCopies is known to apply
-	released    uint64 // index up to which entries meet the durability policy; see SetReleased
+	released    uint64 // index up to which entries meet the durability policy; see Node.SetReleased
 
-	summons        uint64 // wordSummons, as this node last saw it
-	needsStateWord uint64 // wordNeedsState, as this node last saw it
+	summons        uint64 // the last seen wordSummons, by which a leader hands over to this node
+	needsStateWord uint64 // the last seen wordNeedsState, which says that this node needs a snapshot
 	needsStateAt   int64  // when this node first saw the current value of needsStateWord
 
 	cause      cause // why the last leadership ended; reset when there is a new leader
 	changes    [causes]uint64
-	handedOver bool // this node has handed over, and has not been a candidate since
+	handedOver bool // this node has handed the leadership over, and has not been a candidate since
 	awaited    awaited
 	delays     delays
 	watch      suspicion
 	link       linkWatch
 
 	lead  leadership
-	round uint64 // the last round that Reconfirm began
+	round uint64 // number of the last round in which Node.Reconfirm checked the leadership
 	wrID  uint64
 	stats Counters
 
@@ -114,55 +116,56 @@ type peer struct {
 	logOps     opQueue
 
 	record    []byte // buffer for the READ of the peer's record, its published status
-	published record // the last record that was read, decoded
+	published record // the peer's status at the last successful READ, decoded
 	header    []byte // buffer for the READ of the peer's log header
 	tail      []byte // buffer for the READs of the peer's uncommitted entries
 	tailRead  int    // bytes of tail for which READs have been posted
-	reading   bool   // a READ of the record is in flight
-	readAt    int64  // when the last READ of the record was posted
-	seenAt    int64  // when the last successful READ of the record was posted
-	seen      uint64 // the highest incarnation that a record has shown
+	reading   bool   // a READ of the peer's status is in flight
+	readAt    int64  // when the last READ of the peer's status was posted
+	seenAt    int64  // when the last successful READ of the peer's status was posted
+	seen      uint64 // the highest incarnation that the peer's status has shown
 	score     int
 	moved     bool  // the heartbeat counter has changed since the peer was last scored
 	due       bool  // the current heartbeat interval has not been scored yet
 	movedAt   int64 // when the counter was last seen to have changed
 	still     int64 // number of intervals scored since movedAt
 	alive     bool
-	died      bool // the transport has reported the peer's death
+	died      bool // the peer's last failure was a death that the transport reported, not a timeout
 	refused   bool // a LayoutRefused event has been emitted for this incarnation
-	parts     int  // pending READs of the record and the log header, in state knowing
+	parts     int  // pending READs of the peer's status and log header, while p.state is "knowing"
 	waiting   int  // pending READs of log entries during an attempt to lead
 
 	suspected bool // this node suspects the peer as the leader, and has seen no progress since
 	stalled   bool // a majority suspects the peer, so the election skips it
 	stalledAt int64
 
-	asked uint64 // number of this node's current request for the peer's log, or 0
+	asked uint64 // number of this node's current request for permission to write the peer's log, or 0
 	state followerState
-	// roundSent is the last round of Reconfirm that was written to the peer, and roundAcked the
-	// last round whose WRITE succeeded.
+	// Node.Reconfirm checks in numbered rounds that this node is still the leader. roundSent is the
+	// last round that was written to the peer, and roundAcked is the last round whose WRITE
+	// succeeded.
 	roundSent, roundAcked uint64
 	// sent is the offset up to which the leader has posted WRITEs to the peer's log. acked is the
 	// offset up to which the peer is known to have the log.
 	sent, acked uint64
-	counts      bool // the peer is admitted; if it is also a voter, it counts towards a majority
-	voter       bool // the peer was already admitted when it granted write permission
+	counts      bool // the peer is admitted to vote; it counts towards a majority if it is one of the voters
+	voter       bool // the peer was already admitted to vote when it granted write permission
 	pushed      uint64
 	under       uint64 // the proposal number that the leader took in order to add this peer, or 0
 	given       uint64 // the last proposal number that was posted to the peer
 	number      uint64 // the proposal number that is known to be in the peer's log header
 	pinnedSince int64
 	// tellAgain is the earliest time to notify the peer again that it needs a snapshot. The delay
-	// gives its record time to show the reaction.
+	// gives the peer time to show its reaction in its published status.
 	tellAgain     int64
 	admitting     bool
-	roundTrip     int64 // duration of the fastest READ of this incarnation's record, or 0
+	roundTrip     int64 // duration of the fastest READ of this incarnation's status, or 0
 	lap           lap
-	indexInFlight bool   // a WRITE of a stored, durable or released index is in flight
-	toldStored    uint64 // the last stored index that was sent to the peer
-	toldDurable   uint64 // the last durable index that was sent to the peer
+	indexInFlight bool   // a WRITE of the index Node.stored, Node.durable or Node.released is in flight
+	toldStored    uint64 // the last value of Node.stored that was sent to the peer
+	toldDurable   uint64 // the last value of Node.durable that was sent to the peer
 	toldReleased  uint64
-	yieldedAt     int64 // when the peer handed over to this node; earlier READs are out of date
+	yieldedAt     int64 // when the peer handed the leadership to this node; earlier READs are out of date
 }
 
 // record is the status that a peer publishes in its background region (layout.go).
@@ -229,8 +232,8 @@ func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 	return p, nil
 }
 
-// Poll does all work that is possible without waiting. now is a monotonic time in ns. The steps
-// are:
+// Poll does all work that is possible without waiting. The argument now is a monotonic time in ns.
+// The steps are:
 //
 //  1. Handle the transport's events and completions, and check whether the leader has stalled.
 //  2. Serve requests for write permission. This comes before any step that relies on a permission.
@@ -238,7 +241,7 @@ func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 //  4. Publish this node's status and its disk's progress, and READ the peers' status.
 //  5. Determine which replica should lead.
 //
-// A node that finds a violated invariant stops: see Err. Poll does nothing after that.
+// A node that finds a violated invariant stops: see Node.Err. Poll does nothing after that.
 func (n *Node) Poll(now int64) {
 	if n.err != nil {
 		return

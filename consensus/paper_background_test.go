@@ -9,7 +9,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// This file tests the claims about the background plane (section 5 of the paper).
+// This file tests the Mu paper's claims about the background plane, which handles elections,
+// permissions and log recycling (section 5).
 
 // Section 3.1: each of the two planes has its own connections and memory. Any peer may write the
 // background region at any time, but cannot reach the log through it. Only the replica with write
@@ -246,7 +247,7 @@ func TestPaperAnEarlierLapIsEmpty(t *testing.T) {
 }
 
 // Section 5.2: a grant may arrive late, when the owner has already revoked it. So the candidate
-// READs the owner's record to check that it still has the permission.
+// READs the owner's published status to check that it still has the permission.
 func TestPaperALateAnswerIsNotBelieved(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.crash(1)

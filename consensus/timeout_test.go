@@ -87,8 +87,8 @@ func TestARestartIsNoDelay(t *testing.T) {
 	}
 }
 
-// A leader that was stopped until another replica took over must not raise the failure timeout
-// either. Its delay is about as long as the timeout, or slightly shorter.
+// A leader that was stopped until another replica took over must not raise the failure timeout. Its
+// delay is about as long as the timeout, or slightly shorter.
 func TestAStopIsNoDelay(t *testing.T) {
 	const interval = int64(7 * time.Millisecond)
 	for _, c := range []struct {
@@ -105,8 +105,8 @@ func TestAStopIsNoDelay(t *testing.T) {
 	}
 }
 
-// A handover is counted correctly even if it comes so soon after an election that no READ has shown
-// the successor that the old leader had won.
+// A handover comes so soon after an election that the successor has not yet READ who won that
+// election. The successor must still count the election and the handover correctly.
 func TestAHandOverSoonAfterAnElectionIsCountedAsOne(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.HeartbeatInterval = int64(5 * time.Millisecond) })
 	if err := s.nodes[1].HandOver(2); err != nil {

@@ -9,8 +9,8 @@ import (
 
 var hallLimits = book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 1024, Participants: 4, Sessions: 8}
 
-// hall implements machine with a real book.Market. It stores the events by session, as a server
-// does.
+// hall implements the interface machine with a real book.Market. It stores the events by session,
+// as a server does.
 type hall struct {
 	t       *testing.T
 	market  *book.Market

@@ -25,7 +25,8 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	if ev.Code != book.CancelOfSession && ev.Code != book.CancelOfParticipant {
 		asked = ev.Code
 	}
-	// This text names the unsupported field (see massCancelRequest).
+	// The Text in the request's stored details names the field that is not supported (see
+	// massCancelRequest).
 	if text := d.value(tagText); text != nil && ev.Reason == book.UnsupportedOrder {
 		e.bytes(tagText, text)
 	} else if ev.Reason != book.NoReason {

@@ -7,7 +7,7 @@ import (
 )
 
 // venue is a small fake of book.Market. It keeps the sequence numbers of one session in the same
-// way as the book. Its orders rest, and trade only when a test calls fill. It also stores the
+// way as the book. Its orders rest, and trade only when a test calls venue.fill. It also stores the
 // outbound events, for resends.
 type venue struct {
 	nextIn, nextOut uint64

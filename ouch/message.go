@@ -181,7 +181,7 @@ const (
 	CanceledCollar       CancelReason = 'K'
 	CanceledClosed       CancelReason = 'E'
 	// CanceledPostOnlyContra means that a post-only order would have traded with an order of the
-	// other side. Older servers send CanceledPostOnly in that case.
+	// other side. Only older servers send CanceledPostOnly, which has the same meaning.
 	CanceledPostOnlyContra CancelReason = 'G'
 	CanceledPostOnly       CancelReason = 'F'
 )

@@ -66,7 +66,8 @@ func markInvalid(c *book.Command, why book.Reason, code RejectReason) {
 // with its auction. All other Cross Types map to 0.
 var crosses = [256]book.TimeInForce{CrossOpening: book.OnOpen, CrossClosing: book.OnClose, CrossHalt: book.OnReopen}
 
-// cross returns the Cross Type for one of the book's times in force. It is the inverse of crosses.
+// cross returns the Cross Type for one of the book's times in force. It is the inverse of the table
+// crosses.
 func cross(tif book.TimeInForce) byte {
 	switch tif {
 	case book.OnOpen:

@@ -2,8 +2,9 @@ package ouch
 
 import "testing"
 
-// In a busy instrument, a Cancel can overtake the Replace that was sent before it. The order then
-// ends under its old UserRefNum, and the client must stop waiting for both requests.
+// While an instrument has postponed matching work, a Cancel can overtake the Replace that was sent
+// before it. The order then ends under its old UserRefNum, and the client must stop waiting for
+// both requests.
 func TestACancelOfAReplacementThatNeverCameIsSettled(t *testing.T) {
 	p := newPending(8)
 	p.applyReport(&Report{Type: Accepted, UserRefNum: 5, State: StateLive, Quantity: 10})

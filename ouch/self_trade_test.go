@@ -53,8 +53,8 @@ func TestSelfTradePrevention(t *testing.T) {
 	}
 }
 
-// An AIQ Canceled has 32 bytes. Under older rules, the event has no price of the prevented trade.
-// Such an event must still be encoded as a plain Canceled, so that a resent message has its
+// An AIQ Canceled has 32 bytes. In older cluster versions, the event has no price of the prevented
+// trade. Such an event must still be encoded as a plain Canceled, so that a resent message has its
 // original bytes.
 func TestAIQCanceledOnTheWire(t *testing.T) {
 	v := newVenue(t)

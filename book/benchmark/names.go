@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// entered has the benchmark's order number and the filled quantity of an order that was entered.
+// entered holds an order's number in the benchmark, and its filled quantity.
 type entered struct {
 	order uint64
 	// filled is the order's filled quantity. It is updated when the order comes to rest, and at
@@ -25,8 +25,8 @@ type names struct {
 }
 
 const (
-	// tableLen is the length of names.last. The benchmark's order numbers are dense, and lower than
-	// tableLen.
+	// tableLen is the length of the slice names.last. The benchmark's order numbers are dense, and
+	// normally lower than tableLen. Higher numbers go into the map names.high.
 	tableLen = 1 << 24
 	// mostOrders is how many different values fit in eight digits.
 	mostOrders = 100_000_000
@@ -64,7 +64,7 @@ func (n *names) find(id *book.ClientID, order uint64) {
 	binary.LittleEndian.PutUint64(id[:], digits(uint64(number)))
 }
 
-// of returns the entry of the order with a client order id.
+// of returns the element of n.entered for the order with the given client order id.
 func (n *names) of(id *book.ClientID) *entered {
 	return &n.entered[value(binary.LittleEndian.Uint64(id[:]))]
 }
@@ -86,7 +86,7 @@ func digits(v uint64) uint64 {
 	return high | (v-10*high)<<8 | 0x3030303030303030
 }
 
-// value is the inverse of digits: it converts eight ASCII digits to a number.
+// value is the inverse of the function digits: it converts eight ASCII digits to a number.
 func value(d uint64) uint64 {
 	d -= 0x3030303030303030
 	d = (d*10 + d>>8) & 0xff_00ff_00ff_00ff

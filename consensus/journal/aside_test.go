@@ -13,7 +13,8 @@ import (
 // withoutLinks is a disk without hard links, so SetAside must copy the files.
 type withoutLinks struct{ Disk }
 
-// The set-aside folder keeps the dropped records readable, even after the journal has continued.
+// The records that SetAside has saved in a folder stay readable there, even after the journal has
+// dropped them and continued.
 func TestSetAside(t *testing.T) {
 	for name, disk := range map[string]Disk{"links": SystemDisk(), "copies": withoutLinks{SystemDisk()}} {
 		t.Run(name, func(t *testing.T) {

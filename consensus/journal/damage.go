@@ -9,8 +9,8 @@ import (
 // with the records of another replica.
 type Damage struct {
 	// First and Last are the indexes of the first and the last damaged record. If Last is First-1,
-	// no record is missing, and Repair needs no other replica. If First is 0, the damaged records
-	// are unknown, and Repair cannot help.
+	// no record is missing, and Repair needs no other replica. If First is 0, it is not known which
+	// records are damaged, and Repair cannot help.
 	First, Last uint64
 	File        string
 	Offset      int64 // where the damage begins in the file
@@ -36,7 +36,7 @@ func (d *Damage) Error() string {
 
 func (d *Damage) Unwrap() error { return d.Err }
 
-// damages returns one Damage for each gap of a segment.
+// damages returns one Damage for each damaged range of bytes in a segment.
 func damages(s *segment, gaps []gap) (all []*Damage) {
 	for _, g := range gaps {
 		all = append(all, &Damage{

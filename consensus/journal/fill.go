@@ -8,17 +8,18 @@ import (
 	"slices"
 )
 
-// unfinishedName is a file that marks a directory into which a journal is being copied. Without it,
-// an incomplete copy would look like an older journal, and using it would silently lose entries.
+// unfinishedName is the name of a file that marks a directory into which a journal is being copied.
+// Without that file, an incomplete copy would look like an older journal, and using the copy would
+// silently lose entries.
 const unfinishedName = "unfinished"
 
 // ErrUnfinished means that a directory has an incomplete copy of a journal.
 var ErrUnfinished = errors.New("a copy of a journal was interrupted here, and it is incomplete: repeat the backup " +
 	"or the restore")
 
-// Fill creates a journal, and calls write to fill it. The directory must be empty, or left by an
-// interrupted call of Fill. The journal cannot be opened or read until it is complete. After an
-// error, Fill removes it.
+// Fill creates a journal, and calls the function write to fill it. The directory must be empty, or
+// left by an interrupted call of Fill. Others cannot open or read the journal until it is complete.
+// Fill removes a journal that it could not complete.
 func Fill(dir string, o Options, write func(*Journal) error) error {
 	if used, err := Used(dir); err != nil {
 		return err

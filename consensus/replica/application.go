@@ -13,8 +13,8 @@ type Application interface {
 	// order. The payload is valid only until Apply returns.
 	//
 	// An application may split a long command over several payloads. An empty payload means that
-	// such an incomplete command will not be continued: either a new leader has taken over, or the
-	// leader's Propose had nothing more.
+	// such an incomplete command will not be continued. Either a new leader has taken over, or the
+	// leader's Propose had nothing more to append.
 	Apply(payload []byte)
 	// Lead is called when this replica is the leader and has applied everything that earlier
 	// leaders committed. From then on its answers are up to date.
@@ -27,11 +27,11 @@ type Application interface {
 	// the state of another replica.
 	Follow(reason string) (keep bool)
 	// Propose appends the next payload to dst. The parameter room limits the payload's size, in
-	// bytes. Propose returns dst unchanged if there is nothing to propose. The loop calls it only
-	// between Lead and Follow, normally in every turn.
+	// bytes. Propose returns dst unchanged if there is nothing to propose. The replica's loop calls
+	// it only between Lead and Follow, normally in every iteration.
 	Propose(now int64, dst []byte, room int) []byte
-	// Turn is called at the end of a turn of the loop, so that the application can send answers and
-	// check its timers. It reports whether there was any work.
+	// Turn is called at the end of an iteration of the replica's loop, so that the application can
+	// send answers and check its timers. It reports whether there was any work.
 	Turn(now int64) (worked bool)
 	// Rest is called before the loop sleeps. It returns false if work is waiting, and the loop then
 	// does not sleep. A goroutine that adds work after this call must call Replica.Wake.
@@ -56,15 +56,16 @@ type Paced interface {
 }
 
 // Prompt is implemented by an application whose clients wait for each answer before they send the
-// next command. To answer sooner, the leader begins each turn with Receive, Propose, Apply and
-// Answer. The rest of the turn, including Application.Turn, comes after the answer. It is skipped
-// for up to 50 µs while such commands keep arriving.
+// next command. To answer sooner, the leader begins each iteration of its loop with Receive. If a
+// command is waiting, it calls Propose, Apply and Answer next. The rest of the iteration, including
+// Application.Turn, comes after the answer. That rest is skipped for up to 50 µs while such
+// commands keep arriving.
 type Prompt interface {
 	// Receive reads what clients have sent, and reports whether any command is waiting for Propose.
 	Receive(now int64) (waiting bool)
-	// Answer sends the answers to the payloads that are applied and released. It returns true if a
-	// client may send its next command within microseconds. The loop then polls briefly for that
-	// command before it does the rest of the turn.
+	// Answer sends the answers to the payloads that are applied and meet the durability policy. It
+	// returns true if a client may send its next command within microseconds. The loop then polls
+	// briefly for that command before it does its other work.
 	Answer(now int64) (soon bool)
 }
 
@@ -119,16 +120,17 @@ func complete(s Staged) error {
 // Replayer is implemented by a Staged that can skip some work for entries that are far from the end
 // of the journal.
 type Replayer interface {
-	// Replay is called instead of Apply while the journal is replayed. The parameter following is a
-	// lower bound for the bytes of all later payloads in the journal.
+	// Replay is called instead of Staged.Apply while the journal is replayed up to its end. The
+	// parameter following is a lower bound for the bytes of all later payloads in the journal.
 	Replay(payload []byte, following uint64) error
 }
 
 // Interruptible is implemented by a State whose copying can be cancelled. A follower that is
 // elected in the middle of a snapshot can then lead at once.
 type Interruptible interface {
-	// CopyUnless is called instead of Copy. It must call stop often. If stop returns true,
-	// CopyUnless gives up and returns false.
+	// CopyUnless may be called instead of State.Copy, when the replica copies its state as a
+	// follower. It must call stop often. If stop returns true, CopyUnless gives up and returns
+	// false.
 	CopyUnless(stop func() bool) (copied bool)
 }
 
@@ -140,15 +142,17 @@ type Trimmer interface {
 }
 
 // Stores is implemented by a Staged whose state consists mostly of append-only stores. The replica
-// first fetches these stores in pieces, while the sending replica keeps running. The State that
-// follows must contain whatever was added since. The application must implement PieceOf.
+// first fetches these stores in pieces, while the sending replica keeps running. It then fetches a
+// State, which must contain whatever was added to the stores meanwhile. The Application must
+// implement PieceOf.
 type Stores interface {
 	// LoadPiece reads one piece of the stores. It returns true if there may be another piece.
 	LoadPiece(piece io.Reader) (more bool, err error)
 }
 
-// PieceOf is the sending side of Stores. Piece gets the result of the receiver's Staged.Has, and
-// returns the next part of the stores that the receiver lacks, of limited size. The loop calls it.
+// PieceOf is the sending side of Stores, and the replica's loop calls it. Piece gets the result of
+// the receiver's Staged.Has. It returns the next part of the stores that the receiver lacks, of
+// limited size.
 type PieceOf interface {
 	Piece(has string) (io.WriterTo, error)
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // Keeper keeps entries for longer than the journal does, for example as hard links to its segments.
-// Its methods may wait for a disk. They are called one at a time, and never by a running loop.
+// Its methods may wait for a disk. They are called one at a time, and never by the replica's loop
+// while it runs consensus.
 type Keeper interface {
 	// Keep is called after each new snapshot, once all entries up to the snapshot are synced. If
 	// the result prune is true, the journal drops its old snapshots, and the entries that neither
@@ -25,6 +26,8 @@ type Keeper interface {
 }
 
 // keep waits until the entries up to the snapshot's index are synced, and then calls Keeper.Keep.
+// Without a Keeper, it allows pruning at once. If the journal fails or closes first, it forbids
+// pruning.
 func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 	if s.r.cfg.Keeper == nil {
 		return math.MaxUint64, true
@@ -38,8 +41,8 @@ func (s *storage) keep(snapshot uint64) (needed uint64, prune bool) {
 }
 
 // passToKeeper passes the entries up to the given index to the Keeper, before the journal restarts.
-// A journal of an earlier epoch may have entries after the base of the current epoch. The cluster
-// has given those entries up, so the Keeper must not keep them.
+// A journal of an earlier epoch may have entries after the position at which the current epoch
+// began. The cluster has given those entries up, so the Keeper must not keep them.
 func (s *storage) passToKeeper(until uint64, r epoch.Record) error {
 	if s.r.cfg.Keeper == nil {
 		return nil

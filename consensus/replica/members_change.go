@@ -24,8 +24,8 @@ import (
 //	move      demote, and then it gets the new addresses
 //
 // A voter leaves in two steps, because the others may need its vote until they know that it is a
-// non-voter. The next step depends only on the current list. So a new leader continues the change
-// when the caller repeats it.
+// non-voter. The next step depends only on the current list of members. So a new leader continues
+// the change when the caller repeats it.
 
 // ChangeKind says what a Change does.
 type ChangeKind string
@@ -39,10 +39,10 @@ const (
 	MoveMember    ChangeKind = "move"
 )
 
-// Change is a change of one member. AddMember and MoveMember use the addresses in Member, and make
-// the member a voter when it has caught up there, unless NonVoter is set. The other kinds need only
-// Member.ID. If a MoveMember changes only Details, the member stays a voter or a non-voter as
-// before.
+// Change is a change of one member. AddMember and MoveMember use the addresses in Member. They make
+// the member a voter when it has caught up at those addresses, unless Member.NonVoter is set. The
+// other kinds need only Member.ID. If a MoveMember changes only Member.Details, the member stays a
+// voter or a non-voter as before.
 type Change struct {
 	Kind   ChangeKind `json:"kind"`
 	Member Member     `json:"member"`
@@ -52,7 +52,7 @@ type Change struct {
 var (
 	// ErrRefused means that the change is not possible, or not at present.
 	ErrRefused = errors.New("the change of members is refused")
-	// ErrUnchanged means that the list already is as the change would make it.
+	// ErrUnchanged means that the list of members already is as the change would make it.
 	ErrUnchanged = errors.New("nothing to change")
 	// ErrPending means that the step has to wait, and StepChange should be called again.
 	// ChangeMembers does not return it.
@@ -65,8 +65,8 @@ const (
 
 	changeEvery = time.Millisecond
 	// refusalTimeout is how long ChangeMembers retries after a followersRefusal, because a new
-	// leader may not have confirmed all followers yet. stepTimeout is how long one step may be
-	// pending.
+	// leader may not have brought all followers up to date yet. stepTimeout is how long
+	// ChangeMembers retries one step after ErrPending.
 	refusalTimeout = time.Second
 	stepTimeout    = 20 * time.Second
 )
@@ -79,7 +79,7 @@ func (e followersRefusal) Unwrap() error { return e.error }
 // Temporary reports that the same change may be possible later.
 func (followersRefusal) Temporary() bool { return true }
 
-// ChangeMembers makes a change, and returns the new list when a majority has stored it.
+// ChangeMembers makes a change, and returns the new list of members when a majority has stored it.
 //
 // After ErrNotLeader, a part of the change may be done, and the caller should repeat it at the new
 // leader. A leader that would lose its vote hands over, and returns ErrNotLeader. Any goroutine
@@ -138,8 +138,8 @@ func (r *Replica) explainRefusal(c Change, err error) error {
 }
 
 // StepChange proposes the next step of a change, and returns nil if it did. It returns ErrUnchanged
-// when the change is complete. Only functions that Do runs may call it. It is meant for embedded
-// replicas; other programs call ChangeMembers.
+// when the change is complete. Only a function that Replica.Do runs may call it. It is meant for
+// embedded replicas, whose owner drives the loop itself. Other programs call ChangeMembers.
 func (r *Replica) StepChange(c Change) error {
 	switch {
 	case !r.node.Leading():
@@ -166,7 +166,8 @@ func (r *Replica) StepChange(c Change) error {
 	return err
 }
 
-// planStep returns the list after the next step of a change, and the log entry for that step.
+// planStep returns the list of members after the next step of a change, and the log entry for that
+// step.
 func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) {
 	if !r.node.Leading() {
 		return next, nil, ErrNotLeader
@@ -188,7 +189,7 @@ func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) 
 	return next, entry, nil
 }
 
-// step returns the list after the next step of a change.
+// step returns the list of members after the next step of a change.
 func (m Membership) step(c Change) (Membership, error) {
 	id, wanted := c.Member.ID, c.Member
 	is, listed := m.Member(id)
@@ -294,7 +295,8 @@ func (r *Replica) checkAddresses(list Membership) error {
 	return nil
 }
 
-// promoteJoining promotes the first member that is Joining and has caught up.
+// promoteJoining proposes to make a member a voter, if that member has Member.Joining set and has
+// caught up. It handles the first such member only.
 func (r *Replica) promoteJoining() {
 	for _, m := range r.members.voting.Members {
 		if m.Joining && r.lead.current {

@@ -5,8 +5,9 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// storeMembers writes the known list into the epoch file, and tells the epoch.Member to exchange
-// messages with the members of that list. The caller holds s.mu.
+// storeMembers writes a list of members into the epoch file, and tells the epoch.Member to exchange
+// messages with those members. It does nothing if the file has that list already. The caller holds
+// s.mu.
 func (s *storage) storeMembers(m *epoch.Member, list *Membership) error {
 	if s.file.Members == list {
 		return nil
@@ -37,8 +38,8 @@ func (s *storage) noteMembers(r *journal.Record) {
 }
 
 // findMembers reads the list of members at the end of the journal into s.members, unless it is
-// there already. The loop must not be running. findMembers reports no error: an unreadable journal
-// fails when its state is loaded, which is before the list is used.
+// there already. The loop must not be running. findMembers reports no error, because an unreadable
+// journal also makes loading the state fail, and that happens before the list is used.
 func (s *storage) findMembers() {
 	if known := s.members.Load(); s.lost || known != nil && known.Index <= s.at.Index {
 		return
@@ -60,8 +61,9 @@ func (s *storage) findMembers() {
 	}
 }
 
-// tellMembers passes the voters at the end of the journal to the epoch.Member. Their list also
-// becomes the known list if it is newer.
+// tellMembers passes the voters at the end of the journal to the epoch.Member. The replica also
+// adopts the journal's list of members, if it belongs to this cluster and is newer than the list
+// that the replica knows.
 func (s *storage) tellMembers(m *epoch.Member) {
 	var list Membership
 	if known := s.members.Load(); known != nil {
@@ -73,8 +75,9 @@ func (s *storage) tellMembers(m *epoch.Member) {
 	}
 }
 
-// JournalMembers returns the members at the end of the journal in a directory, such as a folder
-// that was set aside. If Version is 0, the members were never changed, and the list may be empty.
+// JournalMembers returns the members at the end of the journal in a directory, such as a folder of
+// entries that the cluster has given up. If the result's Version is 0, the members were never
+// changed, and the list may be empty.
 func JournalMembers(dir string) (list Membership, err error) {
 	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
 	if err != nil {

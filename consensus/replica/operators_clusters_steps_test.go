@@ -110,8 +110,8 @@ func (c *cluster) reuse(address string) string {
 	return address
 }
 
-// succeed gives this cluster a member with the address and the id of a host that has left the other
-// cluster.
+// succeed gives this cluster a member with the address and the id of the host "gone", which has
+// left the other cluster.
 func (c *cluster) succeed(gone *host) {
 	if !slices.Contains(*c.free, gone.address) || c.finding != nil {
 		return
@@ -146,7 +146,8 @@ func (c *cluster) changeMembers(kind ChangeKind, m Member) {
 	c.awaitServing(slices.DeleteFunc(all, func(h *host) bool { return h.id == m.ID })...)
 }
 
-// ask runs f while the simulated clock advances, because f waits for the loops of replicas.
+// ask runs f while the simulated clock advances. The clock must advance, because f waits for the
+// loops of replicas.
 func (c *cluster) ask(f func()) {
 	var done atomic.Bool
 	go func() {
@@ -159,7 +160,7 @@ func (c *cluster) ask(f func()) {
 	}
 }
 
-// joinThrough gives a host the configuration that serve --join writes.
+// joinThrough gives a host the configuration that the command "exchange serve --join" writes.
 func (c *cluster) joinThrough(h, member *host) {
 	h.join, h.members, h.follows, h.policy = member.address, nil, true, ""
 	c.await("the voters name no durability", nil, func(*process) bool {
@@ -458,8 +459,7 @@ func (c *cluster) checkCommands() {
 	}
 }
 
-// mountForeignDisk starts a member with a journal from the other cluster, which has the same member
-// id.
+// mountForeignDisk starts a member with the journal of the other cluster's member with the same id.
 func (c *cluster) mountForeignDisk() {
 	c.haveVoters(3)
 	for _, h := range c.running() {
@@ -524,8 +524,8 @@ func (c *cluster) restartWith(h *host, policy string) {
 }
 
 // halfLackJournals reports whether orders must pause because exactly half of the voters have no
-// journal. The policy disk then cannot be met, and there is no majority to lower it. The manual
-// says to restart the next replica in that case.
+// journal. The durability policy "disk" then cannot be met, and there is no majority to lower it.
+// The manual says to restart the next replica in that case.
 func (c *cluster) halfLackJournals() bool {
 	voters, lacking := c.list.voters(), 0
 	for _, m := range voters {
@@ -536,7 +536,7 @@ func (c *cluster) halfLackJournals() bool {
 	return c.inForce == policyDisk && 2*lacking == len(voters)
 }
 
-// weakenOneFile gives one voter a weaker policy, and lets it lead.
+// weakenOneFile gives one voter a weaker durability policy in its configuration, and lets it lead.
 func (c *cluster) weakenOneFile() {
 	c.haveVoters(3)
 	h := c.voters()[0]

@@ -121,7 +121,7 @@ func (o *operator) bootBesideOldSite(voters, standby []*host) {
 	o.bringBack()
 }
 
-// changeAt completes a change of members at a site that is fenced.
+// changeAt completes a change of members at a site that no client can reach.
 func (o *operator) changeAt(site []*host, kind ChangeKind, id int) {
 	complete := func(h *host) bool {
 		p := h.process.Load()
@@ -173,8 +173,9 @@ func (o *operator) bootAfterChanges(voters, standby []*host) {
 	}
 }
 
-// bootBehindCutLink starts the new site while the link is down, so that both sites run. Neither
-// site may end the other, and a command must go to the history of its configuration file.
+// bootBehindCutLink starts the site that took over while the link between the sites is down, so
+// that both sites run. Neither site may stop the other. An operator's command must reach the site
+// that its configuration file belongs to.
 func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	o.failedTakeOver(voters, standby)
 	o.separate(voters)
@@ -198,8 +199,8 @@ func (o *operator) bootBehindCutLink(voters, standby []*host) {
 	}
 }
 
-// survey acts like exchange recover with the configuration of a running host. If the host is nil,
-// the command runs on a machine without a replica.
+// survey acts like the command "exchange recover" with the configuration of a running host. If the
+// host is nil, the command runs on a machine without a replica.
 func (o *operator) survey(at *host) (s Survivors, err error) {
 	cfg := o.config(nil)
 	if at != nil {
@@ -215,9 +216,9 @@ func (o *operator) survey(at *host) (s Survivors, err error) {
 	return s, err
 }
 
-// recoverAfterGivingUp gives a takeover up, while members that have followed the takeover stay in
-// the list. Then two voters lose their disks. The recommended choice must be the third voter, and
-// not the history that was given up.
+// recoverAfterGivingUp abandons a takeover, while members that have followed the takeover stay in
+// the cluster. Then two voters lose their disks. Recovery must recommend the third voter, and not a
+// member of the abandoned takeover.
 func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	o.failedTakeOverBy(standby[:1], voters, standby, func() { o.run(time.Second, nil) })
 	o.start(standby...)
@@ -273,9 +274,9 @@ func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
 	o.bringBack()
 }
 
-// loseDisksBesideStandby destroys the disks of two voters while the third voter is behind. The
-// stated loss of continuing from that voter must include the standby's entries, and the recommended
-// choice must lose nothing.
+// loseDisksBesideStandby destroys the disks of two voters while the third voter is behind. Recovery
+// must say that continuing from that voter would lose the standby's entries. The choice that it
+// recommends must lose nothing.
 func (o *operator) loseDisksBesideStandby(voters, standby []*host) {
 	behind := pick(o.random, voters...)
 	o.end(stopped, behind)
@@ -333,8 +334,8 @@ func (o *operator) loseWithOrders(voters, standby []*host) (*host, []string) {
 	return leader.host, had
 }
 
-// removeOldSite lets the new site remove the old members before they return. They must still set
-// their lost orders aside.
+// removeOldSite lets the new site remove the old members before they return. The old members must
+// still save the orders that the new site lacks in a separate folder.
 func (o *operator) removeOldSite(voters, standby []*host) {
 	o.separate(voters)
 	leader, had := o.loseWithOrders(voters, standby)
@@ -347,8 +348,8 @@ func (o *operator) removeOldSite(voters, standby []*host) {
 }
 
 // forkBeforeTheBase gives the standby entries that no voter's disk gets before the power fails. The
-// voters then use the same indexes for other orders, so the two histories differ before the base of
-// the takeover.
+// voters then use the same indexes for other orders. So the two sites' logs already differ before
+// the position from which the takeover continues.
 func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.stopDisks(ids(voters)...)
 	o.enter(10 + o.random.IntN(30))
@@ -361,8 +362,8 @@ func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 	o.checkListOfLosses(leader, had)
 }
 
-// checkListOfLosses checks that a host has set aside exactly those of its orders that the new
-// history lacks.
+// checkListOfLosses checks that a host has saved, as lost, exactly those of its orders that the new
+// site lacks.
 func (o *operator) checkListOfLosses(h *host, had []string) {
 	o.awaitLeader("the new site does not run")
 	if o.finding != nil {
@@ -385,8 +386,8 @@ func (o *operator) checkListOfLosses(h *host, had []string) {
 		})
 	}
 	o.mu.Unlock()
-	// The first lost orders may be only in a snapshot. In the exchange, the daily records have
-	// those orders.
+	// The first lost orders may be only in a snapshot. A real exchange has those orders in its
+	// daily archive of log entries (package records).
 	pruned := len(listed) > 0 && len(listed) < len(lost) && !o.hasEntryOf(h, lost[0])
 	if pruned {
 		lost = lost[len(lost)-len(listed):]

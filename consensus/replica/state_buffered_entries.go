@@ -7,14 +7,15 @@ import (
 )
 
 // aside buffers the entries that are committed while the state is being copied, and cannot be
-// applied yet. They are taken out of the log because the log is small. Otherwise the leader would
-// have to wait for this replica to read them, and could propose nothing.
+// applied yet. They are taken out of the log because the log is small. If they stayed there, the
+// log would fill up, and the leader could propose nothing until this replica had read them.
 type aside struct {
 	entries []consensus.Entry
 	bytes   int // the total size of their payloads
 }
 
-// asideBytes bounds the buffered payloads. Further entries stay in the log.
+// asideBytes is the size of the buffered payloads at which buffering stops. Further entries stay in
+// the log.
 const asideBytes = 256 << 20
 
 // setAside moves the committed entries from the node's log into the buffer.

@@ -23,34 +23,36 @@ import (
 // This file has the receiver's side of a state transfer (state_source.go has the requests). The
 // receiver loads everything into a Staged, outside the loop:
 //
-//  1. begin looks for a state of its own that lacks only entries (state_continue.go). If there is
+//  1. fetch.begin looks for a local state that lacks only entries (state_continue.go). If there is
 //     one, steps 2 and 3 are skipped.
-//  2. pieces fetches the application's Stores, which only grow, piece by piece.
-//  3. state fetches the rest of the state, at one position of the log.
-//  4. follow fetches the entries after that position, until the remaining ones are in the log.
-//  5. install makes the loop continue from that state.
+//  2. fetch.pieces fetches the application's append-only stores, one part at a time (see Stores).
+//  3. fetch.state fetches the rest of the state, at one position of the log.
+//  4. fetch.follow fetches the entries after that position, until the remaining ones are in the
+//     log.
+//  5. fetch.install makes the loop continue from that state.
 
 const (
 	// fetchPause is how long a replica waits before it asks the others again.
 	fetchPause = 50 * time.Millisecond
-	// headerTimeout bounds the wait for the beginning of an answer. It is long, because the source
-	// copies its state first.
+	// headerTimeout bounds the wait for the header of another replica's answer. It is long, because
+	// that replica may have to copy its state first. The repair of a journal uses it as the timeout
+	// for a whole request (journal_repair.go).
 	headerTimeout = time.Minute
-	// maxPieces bounds the pieces that are fetched from one source. Even the largest stores have
-	// fewer.
+	// maxPieces bounds how many parts of the append-only stores are fetched in one attempt. Even
+	// the largest stores have fewer.
 	maxPieces = 1 << 14
-	// urgentAfter is how long only followers are asked for their state. After that the leader has
-	// to copy its own state too.
+	// urgentAfter is the time after which requests for the state are marked as urgent. A leader
+	// that has a working follower refuses other requests, so that a follower makes the copy.
 	urgentAfter = 3 * time.Second
 	// installTries bounds the attempts to install a state. An attempt fails if the log no longer
-	// has the entries after the state, and more entries are fetched before the next one.
+	// has the entries after the state. More entries are then fetched before the next attempt.
 	installTries   = 8
 	entriesRequest = "/v1/state/entries?after="
 	maxEntries     = longestPiece + 2*tailChunkBytes + 64<<20
 )
 
-// ErrStaged means that the received data does not continue the staged state, which therefore cannot
-// be used. The methods of a Staged return errors that wrap it.
+// ErrStaged means that the received data does not fit the state that a Staged has loaded so far, so
+// that state cannot be used. The methods of a Staged return errors that wrap it.
 var ErrStaged = errors.New("the received data does not continue the staged state")
 
 // Transfer describes the transfer of a state: its source, size and duration.
@@ -63,8 +65,8 @@ type Transfer struct {
 
 // fetchState asks the other voters for their state until one sends it, and installs that state. It
 // asks followers before the leader, because a replica applies nothing while it copies its state,
-// and the leader's clients would have to wait. If a source dies, the part that was received is
-// kept.
+// and the leader's clients would have to wait. If the sending replica dies, the part that was
+// received need not be fetched again.
 func (r *Replica) fetchState() {
 	r.fetches.Add(1)
 	if !r.fetching.CompareAndSwap(false, true) {
@@ -145,8 +147,9 @@ func (r *Replica) sources() (all []Member) {
 // Ask sends a request to another replica's Answer, and returns the answer.
 type Ask func(request string) (io.ReadCloser, error)
 
-// TakeState fetches the state of one other replica. It is meant for embedded replicas, whose owner
-// chooses the source and carries the data. Other replicas fetch their state by themselves.
+// TakeState fetches the state of one other replica. It is meant for embedded replicas, where the
+// embedding program chooses the source and carries the data. Other replicas fetch their state by
+// themselves.
 func (r *Replica) TakeState(ask Ask) error {
 	f := fetch{r: r, began: time.Now(), life: *r.life.Load()}
 	return f.from(ask)
@@ -165,10 +168,11 @@ type fetch struct {
 	began    time.Time
 	done     Transfer
 
-	// continues is true if this replica has a state that lacks only entries (state_continue.go).
+	// continues is true if this replica already has an older state, and needs only the entries
+	// after it (state_continue.go).
 	continues bool
-	live      bool // true if that state is the running application's, and not a Staged
-	refused   int  // how many sources have refused because they lack these entries
+	live      bool // true if the transfer continues the running application's state, and not a Staged
+	refused   int  // how many sources have refused because they lack the entries after that state
 }
 
 // from fetches the state from one source, and installs it.
@@ -196,7 +200,8 @@ func (f *fetch) from(ask Ask) (err error) {
 	return f.follow()
 }
 
-// pieces fetches the stores that only grow, while the source continues to apply entries.
+// pieces fetches the application's append-only stores in parts, while the source continues to apply
+// entries.
 func (f *fetch) pieces() error {
 	stores, ok := f.staged.(Stores)
 	if !ok {
@@ -224,7 +229,7 @@ func (f *fetch) pieces() error {
 	return fmt.Errorf("%w: more than %d pieces", ErrStaged, maxPieces)
 }
 
-// state fetches the state at one position.
+// state fetches the source's state at one position of the log, and loads it into f.staged.
 func (f *fetch) state() error {
 	request := "/v1/state?has=" + url.QueryEscape(f.staged.Has())
 	if time.Since(f.began) > urgentAfter {
@@ -305,9 +310,9 @@ func (f *fetch) follow() error {
 }
 
 // askPolicy asks the source for the durability policy in effect, which is not part of a state. The
-// source may be further in the log than the state, and may have a weaker policy by then. That is
-// safe: the policy is lowered only after the earlier entries were stored as the stronger policy
-// demands.
+// source may have applied entries after the fetched state, and may have a weaker policy by then.
+// That is safe: the policy is lowered only after the earlier entries were stored as the stronger
+// policy demands.
 func (f *fetch) askPolicy() error {
 	r := f.r
 	own := policyNamed(r.cfg.Durability)
@@ -325,7 +330,7 @@ func (f *fetch) askPolicy() error {
 	p.logged = cmp.Or(policyNamed(source.Logged), p.policy)
 	p.loweredFrom = policyNamed(source.LoweredFrom)
 	p.loweredAt = Now() - int64(source.LoweredAgo)
-	if f.continues { // the source may have fewer entries than this journal, or no state
+	if f.continues { // the source may have fewer entries than this journal, or may not have loaded its state
 		named, _ := r.storage.named.get()
 		p.policy, p.logged = max(p.policy, named), max(p.logged, named)
 		if source.InForce == "" {
@@ -373,8 +378,9 @@ func (f *fetch) install() error {
 			return
 		}
 		f.r.putInEffect(f.policy)
-		// The node needs the state's voters only if it continues from the state's position.
-		// Otherwise it still has its log, and finds the changes of members there.
+		// The consensus node needs the voters of the fetched state only if it restarts at that
+		// state's position. Otherwise the node still has its log, and finds the changes of members
+		// there.
 		if list := f.r.takeMembers(f.members); atNode {
 			f.r.connectMembers(false)
 			f.r.setVoters(list)
@@ -426,8 +432,9 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 	return read(body)
 }
 
-// httpClient returns a client for requests to other members. The first timeout bounds a request
-// with its whole answer, and the second bounds the wait for the answer's header. 0 means no bound.
+// httpClient returns a client for requests to other members. The argument whole bounds a request
+// with its whole answer, and is extended for a distant member. The argument header bounds the wait
+// for the answer's header. 0 means no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
 		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.requestID()}}

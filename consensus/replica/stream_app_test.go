@@ -9,17 +9,19 @@ import (
 	"exchange/rdmaio"
 )
 
-// relay is an application whose members send numbered records. Its state checks that each stream's
-// records arrive once, in order, complete, and only while the stream is open.
+// relay is an application whose members each send a stream of numbered messages (records) to the
+// leader. Its state checks that each stream's records arrive once, in order, complete, and only
+// while the stream is open.
 type relay struct {
 	r     *Replica
 	id    int
 	state relayState
 	fail  func(error)
 
-	// If off is set, streams are not in effect. If unwanted is set, this member wants no stream.
+	// If the field off is set, the cluster does not use streams. If the field unwanted is set, this
+	// member wants no stream.
 	off, unwanted bool
-	holds         int // the id of a member whose records the leader skips with Pass
+	holds         int // the id of a member whose records the leader skips with Streams.Pass
 	perEntry      int // the most records in one entry; 0 for as many as fit
 	longest       int // the most padding in a record, in bytes
 	due           int // how many records are still to be sent

@@ -128,8 +128,8 @@ func (s *script) step(st step) {
 	}
 }
 
-// setNumber raises one of the session's sequence numbers. text is NEXTSENDERSEQNUM=7 for the
-// venue's, or NEXTTARGETSEQNUM=7 for the client's.
+// setNumber raises one of the session's sequence numbers. The argument has the form
+// NEXTSENDERSEQNUM=7 for the venue's number, or NEXTTARGETSEQNUM=7 for the client's.
 //
 // It applies commands for a connection that does not exist. That connection logs on with a
 // MsgSeqNum that is far too high, so the Logon uses up no inbound sequence number. It then sends

@@ -18,8 +18,8 @@ func (p *progressing) Progress() replica.Progress {
 	return replica.Progress{Applied: consensus.Position{Index: p.applied}}
 }
 
-// holding makes a source hold back its reports and feed messages until the test releases their
-// entries. It returns the source's fake loop.
+// holding makes a test replica hold back its reports and feed messages, until the test declares
+// that their entries meet the durability policy. It returns the replica's fake loop.
 func holding(s *source) *progressing {
 	at, cfg := &progressing{}, *s.r.cfg
 	cfg.Durability, s.r.cfg = replica.DurabilityMemory, &cfg
@@ -28,14 +28,15 @@ func holding(s *source) *progressing {
 	return at
 }
 
-// A replica's stores must have only the output of the released entries, however many entries it has
-// applied. A second replica that copies its state, including unreleased entries, must have the same
-// stores. Both replicas must then release the remaining output in the same order.
+// An entry is released when it meets the durability policy. A replica's stores must have only the
+// output of the released entries, however many entries it has applied. A second replica that copies
+// its state, including unreleased entries, must have the same stores. Both replicas must then
+// release the remaining output in the same order.
 func TestOutputWaitsUntilItIsReleased(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, decide := openSources(t, 2)
-		open, held := all[0], all[1] // the first source releases each entry at once
+		open, held := all[0], all[1] // the first replica publishes each entry's output at once
 		first := uint64(len(held.entries))
 		// feedAt and reportsAt have the positions of the feed store and the report store after each
 		// entry. Element 0 belongs to the entry whose index is in the variable first.

@@ -23,20 +23,21 @@ import (
 )
 
 const (
-	// trimEvery is how often the daily records are checked for days that must be removed because of
-	// their age or size.
+	// trimEvery is how often the daily records, the archive of each day's log entries, are checked
+	// for days that must be removed because of their age or size.
 	trimEvery = 5 * time.Second
-	// longestFillPause is the longest pause between two attempts to fill gaps in the daily records.
-	// The pause starts at trimEvery, and doubles after each failure.
+	// longestFillPause is the longest pause between two attempts to fetch entries that are missing
+	// from the daily records. The pause starts at trimEvery, and doubles after each failure.
 	longestFillPause = 5 * time.Minute
 )
 
-// keptRecords has the replica's state for its daily records (package records).
+// keptRecords has the replica's state for its daily records, the archive of each day's log entries
+// (package records).
 type keptRecords struct {
 	keeper    *records.Keeper // nil if the replica keeps no daily records
 	histories atomic.Pointer[[]records.History]
 	jumps     atomic.Pointer[[]ledger.Jump]
-	// A send on the channel wanted starts the next attempt to fill gaps immediately.
+	// A send on the channel wanted starts the next attempt to fetch missing entries immediately.
 	wanted chan struct{}
 }
 
@@ -70,8 +71,9 @@ func (r *Replica) openRecords(on *replica.Config) {
 	on.Keeper = r.records.keeper
 }
 
-// watchRecords starts two goroutines. One removes old days from the daily records, and the other
-// fills gaps from other replicas. The returned function stops both, and waits for them.
+// watchRecords starts two goroutines, if the replica keeps daily records (package records). One
+// removes old days, and the other fetches missing entries from other replicas. The returned
+// function stops both, and waits for them.
 func (r *Replica) watchRecords() (stop func()) {
 	k := r.records.keeper
 	if k == nil {
@@ -79,8 +81,9 @@ func (r *Replica) watchRecords() (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	trimmed, filled := make(chan struct{}), make(chan struct{})
-	// The function every calls its argument do repeatedly while the replica has a state. Each call
-	// returns the pause before the next call. A value on the channel wanted ends the pause early.
+	// The function "every" calls its argument "do" repeatedly, but only while the replica has
+	// loaded the replicated state. Each call returns the pause before the next call. A value on the
+	// channel wanted ends the pause early.
 	every := func(ended, wanted chan struct{}, do func() time.Duration) {
 		defer close(ended)
 		for pause := time.Second; ; {
@@ -137,8 +140,8 @@ func recordsPeers(c *config.Config) (all []records.Peer) {
 	return all
 }
 
-// recordsPart answers another replica's request for a part of the daily records (recordsPeers), or
-// for the list of the records that this replica has (mayLeave).
+// recordsPart answers another replica's request about the daily records. The request is either for
+// a part of them (see recordsPeers), or for a list of what this replica has (see mayLeave).
 func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	if r.records.keeper == nil {
 		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)
@@ -191,7 +194,8 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 	return err
 }
 
-// allHistories lists the histories that a restore, a forced recovery or a takeover has begun.
+// allHistories lists the points at which the cluster has begun a new history of its log, by a
+// restore, a forced recovery or a takeover.
 func (k *keptRecords) allHistories() []records.History {
 	if marks := k.histories.Load(); marks != nil {
 		return *marks

@@ -83,7 +83,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	}
 	r.reloadMembers(fresh)
 	if s := r.members.status.Load(); fresh.Join != "" || s != nil && s.Version > 0 {
-		next.Members, next.Join = fresh.Members, fresh.Join // a restart would not change the members either
+		next.Members, next.Join = fresh.Members, fresh.Join // the members come from the cluster, even after a restart
 	}
 	r.file.reloaded(fresh)
 	r.peers.Reloaded(next.SharedSettings())
@@ -107,7 +107,8 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 
 // admitted returns the sessions or accounts that were in the configuration file when the replica
 // started, and are still in the reloaded file. The result has the credentials from the reloaded
-// file. Before book.ReferenceBehaviour, only these sessions and accounts may log on after a reload.
+// file. Before cluster version book.ReferenceBehaviour, only these sessions and accounts may log on
+// after a reload.
 func admitted[S any](started, fresh []S, name func(S) string, take func(s *S, of S)) (all []S) {
 	byName := map[string]S{}
 	for _, f := range fresh {

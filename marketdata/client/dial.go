@@ -42,8 +42,8 @@ const answerTimeout = 15 * time.Second
 
 // readAnswer reads the server's packets after a login, and passes each packet to the function take.
 // It returns when that function returns true or an error, when a packet is invalid, or when the
-// login is rejected. If the connection ends or times out first, the returned error wraps the
-// parameter cut.
+// login is rejected. If the connection ends or times out first, the returned error wraps the error
+// in the parameter "cut".
 func readAnswer(conn net.Conn, core *soupbin.Client, cut error,
 	take func(soupbin.ClientEvent) (done bool, err error)) error {
 	buffer := make([]byte, receiveBuffer)

@@ -49,7 +49,7 @@ type Trades struct {
 	last [TradesKept]Trade
 	seen uint64 // number of trades ever added, including cancelled trades
 	// olderHigh and olderLow are the highest and the lowest price of the trades that are too old to
-	// be in the array last.
+	// be in the array Trades.last.
 	olderHigh, olderLow uint32
 	fills               [TradesKept]fill // auction fills, indexed by match number modulo TradesKept
 	// aliases[i] is a second match number for last[i], or 0. For a correction, it is the match
@@ -109,9 +109,9 @@ func (t *Trades) auctionIndex(match uint64) int {
 	return -1
 }
 
-// reprint restores an auction whose Cross Trade was just cancelled. The parameter broken is the
-// match number of that Cross Trade, and the other two parameters come from the new Cross Trade. If
-// the new Cross Trade has 0 shares, the auction stays cancelled.
+// reprint restores an auction whose Cross Trade was just cancelled. The parameter "broken" is the
+// match number of that Cross Trade. The parameters "match" and "shares" come from the new Cross
+// Trade. If the new Cross Trade has 0 shares, the auction stays cancelled.
 func (t *Trades) reprint(broken, match, shares uint64) {
 	if i := t.auctionIndex(broken); i >= 0 && shares > 0 {
 		a := &t.last[i]
@@ -122,8 +122,8 @@ func (t *Trades) reprint(broken, match, shares uint64) {
 	}
 }
 
-// fill is one trade within an auction. The feed has only the displayed shares of its two orders, so
-// shares is the larger of those two quantities.
+// fill is one trade within an auction. The feed has only the displayed shares of the trade's two
+// orders, so the field shares is the larger of those two quantities.
 type fill struct{ match, shares uint64 }
 
 // Last returns the i-th most recent trade, where Last(0) is the latest. It returns false if the

@@ -12,8 +12,9 @@ import (
 // An ITCH message has the time of day, but no date. So the store keeps the dates separately.
 // Readers on all replicas then give a message the same date, even after days without messages.
 
-// day marks a change of date in the feed. number is the feed number of the first message with that
-// date. midnight is the start of the day in UTC, in nanoseconds since the Unix epoch.
+// day marks a change of date in the feed. The field number is the sequence number of the first
+// message with that date. The field midnight is the start of the day in UTC, in nanoseconds since
+// the Unix epoch.
 type day struct {
 	number   uint64
 	midnight int64
@@ -21,7 +22,7 @@ type day struct {
 
 const nanosPerDay = int64(24 * time.Hour)
 
-// AppendAt is like Append, and also records the message's date. The parameter at is the message's
+// AppendAt is like Append, and also records the message's date. The parameter "at" is the message's
 // time in nanoseconds since the Unix epoch. Times go backwards only if an operator sets the
 // market's time back.
 func (s *Store) AppendAt(number uint64, at int64, message []byte) {
@@ -43,8 +44,9 @@ func (s *Store) beginDay(number uint64, midnight int64) {
 	s.days.Store(&days)
 }
 
-// addDays records the dates of an export that the store does not have yet. It compares their feed
-// numbers, because a later message has an earlier date if the market's time was set back.
+// addDays takes the dates that another store has exported, and records those that this store does
+// not have yet. It compares their messages' sequence numbers and not the dates, because a later
+// message has an earlier date if the market's time was set back.
 func (s *Store) addDays(days []day) {
 	var last uint64
 	if known := *s.days.Load(); len(known) > 0 {
@@ -68,8 +70,8 @@ func (s *Store) Midnight(number uint64) (int64, bool) {
 	return days[i-1].midnight, true
 }
 
-// appendDays encodes the dates of all messages whose feed numbers are less than the parameter next,
-// followed by a checksum.
+// appendDays encodes the dates of all messages whose sequence numbers are less than the parameter
+// "next". It appends a checksum after them.
 func appendDays(b []byte, days []day, next uint64) []byte {
 	for len(days) > 0 && days[len(days)-1].number >= next {
 		days = days[:len(days)-1]

@@ -16,11 +16,11 @@ import (
 // A Keeper has one goroutine, which owns the order books:
 //
 //  1. At regular intervals, it applies new feed messages if the feed is quiet or the books are far
-//     behind. It stops early if orders need the processors.
-//  2. When a client asks for a snapshot, it returns the last image if that is recent. Otherwise it
-//     brings the books up to date and makes a new image.
-//  3. If the store has dropped messages that the books need, it gets new books (seed.go).
-//  4. If a message contradicts the books, it reports the fault and makes no further images.
+//     behind. It stops early if the matching of orders needs the processors.
+//  2. When a client asks for a snapshot, it returns the last snapshot (an Image) if that is recent.
+//     Otherwise it brings the books up to date and makes a new one.
+//  3. If the feed store has dropped messages that the books need, it gets new books (seed.go).
+//  4. If a message contradicts the books, it reports the fault and makes no further snapshots.
 
 // KeeperConfig holds the settings of a Keeper. A zero field selects its default.
 type KeeperConfig struct {
@@ -28,11 +28,12 @@ type KeeperConfig struct {
 	// up on its own (default 1<<17). GiveWay can make the lag larger. MaxBehind must be far less
 	// than the number of messages that the store keeps.
 	MaxBehind uint64
-	// Fresh is the maximum age at which an image is reused for another client (default 100 ms).
+	// Fresh is the age up to which a snapshot is reused for another client (default 100 ms). At the
+	// limit MaxImages, an older snapshot is reused too.
 	Fresh time.Duration
-	// MaxImages limits the number of images in use (default 4), and so their memory. At the limit,
-	// a new client gets the last image even if it is older than Fresh. That is still correct,
-	// because the client continues with the feed at the image's feed number.
+	// MaxImages limits the number of snapshots in use (default 4), and so their memory. At the
+	// limit, a new client gets the last snapshot even if it is older than Fresh. That is still
+	// correct, because the client continues with the feed at that snapshot's sequence number.
 	MaxImages int
 	// Seed returns another replica's books, and the first feed number that they have not applied.
 	// The Keeper calls it when the store has dropped messages that the books need. If Seed is nil,
@@ -57,7 +58,7 @@ const (
 	messagesPerYield = 1024
 )
 
-// Keeper.Image returns these errors when it has no image.
+// Keeper.Image returns these errors when it has no snapshot to return.
 var (
 	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, " +
 		"or it no longer has the feed's first messages and no other replica sent a snapshot")
@@ -65,7 +66,8 @@ var (
 )
 
 // Keeper builds order books from the feed, and makes snapshots of them. While the feed is busy and
-// no client asks for a snapshot, it lets the books fall behind, to leave the processors to orders.
+// no client asks for a snapshot, it lets the books fall behind, to leave the processors to the
+// matching of orders.
 type Keeper struct {
 	store  *feed.Store
 	config KeeperConfig
@@ -79,11 +81,12 @@ type Keeper struct {
 	// Only the Keeper's goroutine uses the fields of this group.
 	books  *depth.Builder // nil if the books are lost and must be rebuilt; see seed.go
 	reader feed.Reader
-	// shortLived lists the orders that are both added and deleted within a window of the next
-	// messages. The method apply skips their messages. So the books are complete only when the
-	// reader has reached the end of that window.
+	// shortLived lists the orders that are both added and deleted within a range of upcoming
+	// messages. Keeper.apply skips their messages. So the books are complete only when the reader
+	// has reached the end of that range.
 	shortLived shortLivedOrders
-	// replayed is the time at which the last replay of the archive began.
+	// replayed is the time at which the Keeper last began to rebuild the books from the feed's
+	// archive.
 	replayed time.Time
 	seeding  *seeding // nil unless a request for another replica's books is in progress
 	image    *Image
@@ -106,7 +109,7 @@ type KeeperStatus struct {
 	// is the number of resting orders in the books.
 	Next   uint64
 	Orders int
-	// Images is the number of images made so far.
+	// Images is the number of snapshots made so far.
 	Images uint64
 	// Fault is the error that stopped the Keeper from building the books, or nil.
 	Fault error
@@ -229,8 +232,9 @@ func (k *Keeper) take() (*Image, error) {
 	return k.image.hold(), nil
 }
 
-// current reports whether the last image can be reused. The image must be fresh, unless MaxImages
-// are already in use. Also, the store must still have the messages that follow the image.
+// current reports whether the last snapshot, k.image, can be reused. It must be no older than
+// KeeperConfig.Fresh, unless MaxImages snapshots are already in use. Also, the store must still
+// have the messages that follow the snapshot.
 func (k *Keeper) current() bool {
 	fresh := time.Since(k.image.made) <= k.config.Fresh || int(k.alive.Load()) >= k.config.MaxImages
 	return fresh && k.image.Next >= k.store.First()

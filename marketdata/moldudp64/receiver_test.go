@@ -74,9 +74,10 @@ func (c *checker) take(r *Receiver) {
 	}
 }
 
-// TestLinesWithLossAndDifferentPacking uses lines that pack messages differently, and that lose,
-// repeat and reorder packets. Answers to requests are short, and are also lost. The receiver must
-// still deliver every message once and in order.
+// TestLinesWithLossAndDifferentPacking uses redundant feed lines that pack messages differently,
+// and that lose, repeat and reorder packets. Answers to retransmission requests have only some of
+// the messages, and may be lost too. The receiver must still deliver every message once and in
+// order.
 func TestLinesWithLossAndDifferentPacking(t *testing.T) {
 	const messages = 20_000
 	day := session(t, "DAY0001")

@@ -20,7 +20,7 @@ func TestResumeBeyondKeptEvents(t *testing.T) {
 	v := openWebVenue(t)
 	v.order(book.Buy, 5, 900)
 	v.trade(rewindMessages - len(v.messages))
-	edge := v.lastSequence() // the last event of a rewind's first step
+	edge := v.lastSequence() // the last event of the first batch that is rebuilt from the feed
 	v.trade(rewindMessages + 100)
 	all, few := v.replica(nil), v.replica(func(s *Settings) { s.KeptEvents = 8 })
 	for _, after := range []uint64{0, edge - 4, edge - 2, edge - 1, v.lastSequence() - 20} {

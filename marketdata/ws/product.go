@@ -16,8 +16,8 @@ const (
 	Matches
 	Level2
 	Ticker
-	// The channels from here on are not streams. The server sends their messages at intervals, or
-	// when something has changed.
+	// The channels above make their frames as each command is applied. The server sends the
+	// messages of the remaining channels at intervals, or when something has changed.
 	TickerBatch
 	Heartbeat
 	Status
@@ -77,8 +77,8 @@ type Product struct {
 	ID, Base, Quote string
 
 	// These are the currencies whose balances the product's trades change: the seller delivers the
-	// first, and the buyer pays the second. They differ from Base and Quote if the ID only looks
-	// like a pair, as BRK-B does.
+	// first, and the buyer pays the second. They can differ from Base and Quote, for example if the
+	// ID only looks like a pair, as BRK-B does.
 	delivered, paid string
 
 	symbol string // FIX symbol; if it is empty, AppendProduct leaves out the symbols and decimals
@@ -87,9 +87,10 @@ type Product struct {
 	format format
 
 	// sequence is the sequence number of the product's last event. The field level2 is the sequence
-	// number at the end of the last complete command, and so that of the last level2 update.
+	// number at the end of the last complete command. The last update in the WebSocket channel
+	// "level2" has that number.
 	sequence, level2 uint64
-	last, lastMatch  uint64 // ring positions of the product's last event and last match
+	last, lastMatch  uint64 // positions in Market.ring of the product's last event and last match
 	wanted           [streams]bool
 	frames           [streams][]byte
 	dirty            bool
@@ -99,8 +100,8 @@ type Product struct {
 	batch            levelBatch
 	history          history
 	auction          auctionState
-	// snapshot caches the frame of the snapshot message. It is valid while level2 equals
-	// snapshotOf.
+	// snapshot caches the frame of the snapshot message. It is valid while the fields level2 and
+	// snapshotOf are equal.
 	snapshot   []byte
 	snapshotOf uint64
 	// traded is true if the current command has made or cancelled a trade. The field trade is the

@@ -15,16 +15,16 @@ type taker struct {
 	open  bool // true until the order is done or has entered the book
 }
 
-// translate turns the changes of a command into events of the channel full, in order:
+// translate turns the changes of a command into events of the WebSocket channel "full", in order:
 //
-//  1. An order that enters the book gets the events received and open.
+//  1. An order that enters the book gets the events "received" and "open".
 //  2. The first of a run of executions on one side reveals an incoming order. translate looks ahead
-//     for that order's total size, and makes its received event.
-//  3. Each execution is a match. The resting order gets a done event if it is fully filled.
-//  4. The incoming order gets an open event if its remainder rests. Otherwise it gets a done event
-//     after its last match.
-//  5. Each fill of an auction is a change of its order, and the whole auction is one match.
-//  6. A Broken Trade is a trade_cancel, and a Trade directly after it is the correction. A Broken
+//     for that order's total size, and makes its "received" event.
+//  3. Each execution is a "match". The resting order gets a "done" event if it is fully filled.
+//  4. The incoming order gets an "open" event if its remainder rests. Otherwise it gets a "done"
+//     event after its last match.
+//  5. Each fill of an auction is a "change" of its order, and the whole auction is one "match".
+//  6. A Broken Trade is a "trade_cancel", and a Trade directly after it is the correction. A Broken
 //     Trade with a Cross Trade directly after it only restates an auction's volume, so these two
 //     messages make no event.
 func (m *Market) translate() {
@@ -75,8 +75,9 @@ func (m *Market) translate() {
 	m.finish(&t)
 }
 
-// event gives an event its sequence number and stores it in the ring. It also makes the event's
-// frames for the channels full and matches, if they are enabled.
+// event gives an event its sequence number and stores it in the ring buffer of recent events. It
+// also makes the event's frames for the WebSocket channels "full" and "matches", if they are
+// enabled.
 func (m *Market) event(p *Product, r record) {
 	p.sequence++
 	r.prev, r.sequence = p.last, p.sequence
@@ -95,7 +96,7 @@ func (m *Market) event(p *Product, r record) {
 }
 
 // entered makes the events for an order that has entered the book. If the order is the remainder of
-// the incoming order t, it already has its received event.
+// the incoming order t, it already has its "received" event.
 func (m *Market) entered(t *taker, p *Product, ref uint64, c *depth.Change) {
 	if t.open && t.p == p && t.id == ref && t.kind == byReference {
 		t.open = false
@@ -194,10 +195,10 @@ func (m *Market) broken(p *Product, i int) {
 	}
 }
 
-// makerOf infers the side of the hidden resting order in the trade m.changes[i], which the feed
-// does not reveal. It uses the incoming order's other matches, or the side on which the incoming
-// order rests. If there is neither, it returns the message's side, which is always 'B'.
-// publishedSide must return the same side.
+// makerOf infers the side of the hidden resting order in the trade m.changes[i], because the feed
+// does not reveal that side. It uses the incoming order's other matches, or the side on which the
+// incoming order rests. If there is neither, it returns the message's side, which is always 'B'.
+// The function publishedSide (figures.go) must return the same side.
 func (m *Market) makerOf(t *taker, p *Product, i int) byte {
 	if t.open && t.p == p {
 		return t.maker
@@ -221,10 +222,10 @@ func opposite(side byte) byte {
 	return 'B'
 }
 
-// arrived starts an incoming order at its first match, m.changes[i], and makes its received event.
-// The following matches on the same side belong to this order. An order that then enters the book
-// on the opposite side is its remainder. Orders that enter on the resting side are the next parts
-// of iceberg orders.
+// arrived starts an incoming order at its first match, m.changes[i], and makes its "received"
+// event. The following matches on the same side belong to this order. An order that then enters the
+// book opposite the matched resting orders is its remainder. Orders that enter on the side of those
+// resting orders are the next parts of iceberg orders.
 func (m *Market) arrived(t *taker, p *Product, maker byte, i int) {
 	*t = taker{p: p, maker: maker, kind: byMatch, id: m.changes[i].Match, open: true}
 	r := record{kind: received, side: opposite(maker), unpriced: true}
@@ -258,7 +259,7 @@ scan:
 	m.event(p, r)
 }
 
-// finish makes the done event for an incoming order that did not rest. It does nothing if no
+// finish makes the "done" event for an incoming order that did not rest. It does nothing if no
 // incoming order is open.
 func (m *Market) finish(t *taker) {
 	if t.open {
@@ -277,8 +278,8 @@ func (m *Market) reduced(p *Product, c *depth.Change) {
 	p.touch(c.Side, c.Price)
 }
 
-// done makes the event for a resting order that has left the book. The parameter left is the
-// order's unfilled size.
+// done makes the "done" event for a resting order that has left the book. The parameter "left" is
+// the order's unfilled size.
 func (m *Market) done(p *Product, ref uint64, side byte, price uint32, left uint64, why recordKind) {
 	m.event(p, record{kind: why, order: ref, size: left, price: price, side: side})
 }

@@ -11,10 +11,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// TestStoreOfAnEarlierGrant checks that a store which began before a revocation is denied under the
-// next grant, until the writer has acknowledged the revocation. A WRITE that is posted meanwhile
-// must wait and then succeed. The test simulates the interrupted store by calling store directly,
-// without PostSend.
+// TestStoreOfAnEarlierGrant checks a memory store that began before write permission was revoked.
+// The store must be denied even after a new grant, until the writer has acknowledged the
+// revocation. A WRITE that is posted meanwhile must wait and then succeed. The test simulates the
+// interrupted store by calling the method store directly, without PostSend.
 func TestStoreOfAnEarlierGrant(t *testing.T) {
 	for name, window := range map[string]int{"whole region": 0, "window": windowParts * pageSize} {
 		t.Run(name, func(t *testing.T) {

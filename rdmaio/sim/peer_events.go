@@ -6,9 +6,9 @@ import "exchange/rdmaio"
 //
 //  1. A start, a crash or a healed link schedules notices, with noticeUp and noticeDown.
 //  2. When a notice arrives, the receiving process queues PeerUp or PeerDown. After a death, its
-//     pairs to the dead process fail.
-//  3. Each end in StateInit schedules an attempt to connect. The attempt succeeds if the other end
-//     exists and can be reached.
+//     queue pairs to the dead process fail.
+//  3. Each queue pair in StateInit schedules an attempt to connect. The attempt succeeds if the
+//     peer's queue pair exists and can be reached.
 
 // introduce schedules the notices by which a new process and the running processes learn of each
 // other.
@@ -22,9 +22,10 @@ func (n *Network) introduce(id rdmaio.NodeID) {
 	}
 }
 
-// reunite is called when a link is repaired. It notifies the second process that the first process
-// is running or has died, because the cut link may have dropped that notice. If the first process
-// is running, the second process's pairs to it also try to connect again.
+// reunite is called when a link is repaired. It notifies the process "to" that the process "from"
+// is running or has died, because the cut link may have dropped that notice. If "from" is running,
+// the queue pairs of "to" also try to connect to it again. A death that the peers are not meant to
+// notice is not reported.
 func (n *Network) reunite(from, to rdmaio.NodeID) {
 	p, other := n.procs[from], n.procs[to]
 	if p == nil || other == nil || other.dead {
@@ -108,9 +109,9 @@ func (n *Network) scheduleConnect(q *QueuePair) {
 	}
 }
 
-// tryConnect makes q ready if the other end exists, can be reached, and does not need a Reset after
-// a connection to an earlier incarnation. A failed attempt needs no timer, because Connect, Reset
-// and Heal each schedule a new attempt.
+// tryConnect makes q ready if the peer's queue pair exists and can be reached. That queue pair must
+// not be waiting for a Reset after a connection to an earlier incarnation. A failed attempt needs
+// no timer, because Connect, Reset and Heal each schedule a new attempt.
 func (n *Network) tryConnect(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]

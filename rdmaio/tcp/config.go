@@ -33,16 +33,17 @@ type Config struct {
 	Listen string
 	// Peers has the Listen address of each other process. An entry for Local is ignored.
 	Peers map[rdmaio.NodeID]string
-	// Unreachable is the timeout after which a pair fails, if the peer has answered neither
-	// requests nor pings. Progress in a long WRITE counts as an answer, so such a WRITE may take
-	// longer. 0 means DefaultUnreachable.
+	// Unreachable is the timeout after which a queue pair fails, if the peer has answered neither
+	// requests nor pings. A distant peer gets extra time. Progress in a long WRITE counts as an
+	// answer, so such a WRITE may take longer. Unreachable is also the timeout for a dial. 0 means
+	// DefaultUnreachable.
 	Unreachable time.Duration
 	// TLS, if not nil, is used for all connections. It needs RootCAs, ClientCAs, and a certificate
 	// for MemberName(Local, Cluster). Each end verifies the other's certificate.
 	TLS *tls.Config
 	// Notice, if not nil, receives the reason why a connection with a peer failed or was refused.
-	// It is not called again while the reason stays the same. Background goroutines and the owner
-	// loop call it.
+	// It is not called again while the reason for that peer stays the same. Both background
+	// goroutines and the goroutine that polls the Provider call it.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
@@ -66,14 +67,14 @@ const (
 	maxInbound = 4 * rdmaio.MaxNodes * rdmaio.MaxPDs
 
 	maxClusterName   = 64
-	maxMemoryName    = maxClusterName + 21 // leaves room for "#" and the epoch
+	maxMemoryName    = maxClusterName + 21 // leaves room for "#" and the epoch after the cluster's name
 	handshakeTimeout = 2 * time.Second
 	backOffFirst     = time.Millisecond
 	backOffMost      = 100 * time.Millisecond
-	probeLast        = 128 * time.Millisecond // the longest pause between the dials of one probe
+	probeLast        = 128 * time.Millisecond // the longest pause between the dials of Provider.probe
 	// An idle pair sends a ping after Config.Unreachable / pingAfter of silence.
 	pingAfter        = 3
-	checksPerTimeout = 6 // a gap between two checks counts as at most timeout / checksPerTimeout of silence
+	checksPerTimeout = 6 // a pause between two timeout checks counts as at most timeout / 6 of silence
 	checkEvery       = int64(time.Millisecond)
 	leastUnreachable = time.Millisecond
 )
@@ -83,8 +84,8 @@ func MemberName(id rdmaio.NodeID, cluster string) string {
 	return fmt.Sprintf("replica-%d.%s", id, cluster)
 }
 
-// nameWithEpoch returns the cluster's name as it is sent in a hello. After the first epoch the name
-// includes the epoch, so that processes of different epochs refuse each other.
+// nameWithEpoch returns the cluster's name as it is sent in a connection's handshake. After the
+// first epoch the name includes the epoch, so that processes of different epochs refuse each other.
 func (c *Config) nameWithEpoch() string {
 	if c.Epoch > 1 {
 		return fmt.Sprintf("%s#%d", c.Cluster, c.Epoch)

@@ -23,6 +23,9 @@ import (
 // Requests are executed in order. The field "value" of a tellDone response is the count of work
 // requests completed on this connection. While a long WRITE is arriving, the owner repeats the same
 // count as a sign of life.
+//
+// The field "epoch" is not Config.Epoch. It changes when write permission is revoked, and the owner
+// refuses a WRITE that has an old value.
 const (
 	magic   = uint32(0x51_4d_44_52)
 	version = 1
@@ -36,7 +39,7 @@ const (
 // These are the verdicts in the answer to a hello.
 const (
 	welcome = iota
-	notYet  // the owner's end does not exist yet, or is tied to an earlier incarnation
+	notYet  // the accepting process has no queue pair yet, or one tied to an earlier incarnation
 	refused // the hello is not acceptable, and the answer's text says why
 )
 
@@ -45,7 +48,7 @@ const (
 	askWrite = 1 + iota
 	askRead
 	askPing // answered with tellDone, but not counted as a request
-	askBye  // the writer's process is closing
+	askBye  // the dialing process is closing
 )
 
 // These are the kinds of response.

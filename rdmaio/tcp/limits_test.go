@@ -24,7 +24,8 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 		w.local[i] = byte(i>>10 ^ i)
 	}
 	w.post(t, 2, 0, w.local)
-	// After each piece, the test pretends that the peer has been silent for half the timeout.
+	// After each chunk of data, the test pretends that the peer has been silent for half the
+	// timeout.
 	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(testTimeout)/2, true, 0
 	var c [1]rdmaio.Completion
 	until(t, "the write is done", func() bool {
@@ -63,7 +64,7 @@ func TestPollAloneFindsASilentPeer(t *testing.T) {
 	}
 }
 
-// TestPauseOfTheLoopIsNoSilence checks that one long pause of the owner loop does not cause a
+// TestPauseOfTheLoopIsNoSilence checks that one long pause between two polls does not cause a
 // timeout. If the peer stays silent over further checks, the pair must still fail.
 func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 	w, _, net := relayed(t)
@@ -226,8 +227,8 @@ func TestDeathOfANamedPeer(t *testing.T) {
 	until(t, "the death is told", func() bool { return o.wasTold(rdmaio.PeerDown, 1, 1) })
 }
 
-// TestSuspicionDuringAProbe checks that suspecting a peer during a probe causes exactly one more
-// probe.
+// TestSuspicionDuringAProbe suspects that a peer has died while Provider.probe is already dialing
+// it. That must cause exactly one more probe.
 func TestSuspicionDuringAProbe(t *testing.T) {
 	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
 	p.peers[2].probing = true
@@ -249,7 +250,7 @@ func (c *countingConn) Write(b []byte) (int, error) {
 }
 
 // TestHangingUpWritesNothing checks that closing a TLS stream sends nothing. A write could block
-// the owner loop if the socket's buffer were full.
+// the goroutine that polls the Provider, if the socket's buffer were full.
 func TestHangingUpWritesNothing(t *testing.T) {
 	a := newAuthority(t)
 	near, far := net.Pipe()

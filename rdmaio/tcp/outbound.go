@@ -14,7 +14,8 @@ import (
 	"exchange/internal/names"
 )
 
-// link is a new outbound connection, which dial passes to the owner loop.
+// link is a new outbound connection. Provider.dial passes it to the goroutine that polls the
+// Provider.
 type link struct {
 	pair                     *queuePair
 	serial                   uint64
@@ -23,12 +24,14 @@ type link struct {
 	allowance                time.Duration // added to Config.Unreachable if the peer is far away
 }
 
-// soonTries limits the fast retries after a notYet answer. After that, dial backs off, because a
-// peer may take minutes to register a protection domain.
+// soonTries limits the fast retries after a peer has answered that its queue pair is not ready
+// (notYet). After that, Provider.dial backs off, because a peer may take minutes to register a
+// protection domain.
 const soonTries = 100
 
-// dial connects to the pair's peer, and passes the connection to the owner loop. It retries with
-// back-off until it succeeds, the attempt is abandoned, or the peer is removed.
+// dial connects to the queue pair's peer, and passes the connection to the goroutine that polls the
+// Provider. It retries with back-off until it succeeds, the attempt is abandoned, or the peer is
+// removed.
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
 	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.configuredAddress(q.peer) != ""; {

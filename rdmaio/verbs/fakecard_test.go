@@ -140,8 +140,8 @@ func TestWriteThatIsSentAgain(t *testing.T) {
 	}
 }
 
-// TestRightThatTheCardDidNotTake lets a process die while the card cannot close its gate. The next
-// incarnation must not inherit the dead process's permission.
+// TestRightThatTheCardDidNotTake lets a process die while its peer's card fails to revoke the
+// process's write permission. The next incarnation must not inherit that permission.
 func TestRightThatTheCardDidNotTake(t *testing.T) {
 	at := freeAddresses(t, 2)
 	open := func(id rdmaio.NodeID, incarnation uint64) *end {

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// A client sends many requests about two orders in the sealed table, whose order ids fall into the
-// same hash chain. Each request copies an outcome, but the chain must keep only one outcome for
-// each order.
+// A client sends many requests about two ended orders in the previous table of ids, which Seal has
+// set aside. Their order ids fall into the same hash chain. Each request copies its order's final
+// state (an Outcome), but the chain must keep only one Outcome for each order.
 func TestRequestsAboutOldOrdersMakeNoChainLonger(t *testing.T) {
 	const requests = indexedFrom + 1000
 	orders := [2]int{7, 7 + searchedOutcomes}

@@ -125,15 +125,16 @@ func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
 }
 
 // split divides a value into its last 8-byte word and the bytes before that word. T must be a
-// struct of whole words. The last word was added after the format of Code was fixed. So
-// CodeLastWords stores it separately, and Hash includes it only if it is not 0.
+// struct of whole words. The last word was added after the snapshot format that List.Code writes
+// was fixed. So List.CodeLastWords stores that word separately, and List.Hash includes it only if
+// it is not 0.
 func split[T any](value *T) (stored []byte, last *uint64) {
 	words := state.Words(value)
 	return unsafe.Slice((*byte)(unsafe.Pointer(value)), 8*(len(words)-1)), &words[len(words)-1]
 }
 
-// CodeLastWords writes or reads the last 8 bytes of each value, which Code leaves out. It must be
-// called after Code.
+// CodeLastWords writes the last 8 bytes of each value to a snapshot, or reads them from one. It
+// must be called after List.Code, which leaves those bytes out.
 func (l *List[T]) CodeLastWords(c *state.Codec) {
 	for _, value := range l.Above(0) {
 		_, last := split(value)
@@ -141,9 +142,10 @@ func (l *List[T]) CodeLastWords(c *state.Codec) {
 	}
 }
 
-// Code writes or reads the values, without their last 8 bytes. The keys are not stored. When Code
-// reads, it computes each value's key with the given function, which must return 0 for an invalid
-// value. The parameter what is the name of the values in error messages.
+// Code writes the values to a snapshot, or reads them from one, without their last 8 bytes. The
+// keys are not stored. When Code reads, it computes each value's key with the function key, which
+// must return 0 for an invalid value. The parameter what is the name of the values in error
+// messages.
 func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	var value T
 	chunk, at, last := 0, 0, uint64(0)

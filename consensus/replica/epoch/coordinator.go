@@ -7,23 +7,29 @@ import (
 	"exchange/internal/planted"
 )
 
-// A coordinator is the proposer of Paxos. One attempt takes these steps:
+// A coordinator is the proposer of Paxos. The value that it proposes is the next epoch's base,
+// which is the journal position from which that epoch continues. One attempt takes these steps:
 //
-//  1. Tick waits until the members that answer could begin the next epoch (Enough).
-//  2. stand takes a new ballot, and coordinate sends Prepare until there are enough promises.
-//  3. choose picks the base, and coordinate sends Accept until a majority has accepted.
-//  4. The coordinator announces the new epoch, and each member starts in it (enter).
+//  1. Member.Tick waits until the members that answer could begin the next epoch (Member.Enough).
+//  2. Member.stand takes a new ballot, and Member.coordinate sends Prepare until there are enough
+//     promises.
+//  3. Member.choose picks the base, and Member.coordinate sends Accept until a majority has
+//     accepted.
+//  4. The coordinator announces the new epoch, and each member starts in it (Member.enter).
 
-// Tick advances the member's timers. The host calls it at regular intervals, which are 20 ms in
+// Tick advances the member's timers. The replica calls it at regular intervals, which are 20 ms in
 // package replica. It takes these steps:
 //
-//  1. It asks the other members for their Info.
-//  2. It starts in the latest epoch, if this member accepted its base or the cluster is live.
-//  3. Otherwise it works towards an agreement on the next epoch.
+//  1. Every few ticks, it asks the other members for their Info.
+//  2. If consensus is running, it only checks whether the replica should leave its epoch.
+//  3. It starts in the latest epoch, if this member accepted that epoch's starting position (its
+//     base), or if the cluster has a leader and a majority.
+//  4. Otherwise it works towards an agreement on the next epoch.
 func (m *Member) Tick() {
 	m.tick++
 	if every := m.pause(); m.tick%every == 1 {
-		// Forced lets an empty member of another cluster move to this one: see meetCluster.
+		// With Forced, a member of another cluster that has no journal may move to this cluster:
+		// see meetCluster.
 		m.sendAll(Message{Kind: Ask, Forced: m.request != nil})
 	}
 	if m.tick-m.noted >= noteEvery {
@@ -51,8 +57,8 @@ func (m *Member) Tick() {
 	}
 }
 
-// pause returns the number of ticks between two rounds of Ask. A live cluster needs them less
-// often.
+// pause returns the number of ticks between two rounds of Ask messages. It is longer while the
+// replica sees a leader and a majority.
 func (m *Member) pause() int {
 	if m.runs && m.lives {
 		return calm
@@ -60,7 +66,8 @@ func (m *Member) pause() int {
 	return askEvery
 }
 
-// answered reports whether all other voters answer, and none of them is running.
+// answered reports whether all other voters have answered recently, and none of them is running
+// consensus.
 func (m *Member) answered() bool {
 	voters := m.presentVoters()
 	for _, id := range m.cfg.Members {
@@ -72,7 +79,8 @@ func (m *Member) answered() bool {
 }
 
 // enter tries to start in the latest epoch that has begun. It returns true if the member starts, or
-// is waiting to join the live cluster. It returns false if a new epoch may be needed.
+// is waiting to join a cluster that has a leader and a majority. It returns false if a new epoch
+// may be needed.
 func (m *Member) enter() bool {
 	r := &m.record
 	if r.Begun.Number == 0 {
@@ -107,8 +115,9 @@ func (m *Member) enter() bool {
 		return true
 	}
 	if r.Promised != 0 && !r.Fresh {
-		// The member has promised to leave the epoch, but the cluster is still live. A new
-		// directory number cancels that promise.
+		// The member has promised to leave the epoch, but the cluster still has a leader and a
+		// majority. The member cancels that promise by taking a new directory number, as if it had
+		// lost its disk.
 		r.Directory++
 		r.Fresh = true
 		m.save = true
@@ -125,9 +134,9 @@ func (m *Member) enter() bool {
 	return true
 }
 
-// begins reports whether this member has accepted the base of the latest epoch, and has not started
-// in that epoch yet. Such a member must start before it takes part in a ballot for the next epoch.
-// Otherwise the members that have already started would wait for it for ever.
+// begins reports whether this member has accepted the latest epoch's starting position (its base),
+// and has not started in that epoch yet. Such a member must start before it takes part in a ballot
+// for the next epoch. Otherwise the members that have already started would wait for it for ever.
 func (m *Member) begins() bool {
 	r := &m.record
 	return m.votes() && r.Log == r.Begun.Number && r.Entered < r.Begun.Number && r.Promised == 0 && m.counts()
@@ -153,8 +162,9 @@ func (m *Member) Enough() bool {
 	return m.enough(all) || m.acceptedOperatorsBase() && majorityOf(m.votersOf(all), counting(all))
 }
 
-// answering returns the Info of this member, and of each other member that answers and is not in a
-// live cluster. Each Info is wrapped in a Message, like a promise.
+// answering returns the Info of this member, and of each other member that has answered recently.
+// It leaves out the other members that see a leader and a majority. Each Info is wrapped in a
+// Message, like a promise.
 func (m *Member) answering() map[int]Message {
 	all := map[int]Message{m.cfg.ID: {Info: m.info()}}
 	for id, p := range m.peers {
@@ -165,7 +175,8 @@ func (m *Member) answering() map[int]Message {
 	return all
 }
 
-// enough reports whether these promises suffice to choose a base.
+// enough reports whether these promises suffice to choose the position from which the next epoch
+// continues.
 func (m *Member) enough(promises map[int]Message) bool {
 	voters, given := m.votersOf(promises), idsOf(promises)
 	switch {
@@ -182,8 +193,9 @@ func (m *Member) enough(promises map[int]Message) bool {
 	return m.lossless(promises)
 }
 
-// lossless reports whether the journals of the promising members are certain to contain every
-// released entry. See "When promises are enough" in the package comment.
+// lossless reports whether the journals of the promising members are certain to contain every entry
+// that may have been acknowledged to a client. See "When promises are enough" in the package
+// comment.
 func (m *Member) lossless(promises map[int]Message) bool {
 	voters := m.votersOf(promises)
 	all, counts, unbroken := voters.Count(), 0, 0
@@ -223,8 +235,8 @@ func (m *Member) stand() {
 	m.coordinate()
 }
 
-// coordinate takes the next step of this coordinator's ballot: it sends Prepare, chooses the base,
-// sends Accept, or announces the new epoch.
+// coordinate takes the next step of this coordinator's ballot: it sends Prepare, chooses the next
+// epoch's starting position, sends Accept, or announces the new epoch.
 func (m *Member) coordinate() {
 	r := &m.record
 	if m.chosen == nil {
@@ -261,8 +273,9 @@ func (m *Member) coordinate() {
 	}
 }
 
-// ready reports whether the base can be chosen. A coordinator with enough promises still waits a
-// little for the remaining ones, so that those members are voters from the start of the epoch.
+// ready reports whether the next epoch's starting position can be chosen. A coordinator with enough
+// promises normally waits a little for the remaining ones, so that those members are voters from
+// the start of the epoch. It does not wait in a takeover, or if it has to repeat an accepted value.
 func (m *Member) ready() bool {
 	if m.barred() {
 		return false
@@ -279,9 +292,10 @@ func (m *Member) ready() bool {
 // returns the promise whose value was accepted under the highest ballot, or nil if no value has to
 // be repeated. The value is repeated even if it was chosen from other members' journals.
 //
-// Only a majority of journals proves that the value's epoch has not run yet. An empty member may
-// have run in that epoch before it lost its directory. So an operator's request that needs an empty
-// member for its majority begins a new history instead.
+// Only promises from a majority with journals prove that the value's epoch has not run yet. A
+// member with an empty directory may have run in that epoch before it lost its data. If an
+// operator's request needs such a member for its majority, no value is repeated, and the request
+// begins a new history instead.
 func (m *Member) valueToRepeat(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
 	if m.record.Begun.Number == 0 && m.request == nil || planted.Bug("an epoch that may have run is completed") {
@@ -300,7 +314,7 @@ func (m *Member) valueToRepeat(promises map[int]Message) (highest *Message) {
 	return highest
 }
 
-// counting returns the members whose journals count.
+// counting returns the members whose journals are part of the cluster's history.
 func counting(members map[int]Message) (ids consensus.Seats) {
 	for id, m := range members {
 		if m.Info.Counts {
@@ -310,9 +324,13 @@ func counting(members map[int]Message) (ids consensus.Seats) {
 	return ids
 }
 
-// choose returns the next epoch. Its base is the value accepted under the highest ballot, or else
-// the end of the longest journal. With an operator's request, it is the end of this member's
-// journal. Before the first epoch, only a restored backup has entries.
+// choose returns the next epoch. The epoch's base, the position from which it continues, is the
+// first of these that applies:
+//
+//  1. In a takeover, the position that chooseTakeOver picks.
+//  2. The value that was accepted under the highest ballot.
+//  3. If an operator has asked to continue from this member, the end of its journal.
+//  4. The end of the longest journal. Before the first epoch, only a restored backup has entries.
 func (m *Member) choose() *Epoch {
 	next, promises := m.record.Begun, m.valid(m.promises)
 	if m.takesOver() {
@@ -333,8 +351,8 @@ func (m *Member) choose() *Epoch {
 		}
 		ran = ran || p.Info.Ran
 	}
-	// An operator's request begins no new history if the members would choose the same base without
-	// it.
+	// An operator's request to continue from this member begins no new history if the members would
+	// choose the same position without that request.
 	forced := m.request != nil && (furthest.Last != m.last || !m.lossless(promises))
 	next.Base = furthest.Last
 	if forced {

@@ -7,47 +7,57 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file has the Member, its interface to the host, and its role as a Paxos acceptor:
+// This file has the type Member, its interface to the replica around it (the host), and its role as
+// a Paxos acceptor:
 //
-//  1. Step takes a message. It first compares the sender's takeover, voters, history and directory
-//     with this member's own, and ignores a sender that it cannot work with.
-//  2. The member answers a Prepare with a Promise, but only after it has stopped running.
-//  3. On Accept, the member asks the host for the entries up to the base (Wants). When the host has
-//     them (Has), the member answers Accepted.
-//  4. When the epoch has begun, Start tells the host how to start in it.
+//  1. Step handles a message. It first compares the sender's takeover, voters, history and
+//     directory number with what this member knows. It ignores a sender that it cannot work with.
+//  2. The member answers a Prepare with a Promise, but only after it has stopped running consensus.
+//  3. An Accept proposes a base, which is the journal position from which the next epoch continues.
+//     The member asks the host for the entries up to the base (Member.Wants). When the host has
+//     them (Member.Has), the member answers Accepted.
+//  4. When the epoch has begun, Member.Start tells the host how to start in it.
 //
 // coordinator.go has the proposer's side.
 
 // Intervals and timeouts, in ticks.
 const (
-	// askEvery is how often a member asks the others for their Info.
+	// askEvery is how often a member asks the others for their Info, unless it sees a leader and a
+	// majority. It is also how often a coordinator repeats its Prepare or Accept.
 	askEvery = 2
-	// calm is how often a member asks the others while it runs in a live cluster.
+	// calm is how often a member asks the others for their Info while it sees a leader and a
+	// majority.
 	calm = 25
-	// fresh is for how long another member's answer counts as recent.
+	// fresh is for how long another member's answer normally counts as recent. Member.Peer and
+	// meetCluster allow for older answers.
 	fresh = 25
-	// searchTimeout is how long a member looks for a live cluster before it prepares a new epoch.
+	// searchTimeout is how long a member looks for a cluster with a leader and a majority before it
+	// prepares a new epoch. The wait is shorter if all other voters answer and none runs consensus,
+	// or if an operator has asked to continue.
 	searchTimeout = 25
-	// beginning is how long a new epoch may take to elect its first leader.
+	// beginning is how long a replica that has just started consensus waits for a leader before it
+	// may leave the epoch. The variable election can extend that time.
 	beginning = 100
-	// grace is how long a coordinator that has enough promises waits for the remaining ones. It is
-	// also the delay between the attempts of members with consecutive ranks.
+	// grace is how long a coordinator that has enough promises waits for the remaining ones,
+	// counted from the start of its ballot. It is also the delay between the ballots of two members
+	// that are next to each other in Config.Members.
 	grace = 10
 	// attempt is how long a ballot may take before another ballot is tried. The time is extended
-	// while members fetch entries.
+	// while members fetch entries, and doubles after repeated failures (ballotLasts).
 	attempt = 50
 	// mostDoublings limits how often the time of a ballot is doubled while ballots fail.
 	mostDoublings = 4
-	// noteEvery is how often a member stores how far the other members' journals go. An old copy of
-	// a directory may go undetected if it was made within this interval.
+	// noteEvery is how often a member stores how far the other members' journals go. That reveals a
+	// member whose directory was replaced by an old copy. A copy that was made within this interval
+	// may go undetected.
 	noteEvery = 2000
-	// requestTimeout is how long an operator's request waits for a majority.
+	// requestTimeout is how long an operator's request (Continue or TakeOver) waits for a majority.
 	requestTimeout = 6000
 )
 
-// election is how many more ticks a member waits for a leader while a majority still runs in its
-// epoch. On a loaded host, or after a short partition, those members may just be slow to elect a
-// leader. Only tests change the value.
+// election is how many more ticks a member waits for a leader while a majority still runs consensus
+// in its epoch. On a loaded host, or after a short partition, those members may just be slow to
+// elect a leader. An operator's request ends the wait. Only tests change the value.
 var election = 225
 
 // Config is the configuration of a Member.
@@ -62,17 +72,21 @@ type Config struct {
 	// no new cluster begins automatically, because the disks may just not be mounted. Found
 	// overrides that.
 	Ran bool
-	// Directory is the number that a new directory gets when it first takes part. It should be
-	// higher than the number of any lost directory. Otherwise the other members may mistake the new
-	// directory for the lost one. 0 means 1.
+	// Directory is the lowest number that a new directory gets when it first takes part. The other
+	// members use that number to detect that this member has lost its data. It should be higher
+	// than the number of any lost directory. Otherwise they may mistake the new directory for the
+	// lost one. 0 means 1.
 	Directory uint64
-	// Stale is set if the host knows that the journal lacks entries which this member once stored.
+	// Stale is set if the replica knows that the journal lacks entries which this member once
+	// stored.
 	Stale bool
-	// Policy is the configured policy. It applies to entries that name no policy.
+	// Policy is the configured durability policy. It applies to entries in which no policy is
+	// recorded.
 	Policy Policy
 }
 
-// Member is one member's part in the agreement. One goroutine at a time calls its methods.
+// Member is one member's part in the agreement on the next epoch. One goroutine at a time calls its
+// methods.
 type Member struct {
 	cfg     Config          // until the members change, cfg.Members has only the voters
 	seats   consensus.Seats // the voters in the configuration
@@ -82,28 +96,28 @@ type Member struct {
 	record  Record
 	last    consensus.Position // the end of the journal
 	lost    bool               // set if no state can be restored from the journal
-	save    bool               // set if record has changed and must be stored
+	save    bool               // set if the field record has changed and must be stored
 	out     []Message
 
-	now               uint64 // the time that the host last passed to Now
-	astray            bool   // see Astray
+	now               uint64 // the time that the replica last passed to Member.Now
+	astray            bool   // see Member.Astray
 	founds            uint64 // the id for a cluster that this member founds: see MayFound
-	foundingForbidden bool   // set if the host forbids founding a cluster: see MayFound
+	foundingForbidden bool   // set if the replica forbids founding a cluster: see MayFound
 	runs, lives       bool
-	leave             bool // set if the running replica should stop consensus: see Leave
+	leave             bool // set if the running replica should stop consensus: see Member.Leave
 	overtaken         bool // set while the replica still runs in an epoch that a takeover has ended
 	start             *Start
-	released          uint64 // the last released index in the epoch Begun
+	released          uint64 // the last index that met the durability policy in the epoch record.Begun
 
 	learns  bool // see Info.Learns
 	tick    int
-	noted   int // the tick of the last call of Note
+	noted   int // the tick of the last call of Member.Note
 	standAt int // the earliest tick at which this member may become a coordinator
-	ballots int // how many ballots it has promised since the last epoch began
+	ballots int // how many ballots this member has promised since the last epoch began
 	peers   map[int]peer
-	// nonVoters is like peers, for non-voters. The agreement does not depend on them.
+	// nonVoters has the last Info of each non-voter. The agreement does not depend on them.
 	nonVoters map[int]peer
-	// strangers is like peers, for members of other clusters.
+	// strangers has the last Info of each sender that belongs to another cluster.
 	strangers map[int]peer
 	// successors has those members of other clusters that answer at the addresses of this cluster's
 	// members.
@@ -116,8 +130,8 @@ type Member struct {
 	otherSeats map[int]consensus.Seats
 	// highest is the highest directory number that any other member has stored for this member.
 	highest uint64
-	// wants holds an Accept that cannot be answered until the host has made the journal reach the
-	// proposed base.
+	// wants holds an Accept that cannot be answered until the replica has fetched the journal's
+	// entries up to the proposed position.
 	wants *Message
 
 	// The following fields are the coordinator's state.
@@ -125,10 +139,10 @@ type Member struct {
 	request  *operatorRequest // the operator's request; nil if there is none
 	began    int              // the tick at which the ballot began
 	promises map[int]Message
-	chosen   *Epoch // the proposed next epoch; nil until the base is chosen
+	chosen   *Epoch // the proposed next epoch; nil until its starting position is chosen
 	accepted map[int]bool
-	// acceptors has two sets, and a majority of each must accept: the voters according to the
-	// promises, and the voters at the base.
+	// acceptors has two sets of voters, and a majority of each must accept. The first has the
+	// voters according to the promises. The second has the voters at the proposed position.
 	acceptors [2]consensus.Seats
 }
 
@@ -141,8 +155,8 @@ type peer struct {
 // Start says in which epoch and in which role the replica starts.
 type Start struct {
 	Epoch Epoch
-	// Voter is set if the replica votes at once, with a log that begins at the epoch's base.
-	// Otherwise the replica joins a live cluster as a learner.
+	// Voter is set if the replica votes at once, with a log that begins at Epoch.Base. Otherwise
+	// the replica joins a running cluster as a learner.
 	Voter bool
 }
 
@@ -157,8 +171,8 @@ func New(cfg Config, record Record, last consensus.Position) *Member {
 	fetched := r.Fetched && !planted.Bug("a fetched journal is taken for a backup")
 	switch unused := r.Log == 0 && r.Accepted == 0; {
 	case unused && r.Begun.Number > 0 && (cfg.Found || last.Index > 0 && r.Entered == 0 && !fetched):
-		// The directory has nothing that counts in the old cluster, and the operator is beginning a
-		// new cluster.
+		// The directory has no entries that are part of the old cluster's history, and the operator
+		// is beginning a new cluster.
 		m.forget()
 	case unused && r.Entered == 0 && r.Fresh:
 		r.Directory = 0
@@ -186,8 +200,8 @@ func (m *Member) Peer(id int) (i Info, answers bool) {
 	return p.Info, known && m.tick-p.at <= max(fresh, 4*m.pause())
 }
 
-// Save returns the record, and whether it has changed since the last call. The host must store and
-// sync a changed record before it does anything else.
+// Save returns the member's persistent state, and whether it has changed since the last call. The
+// caller must store and sync a changed Record before it does anything else.
 func (m *Member) Save() (Record, bool) {
 	if !m.save {
 		return m.record, false
@@ -196,7 +210,8 @@ func (m *Member) Save() (Record, bool) {
 	return m.Record(), true
 }
 
-// Record returns a copy of the member's record, including changes that are not stored yet.
+// Record returns a copy of the member's persistent state, including changes that are not stored
+// yet.
 func (m *Member) Record() Record {
 	r := m.record
 	r.makeMaps()
@@ -217,8 +232,8 @@ func (m *Member) Messages() []Message {
 	return out
 }
 
-// Start returns how the replica must start, or nil if that is not known yet. When the replica
-// starts, the host calls Runs.
+// Start returns how the replica must start, or nil if that is not known yet. When the replica has
+// started, it must call Member.Runs.
 func (m *Member) Start() *Start { return m.start }
 
 // Runs tells the member that consensus is running in the epoch that Start named.
@@ -228,10 +243,10 @@ func (m *Member) Runs() {
 	m.standAt = m.tick + beginning
 }
 
-// Serves reports whether this member's data belongs to the epoch with the given Epoch.Memory. Only
-// then may a replica that joins that epoch fetch entries or a state from this member. The host sets
-// hasState if the replica has the state of the epoch that it runs in, and its journal leads to that
-// state.
+// Serves reports whether this member's data belongs to the epoch whose Epoch.Memory equals the
+// argument memory. Only then may a replica that joins that epoch fetch entries or a state from this
+// member. The caller sets hasState if this replica has loaded the state of its current epoch, and
+// its journal leads to that state.
 func (m *Member) Serves(memory uint64, hasState bool) bool {
 	r := &m.record
 	return r.Begun.Memory() == memory && r.Ends == nil && (r.Log == r.Begun.Number || m.runs && !m.leave && hasState)
@@ -249,7 +264,8 @@ func (m *Member) Lives(lives bool) {
 	}
 }
 
-// Released tells the member up to which index the running replica has released entries.
+// Released tells the member up to which index entries have met the durability policy, and so may
+// have been acknowledged to clients.
 func (m *Member) Released(index uint64) {
 	if m.runs && !m.leave {
 		m.released = index
@@ -260,12 +276,14 @@ func (m *Member) Released(index uint64) {
 func (m *Member) Now(time uint64) { m.now = time }
 
 // Astray reports whether the other members have begun a new cluster, or have continued this cluster
-// in another way than this member. This member cannot take part with its journal then.
+// with a history that conflicts with this member's. This member then cannot take part with its
+// journal.
 func (m *Member) Astray() bool { return m.astray }
 
-// alone reports whether the running replica has seen no live cluster for so long that it should
-// leave its epoch. Leaving disconnects all clients. So if a majority still runs in the epoch, those
-// members get extra time for an election.
+// alone reports whether the running replica has been without a leader and a majority for so long
+// that it should leave its epoch. Leaving disconnects all clients. So if a majority still runs
+// consensus in the epoch, those members get extra time for an election, unless an operator's
+// request is waiting.
 func (m *Member) alone() bool {
 	if !m.runs || m.lives || m.tick < m.standAt {
 		return false
@@ -306,8 +324,9 @@ func (m *Member) Left(last consensus.Position) {
 	}
 }
 
-// Joined tells the member that a learner's journal has caught up: it contains the base of the
-// current epoch, and the following entries are being synced to it. The journal counts from then on.
+// Joined tells the member that a learner's journal has caught up. The journal contains the position
+// at which the current epoch began, and the following entries are being synced to it. From then on,
+// the journal is part of the cluster's history.
 func (m *Member) Joined() {
 	if r := &m.record; !m.leave && (r.Log != r.Begun.Number || r.Broken || r.Stale) {
 		r.Log = r.Begun.Number
@@ -318,8 +337,9 @@ func (m *Member) Joined() {
 }
 
 // Lacks tells the member that the replica applies entries which the journal does not have. That
-// happens after the replica has received a state, until the journal restarts at that state. The old
-// journal still counts, but as one whose end is missing.
+// happens after the replica has received another replica's state, until the journal restarts at
+// that state. The old journal is still part of the cluster's history, but is treated as one whose
+// end is missing.
 func (m *Member) Lacks() {
 	if !m.record.Broken {
 		m.record.Broken = true
@@ -327,15 +347,15 @@ func (m *Member) Lacks() {
 	}
 }
 
-// Lost tells the member that no state can be restored from the journal, so that it counts as an
-// empty journal. This is stored only when the member takes another state. Until then an operator
-// can still put a missing file back.
+// Lost tells the member that no state can be restored from the journal, so that it treats the
+// journal as empty. That fact is stored only when the member takes another replica's state. Until
+// then an operator can still put a missing file back.
 func (m *Member) Lost() { m.lost = true }
 
-// Wants returns a base that the journal must reach before the member can continue. If the epoch has
-// begun (Record.Ends), the host makes the journal end at the base, and calls Stored. Otherwise the
-// host only adds the missing entries, and calls Has. It must not drop entries for an epoch that may
-// never begin.
+// Wants returns an epoch's starting position (its base) that the journal must reach before the
+// member can continue. If the epoch has begun (Record.Ends is set), the caller makes the journal
+// end at the base, and calls Member.Stored. Otherwise the caller only adds the missing entries, and
+// calls Member.Has. It must not drop entries for an epoch that may never begin.
 func (m *Member) Wants() (base consensus.Position, wants bool) {
 	switch {
 	case m.record.Ends != nil:
@@ -346,9 +366,10 @@ func (m *Member) Wants() (base consensus.Position, wants bool) {
 	return base, false
 }
 
-// Replaces tells the member that the host is about to replace the journal with another member's
-// journal, because this journal does not lead to the base. If the base may lack acknowledged
-// entries, the journal does not count until the member has accepted that base.
+// Replaces tells the member that the journal is about to be replaced with another member's journal,
+// because it does not lead to the position that Member.Wants returned. That position may lack
+// acknowledged entries. If so, the journal is not part of the cluster's history until the member
+// has accepted the position.
 func (m *Member) Replaces() {
 	if r := &m.record; m.wants != nil && (m.wants.History != r.Begun.History || r.Accepted != 0) {
 		r.Stale = true
@@ -435,8 +456,8 @@ func (m *Member) Step(in Message) {
 	}
 }
 
-// admits reports whether the member can take part in the ballot of a Prepare or Accept. A running
-// member cannot, but it may decide here to leave its epoch.
+// admits reports whether the member can take part in the ballot of a Prepare or Accept. A member
+// that runs consensus cannot, but it may decide here to leave its epoch.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
 	if !m.takesPart() || m.barred() || m.requestWaits() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
@@ -494,9 +515,9 @@ func (m *Member) promised(in Message) Message {
 	}
 }
 
-// accept accepts the proposed base if the journal leads to it. Otherwise it keeps the message, and
-// Wants asks the host for that base. The second argument is true if the host has confirmed that the
-// journal leads there.
+// accept accepts the proposed position, in.Base, if the journal leads to it. Otherwise it keeps the
+// message, and Member.Wants asks the replica to fetch the missing entries. The argument has is true
+// if the replica has confirmed that the journal leads there.
 func (m *Member) accept(in Message, has bool) {
 	r := &m.record
 	if in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {

@@ -24,13 +24,13 @@ func (p Policy) String() string {
 	return "none"
 }
 
-// Logged tells the member which policy the journal's last synced entry names. p is 0 if the entry
-// names no policy, because its leader ran version 0 of the agreement.
+// Logged tells the member which policy is recorded in the journal's last synced entry. p is 0 if
+// the entry has no policy, because its leader ran version 0 of this package's protocol.
 func (m *Member) Logged(p Policy) {
 	r := &m.record
 	switch {
 	case r.Ends != nil || planted.Bug("policy is local"):
-	// Keep Memory, because the member may have run without this journal.
+	// Keep the policy Memory, because the member may have run without this journal.
 	case r.Broken && r.Policy == Memory && !r.Logged:
 	case p == 0 && r.Logged:
 		r.Policy, r.Logged = min(r.Policy, m.cfg.Policy), false
@@ -44,10 +44,10 @@ func (m *Member) Logged(p Policy) {
 // policyOf returns the weakest policy under which the cluster may have acknowledged an entry that
 // these members lack.
 //
-// If the longest journal names a policy, the policies that shorter journals name are ignored. That
-// is safe, because a leader uses a weaker policy only after an entry that names it is stored as the
-// stronger policy requires. A member whose journal names no policy counts with the weakest policy
-// that it has run with.
+// If a policy is recorded in the longest journal, the policies recorded in shorter journals are
+// ignored. That is safe, because a leader first announces a weaker policy in an entry. It uses the
+// weaker policy only after that entry is stored as the stronger policy requires. For a member whose
+// journal records no policy, policyOf takes the weakest policy that the member has run with.
 func policyOf(members map[int]Message) Policy {
 	var furthest Info
 	for _, m := range members {

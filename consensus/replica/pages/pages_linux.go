@@ -18,8 +18,8 @@ const (
 )
 
 // Gather makes the kernel move the memory that this process has written so far into pages of 2 MiB.
-// That is mainly for the state machine's tables. It returns how many bytes are in such pages
-// afterwards. Kernels before 6.1 change nothing.
+// That is mainly for the state machine's tables. Gather stops after about 300 ms, and returns how
+// many bytes it has found in such pages or moved there. Kernels before 6.1 change nothing.
 //
 // Large pages need fewer address translations. They also let a killed process end in one
 // millisecond instead of twenty. That matters because the process frees its memory before it closes

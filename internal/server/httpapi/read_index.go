@@ -32,8 +32,9 @@ var (
 	errOldLeader = errors.New("the leader runs an older program")
 )
 
-// readIndex gets the read index from the leader, which may be this replica. The answer also says
-// whether the given login is revoked.
+// readIndex gets the read index from the leader, which may be this replica. That is the index up to
+// which a replica must apply the log for a read to be up to date. The answer also says whether the
+// given operator's login is revoked.
 func (h *Server) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	id := h.r.leaderID()
 	member, known := h.r.Config.Member(id)
@@ -94,8 +95,8 @@ func (h *Server) CatchUp() bool {
 	return err == nil && h.r.AwaitApplied(a.Index, readIndexTimeout)
 }
 
-// lagsBehindLeader waits like CatchUp, and reports whether this replica has failed to reach the
-// leader's read index in time. It returns false if the leader does not answer, because the
+// lagsBehindLeader waits like CatchUp, and reports whether this replica has failed to apply the
+// leader's committed entries in time. It returns false if the leader does not answer, because the
 // replica's own state is then the newest one that it knows of.
 func (h *Server) lagsBehindLeader() bool {
 	a, err := h.readIndex(leader.Login{}, readIndexTimeout)

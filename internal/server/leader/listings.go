@@ -7,10 +7,10 @@ import (
 	"exchange/internal/config"
 )
 
-// appendListing appends the commands that list an instrument. It uses a change record if the
-// cluster version has records and the instrument fits into one. Otherwise it uses the older command
-// ListInstrument. It appends nothing for an instrument with terms that only book.ReferenceBehaviour
-// supports.
+// appendListing appends the commands that list an instrument. It uses a book.Listing if the cluster
+// version supports that and the instrument fits into one. Otherwise it uses the older command
+// ListInstrument. It appends nothing for an instrument that has settings besides a short symbol, a
+// tick and a lot, because those need the cluster version book.ReferenceBehaviour.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()
 	if err == nil && !t.Plain() {
@@ -28,9 +28,10 @@ func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book
 // listingRecord is the value of Event.Code in the events of a book.Listing record.
 const listingRecord = 1
 
-// followListing passes the events of a record to the open Editor, and logs a listing that the
-// market has refused. The leader does not propose that listing again, and opens the market without
-// the instrument.
+// followListing is called for each applied ListInstrument, and for each applied part of a
+// book.Record. It passes the events to the open Editor, if there is one. It also logs a listing
+// that the market has refused. The leader does not propose that listing again, and opens the market
+// without the instrument.
 func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	if l.editor != nil {
 		l.editor.follow(events)
@@ -53,8 +54,9 @@ func (l *Leader) followListing(c *book.Command, events []book.Event) {
 }
 
 // toAdd returns a copy of cfg with only the reference data that AppendStart has to add. It leaves
-// out the instruments that the market has refused. From book.ReferenceBehaviour on it leaves out
-// all reference data, because change records add it then.
+// out the instruments that the market has refused. From cluster version book.ReferenceBehaviour on
+// it leaves out all instruments, participants, sessions and accounts, because the leader then
+// proposes them separately, each as a book.Record.
 func (l *Leader) toAdd(cfg config.Config, m *book.Market) *config.Config {
 	if m.Behaviour() >= book.ReferenceBehaviour {
 		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil

@@ -8,8 +8,8 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// watchPlan proposes the schedule in the configuration files of a majority, if it should replace
-// the schedule in the log.
+// watchPlan looks at the schedule in the configuration files of a majority of the voters. It
+// proposes that schedule if it should replace the schedule in the log.
 func (l *Leader) watchPlan() {
 	plan, agreed := l.planOfMajority()
 	var changes []book.Command
@@ -19,7 +19,7 @@ func (l *Leader) watchPlan() {
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
 		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
 			if note, is := record.(book.Note); is && note.Name == localZoneNote {
-				l.day.looked = 0 // run again as soon as the note is applied, to propose the schedule
+				l.day.looked = 0 // run again as soon as the time zone is stored, to propose the schedule
 				l.asked = l.r.Market().Index() + 1
 			}
 			changes, _ = l.r.Market().AppendRecord(nil, record, 0)
@@ -45,10 +45,12 @@ func (l *Leader) watchPlan() {
 // that note.
 const localZoneNote = "local time zone"
 
-// scheduleChange returns the next record that is needed to bring the files' schedule into effect,
-// or nil if none is needed. If the schedule has the time zone "Local", the first record is a note
-// with the name of this host's time zone, and the next record is the schedule with that name.
-// "Local" stays if the name is unknown.
+// scheduleChange returns the next change that is needed to bring the configured schedule, ofFiles,
+// into effect. It returns nil if none is needed.
+//
+// A schedule with the time zone "Local" takes two changes. The first is a book.Note with the name
+// of this host's time zone. The second is the schedule with that name in place of "Local". If the
+// name is unknown, the schedule keeps "Local".
 func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	record := reference.FollowSchedule(m, ofFiles)
 	wanted, isNew := record.(book.Schedule)
@@ -79,8 +81,9 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 	return l.r.Peers().PlanOfMajority()
 }
 
-// clocksReached reports whether a majority of the clocks has reached the given time, which is in ns
-// since the Unix epoch. This replica's own time of day must have reached it already.
+// clocksReached reports whether the clocks of a majority of the voters have reached the given time,
+// which is in ns since the Unix epoch. The caller must have checked that this replica's own clock
+// has reached it.
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }

@@ -35,8 +35,8 @@ func fundsMetrics(s *replicaapi.Status) []metric {
 	return all
 }
 
-// busyMetrics returns the number of instruments in which a large order is being matched, and one
-// metric for each of the longest queues.
+// busyMetrics returns the number of instruments that have postponed matching work, for example for
+// a large order. It adds one metric for each of the longest queues of such work.
 func busyMetrics(b replicaapi.BusyStatus) []metric {
 	all := []metric{gauge("exchange_busy_instruments", "Instruments whose matching goes on in pieces.", b.Instruments)}
 	for _, in := range b.Longest {

@@ -7,8 +7,8 @@ import (
 	"exchange/internal/config"
 )
 
-// Non-voters do not count towards a majority of states, schedules or clocks. A non-voter that is
-// down does not hold back a cluster version that it must support.
+// Non-voters do not count when the replicas compare their state hashes, schedules or clocks with a
+// majority. A non-voter that is down does not delay a new cluster version.
 func TestOnlyVotersMakeAMajority(t *testing.T) {
 	cfg := config.Default()
 	for id := 4; id <= 7; id++ {

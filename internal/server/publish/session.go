@@ -22,8 +22,8 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// sessionPorts serves this replica's copy of one feed session: over SoupBinTCP from any feed
-// number, as a MoldUDP64 line with a request server, as GLIMPSE snapshots of the books, and over
+// sessionPorts serves this replica's copy of one feed session. It offers SoupBinTCP from any
+// sequence number, a MoldUDP64 stream with a request server, GLIMPSE snapshots of the books, and
 // WebSocket and REST. All replicas have the same feed, so each of them serves it, whichever replica
 // leads.
 type sessionPorts struct {
@@ -41,7 +41,7 @@ type sessionPorts struct {
 	glimpse           *glimpse.Server
 	serving           sync.WaitGroup
 	comparison        *comparison
-	ended             bool // the end of the session was announced; only the loop uses it
+	ended             bool // the end of the session was announced; only the replica's loop uses it
 	contact           *contact
 	unwatched, closed sync.Once
 }
@@ -118,9 +118,9 @@ func (r *Replica) productNames(feedSymbol string) ws.Names {
 }
 
 const (
-	// snapshotsBehind is how many messages the books for GLIMPSE snapshots may lag behind a busy
-	// feed. keptPerChunk is a low estimate of the number of messages in one chunk of the feed
-	// store.
+	// snapshotsBehind is the upper limit for glimpse.KeeperConfig.MaxBehind, which is how many
+	// messages the books for snapshots may lag behind a busy feed. A small feed store gets a lower
+	// value. keptPerChunk is a low estimate of the number of messages in one chunk of that store.
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
 	// seedTimeout is the timeout of one attempt to get the books from another replica.
@@ -129,7 +129,7 @@ const (
 
 // seedBooks gets the books from another replica's GLIMPSE port. It is needed if this replica cannot
 // build the books itself, because it does not have the feed from its first message. It also returns
-// the feed number at which the books continue.
+// the sequence number of the first feed message that the books lack.
 func seedBooks(ctx context.Context, cfg *config.Config, session string) (*depth.Builder, uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout)
 	defer cancel()
@@ -157,8 +157,8 @@ func (f *sessionPorts) serve() {
 	}
 }
 
-// start starts the parts that need a state: the MoldUDP64 line, the comparison with the other
-// replicas, and the check of contact with a majority.
+// start starts the parts that need the replicated state to be loaded: the MoldUDP64 publisher, the
+// comparison with the other replicas' feeds, and the check of contact with a majority.
 func (f *sessionPorts) start() error {
 	f.comparison.start()
 	if err := f.line.start(); err != nil {
@@ -169,8 +169,8 @@ func (f *sessionPorts) start() error {
 }
 
 // endSession tells all subscribers that the session's last message has been published. They can
-// still request the stored messages. The line may not have started yet, so the loop calls
-// endSession repeatedly until the line has announced the end too.
+// still request the stored messages. It does nothing until the MoldUDP64 publisher, which may not
+// have started yet, can announce the end too. So the replica's loop calls it repeatedly.
 func (f *sessionPorts) endSession() {
 	if f.ended || !f.line.endSession() {
 		return
@@ -190,7 +190,7 @@ func (f *sessionPorts) suspend(why string) {
 	}
 }
 
-// resume serves market data again after suspend.
+// resume serves market data again after a call of sessionPorts.suspend.
 func (f *sessionPorts) resume() {
 	f.server.Resume()
 	if f.glimpse != nil {
@@ -236,8 +236,9 @@ func (f *sessionPorts) close() {
 	})
 }
 
-// committedFeed returns a function that reads the last feed number and the market's time from the
-// replica's status. That function returns zeros if the status is for another feed session.
+// committedFeed returns a function that reads the feed's last sequence number and the market's time
+// from the replica's status. That function returns zeros if there is no status, or if the status is
+// for another feed session.
 func (r *Replica) committedFeed(session string) func() (uint64, int64) {
 	return func() (uint64, int64) {
 		if s := r.Status(); s != nil && s.FeedSession == session {
