@@ -17,6 +17,7 @@ import (
 //  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command.
 //  5. A start never brings back an entry that was removed, or a password that was replaced.
 //  6. But a file that is rolled out takes back what it has changed at an earlier start.
+//  7. No file brings an earlier login back to a participant that has the name of a removed one.
 //
 // Every other difference stays until an operator resolves it. So do the rates of fee_losses.go.
 
@@ -167,7 +168,8 @@ func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
 
 // forbids reports whether the file would undo too much if it replaced an entry.
 func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
-	return h.outranks(by, have, wanted) || by == byStart && !f.file.RolledOut && h.hadPassword(have, wanted)
+	return h.outranks(by, have, wanted) || f.mayMeanRemoved(h, have, wanted) ||
+		by == byStart && !f.file.RolledOut && h.hadPassword(have, wanted)
 }
 
 func (f *following) edit(have, wanted *Entry) {

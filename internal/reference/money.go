@@ -133,9 +133,9 @@ func (s *State) AtRisk(changes []Change) string {
 		switch {
 		case c.Kind == Participant && c.Action() == "remove" && (s.held.balances[c.Name] || s.held.keys[c.Name]):
 			customers = append(customers, c.Name)
-		case s.heir(&c) != "":
+		case s.heir(c.To) != "":
 			if len(risks) < problemsShown {
-				risks = append(risks, fmt.Sprintf("%v may be meant for the removed participant that was %s before", c.Key, s.heir(&c)))
+				risks = append(risks, fmt.Sprintf("%v may be meant for the removed participant that was %s before", c.Key, s.heir(c.To)))
 			}
 		case c.Understood() != "":
 			if why := assets.Disagreement(c.To.terms); why != "" && len(risks) < problemsShown {

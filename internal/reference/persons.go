@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"exchange/book"
+	"exchange/internal/config"
 )
 
 // A participant that is added under the name of a removed one is a new person, unless the operator
@@ -52,18 +53,35 @@ func (s *State) NameWarnings(changes []Change) (all []string) {
 	return all
 }
 
-// heir returns the participant that a change gives a session or other terms, if a removed one had
-// its name. A file may still describe that one.
-func (s *State) heir(c *Change) string {
-	if c.To == nil {
+// heir returns a participant that the entry describes, belongs to or captures the trades of, if a
+// removed participant had its name. A file may still mean the removed participant. The entry may
+// be nil.
+func (s *State) heir(e *Entry) string {
+	if e == nil {
 		return ""
 	}
-	name := c.To.Settings["participant"]
-	if c.Kind == Participant {
-		name = c.Name
+	names := []string{e.Settings["participant"]}
+	if e.Kind == Participant {
+		names = append(names, e.Name)
 	}
-	if !s.inherited[name] {
-		return ""
+	if session, is := e.value.(config.FIXSession); is {
+		names = append(names, session.Captured()...)
 	}
-	return name
+	for _, name := range names {
+		if s.inherited[name] {
+			return name
+		}
+	}
+	return ""
+}
+
+// mayMeanRemoved reports whether a file's entry may give a removed participant's login access to
+// the new customer with that name. That is so if the entry was removed, now belongs to another
+// participant, or returns to earlier settings or an earlier password.
+func (s *State) mayMeanRemoved(h history, have, wanted *Entry) bool {
+	if s.heir(wanted) == "" {
+		return false
+	}
+	return have == nil || have.Settings["participant"] != wanted.Settings["participant"] ||
+		h.replacedBy(wanted.version()) != 0 || h.hadPassword(have, wanted)
 }
