@@ -68,6 +68,16 @@ func TestSignalsOfAReplica(t *testing.T) {
 		t.Errorf("after a wrong file: %d %s", status, said)
 	}
 
+	// The logins of another cluster's file do not take effect.
+	c.LogLevel, c.Cluster = "debug", "staging"
+	c.OUCHAccounts[0].Password = "staging1"
+	s.write(leader, c)
+	s.signal(leader, syscall.SIGHUP)
+	s.log[leader].wait(t, "put the right file back", 1)
+	if n := strings.Count(s.log[leader].String(), "configuration reloaded"); n != 1 {
+		t.Errorf("the replica has reloaded %d files, want only the first", n)
+	}
+
 	s.signal(leader, syscall.SIGTERM)
 	if err := s.wait(leader); err != nil {
 		t.Errorf("it ends with %v", err)

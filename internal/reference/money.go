@@ -135,7 +135,8 @@ func (s *State) AtRisk(changes []Change) string {
 			customers = append(customers, c.Name)
 		case s.heir(c.To) != "":
 			if len(risks) < problemsShown {
-				risks = append(risks, fmt.Sprintf("%v may be meant for the removed participant that was %s before", c.Key, s.heir(c.To)))
+				risks = append(risks, fmt.Sprintf("%v may be meant for the removed participant that was %s before",
+					c.Key, s.heir(c.To)))
 			}
 		case c.Understood() != "":
 			if why := assets.Disagreement(c.To.terms); why != "" && len(risks) < problemsShown {

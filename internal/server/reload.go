@@ -25,6 +25,11 @@ type reloads struct {
 // that it has changed, and the settings that will change only with a restart. If it returns an
 // error, no setting has changed.
 func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err error) {
+	// The sessions and operators of another cluster's file would replace those of this cluster.
+	if fresh.Cluster != r.cfg.Cluster {
+		return nil, nil, fmt.Errorf("the file is for cluster %q, but this replica belongs to cluster %q; "+
+			"put the right file back, and reload again", fresh.Cluster, r.cfg.Cluster)
+	}
 	r.reloads.mu.Lock()
 	defer r.reloads.mu.Unlock()
 	old := r.reloads.now
