@@ -14,8 +14,8 @@ func MakeClientID(text string) (id ClientID) {
 	return id
 }
 
-// Text returns the id up to its first NUL byte. The id of an OUCH order is binary, so use Number
-// for such an id.
+// Text returns the id up to its first NUL byte. The id of an OUCH order is binary, so use the
+// method Number for such an id.
 func (id *ClientID) Text() string { return string(clientid.Bytes(id.raw())) }
 
 func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }

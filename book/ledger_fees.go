@@ -13,7 +13,8 @@ import (
 // a participant that is called the payee:
 //
 //  1. On entry, an order gets a fee bound: the higher of its maker and taker rates (feeBound). No
-//     fill of the order pays a higher rate. The hold of a buy includes the fee at that rate.
+//     fill pays a higher rate than the order's bound. A replacement may set a new bound. The money
+//     that is reserved for a buy includes the fee at that rate.
 //  2. The fee of each fill is rounded once, in the venue's favour (units.fee).
 //  3. Rounding never takes more than a buyer has, and a rebate never takes more than the payee has
 //     available.
@@ -25,8 +26,8 @@ const (
 	FeeRateDecimals = 6
 	// MaxFeeRate is the highest fee rate, 10 %. The largest rebate has the rate -MaxFeeRate.
 	MaxFeeRate = 100_000
-	// maxFee caps a fee, in the units of Decimals.Fee, so that the fees of the largest trades fit
-	// into an int64.
+	// maxFee caps a fee before it is rounded up, so that the fees of the largest trades fit into an
+	// int64. It is in the units of Decimals.Fee.
 	maxFee = 1 << 60
 )
 
@@ -80,9 +81,9 @@ func (a *account) feeBound(s *feeSchedule) int32 {
 	return max(r.Maker, r.Taker, 0)
 }
 
-// fee returns the fee at the given rate on the value sum, which is in ticks times lots. The result
-// is in the units of Decimals.Fee, and is capped by maxFee. A fee is rounded up, and a rebate is
-// rounded towards 0.
+// fee returns the fee at the given rate on a trade value. That value is the argument sum, in ticks
+// times lots. The result is in the units of Decimals.Fee. Its size is first capped by maxFee. Then
+// a fee is rounded up, and a rebate is rounded towards 0.
 func (u units) fee(sum uint64, rate int32) int64 {
 	if rate == 0 {
 		return 0
@@ -114,8 +115,8 @@ func (u units) isBelow(value Amount, least int64) bool {
 	return value.Sub(u.feeAmount(least)).IsNegative()
 }
 
-// cost returns what a buyer pays for the value sum, which is in ticks times lots. It includes the
-// fee at the given rate.
+// cost returns what a buyer pays for a trade value, including the fee at the given rate. That value
+// is the argument sum, in ticks times lots.
 func (u units) cost(sum uint64, rate int32) Amount {
 	if rate == 0 {
 		return u.value(sum)
@@ -165,7 +166,7 @@ type fill struct {
 // feesOf returns the fees of a fill. The instrument must have a payee.
 func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion) trades.Fees {
 	fees := trades.Fees{Payee: uint64(s.payee)}
-	var inForce int32 // the sum of both sides' current rates, before their fee bounds apply
+	var inForce int32 // the sum of both sides' current rates, before each is capped by its order's FeeBound
 	for side, o := range f.orders {
 		r := l.accounts[f.parties[side]].rates(s)
 		if Side(side) == f.resting && !f.auction {
@@ -191,11 +192,11 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 	return fees
 }
 
-// withoutNewLoss takes the rates of a trade's two sides, and lowers a rebate if necessary. An order
-// from before a change of the rates may pay less than the current rate, because of its fee bound.
-// The other side's rebate must not then cause the payee a greater loss than the current rates
-// would. inForce is the sum of the current rates. Without this rule, a participant could earn money
-// by trading with its own old orders.
+// withoutNewLoss takes the fee rates of a trade's two sides, and lowers a rebate if necessary. An
+// order from before a change of the rates may pay less than the current rate, because its FeeBound
+// caps the rate. The other side's rebate must not then cost the participant that collects the fees
+// more than the current rates would. Without this rule, a participant could earn money by trading
+// with its own old orders. The argument inForce is the sum of the current rates.
 func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 	for side, rate := range rates {
 		if rate < 0 {
@@ -206,8 +207,8 @@ func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
 }
 
 // roomForFee returns the most that a buyer can pay as the fee of a fill. That is the money left
-// after paying for the fill, and after the hold for the order's remainder. The fee of each fill is
-// rounded up, so the fees of an order can add up to more than its hold includes.
+// after paying for the fill, and after reserving the cost of the order's remainder. The fee of each
+// fill is rounded up, so the fees of an order can add up to more than was reserved for them.
 func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	o, sum := f.orders[Buy], f.price*f.lots
 	room := w.available(p.paidWith[Buy]).Sub(p.value(uint64(sum)))
@@ -221,9 +222,10 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 	return room.Sub(p.cost(uint64(rest), o.FeeBound))
 }
 
-// limitRebates caps a trade's rebates at the fee that the other side pays plus the payee's
-// available balance. If the payee is itself the buyer or seller, its balance does not count. From
-// cluster version 15 on, limitRebateOfParty handles that case instead.
+// limitRebates caps a trade's rebates at the fee that the other side pays plus the available
+// balance of the payee, which is the participant that collects the fees. If the payee is itself the
+// buyer or seller, its balance does not count. From cluster version 15 on, limitRebateOfParty
+// handles that case instead.
 func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
 	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] {
@@ -237,23 +239,23 @@ func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) 
 	}
 }
 
-// limitRebateOfParty caps the other side's rebate in a trade in which the payee is the buyer or
-// seller. The cap is the money that the payee has left after the fill, and does not need for the
-// remainder of its order. The payee's own fee or rebate needs no cap, because the payee pays it to
-// itself.
+// limitRebateOfParty caps the seller's rebate if the buyer is the payee, that is, the participant
+// that collects the fees. The cap is the money that the payee has left after the fill, and does not
+// need for the remainder of its order. The payee's own fee or rebate needs no cap, because the
+// payee pays it to itself.
 func (l *ledger) limitRebateOfParty(p *product, f *fill, fees *trades.Fees) {
 	payee := uint16(fees.Payee)
 	if payee == f.parties[Sell] || fees.Amounts[Sell] >= 0 {
-		return // The seller gets no rebate, or the payee is the seller and its proceeds exceed any rebate.
+		return // The seller gets no rebate, or it collects the fees and its proceeds exceed any rebate.
 	}
 	spare := l.accounts[payee].roomForFee(p, f).Sub(l.atOnce.costAfter(p, f))
 	fees.Amounts[Sell] = -p.capFee(-fees.Amounts[Sell], spare)
 }
 
 // purchase describes a buy without a limit price that must trade a quantity at once, such as a
-// fill-or-kill order. Such an order has no hold, so if its owner is the payee, rebates must not use
-// up the money that the order needs. index is the command's index, order is the order id, and
-// notional is the total cost in ticks times lots.
+// fill-or-kill order. No money is reserved for such an order. So if its owner also collects the
+// fees, the rebates that it pays must not use up the money that the order needs. The field index is
+// the command's index, order is the order id, and notional is the total cost in ticks times lots.
 type purchase struct {
 	index, order uint64
 	notional     int64
@@ -269,7 +271,7 @@ func (b purchase) costAfter(p *product, f *fill) Amount {
 	return p.cost(uint64(max(b.notional-o.Notional-f.price*f.lots, 0)), o.FeeBound)
 }
 
-// hasTerms reports whether codeTerms has anything to write.
+// hasTerms reports whether the ledger has data for the snapshot section "terms" (see codeTerms).
 func (l *ledger) hasTerms(participants int) bool {
 	for number := 1; number <= participants; number++ {
 		if l.accounts[number].terms != (AccountTerms{}) {

@@ -11,14 +11,17 @@ import (
 
 // A new order takes these steps:
 //
-//  1. enter checks the order, and rejects it or accepts it. admit stores an accepted order in a
-//     slot, which is an index into the table of open orders.
-//  2. A stop order waits for its stop price (match_stop.go). Any other order goes to arrive.
-//  3. arrive keeps the order for the auction during a call phase (auction_call.go). Otherwise it
+//  1. The method enter checks the order, and rejects it or accepts it. The method admit stores an
+//     accepted order in a slot, which is an index into the table of open orders. If the instrument
+//     has unfinished work from earlier commands, the order may first wait in a queue.
+//  2. A stop order waits for its stop price (match_stop.go). Any other order is passed to the
+//     method arrive.
+//  3. During a call phase, arrive stores the order for the auction (auction_call.go). Otherwise it
 //     checks that a required quantity can trade (match_dry_run.go).
-//  4. match trades the order against the other side of the book.
-//  5. settle rests or cancels the remainder.
-//  6. followUp triggers stops and tries the waiting all-or-none orders (match_backlog.go).
+//  4. The method match trades the order against the other side of the book.
+//  5. The method settle rests or cancels the remainder.
+//  6. The method followUp triggers stops and tries the waiting all-or-none orders
+//     (match_backlog.go).
 //
 // An open order is in one of its instrument's ladders, except while it is being matched. A ladder
 // is a list of orders sorted by price and time, such as the bids or the sell stops.
@@ -62,8 +65,9 @@ func (m *Market) orderEvent(kind EventKind, slot uint32) *Event {
 }
 
 // enter executes an Enter command. It checks the new order, and rejects or accepts it. An accepted
-// order is then matched, or waits for its stop price, for an auction, or in the queue of a busy
-// instrument.
+// order is then matched, or waits for its stop price or for an auction. If the instrument has
+// unfinished work from earlier commands, the order may be queued instead. A possible resend of a
+// known order gets only a status report.
 func (m *Market) enter() {
 	c := m.cmd
 	if !m.accept() {
@@ -121,9 +125,10 @@ func (m *Market) enter() {
 	m.followUp()
 }
 
-// comeIn processes an accepted order that is not in any ladder. It matches the order, unless the
-// order is an untriggered stop. Such a stop triggers if the last price has reached its stop price.
-// Otherwise it waits, or is cancelled if its participant has used up its share of the price nodes.
+// comeIn processes an accepted order that is not in the book or in any queue. It matches the order,
+// unless the order is an untriggered stop. Such a stop triggers if the last price has reached its
+// stop price. Otherwise it waits. But it is cancelled if its participant has used up its share of
+// the tree nodes that index the price levels.
 func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
 	switch o := m.order(slot); {
 	case !untriggered:
@@ -235,8 +240,9 @@ func (m *Market) entryReason(own *clientid.Place) Reason {
 	return m.detailsReason()
 }
 
-// termsReason returns the reject reason if the market or the instrument is not open for trading, if
-// the quantity or the price is out of range, or if the order needs room in a full book.
+// termsReason returns the reject reason if the market or the instrument is not open for trading, or
+// if the quantity or the price is out of range. If needsRoom is true, the order may stay open, so
+// it is also rejected if the book is full.
 func (m *Market) termsReason(b *refdata.Listed, typ OrderType, price, qty int64, needsRoom bool) Reason {
 	switch {
 	case m.phase != StartOfMarketHours:
@@ -257,7 +263,8 @@ func (m *Market) termsReason(b *refdata.Listed, typ OrderType, price, qty int64,
 
 // arrive executes an incoming order. It first checks that the quantity which must trade at once is
 // available. It then matches the order, and rests or cancels the remainder. An order that has to
-// wait for an auction is only collected.
+// wait for an auction is only stored. If the order's participant has used up its share of the
+// matching work, the order may be queued after other waiting requests.
 func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
 	why, atOnce := NoReason, minimum
@@ -291,16 +298,18 @@ func (m *Market) arrive(slot, minimum uint32) {
 }
 
 // match trades an incoming order against the other side, by price and then by time. Each trade is
-// at the resting order's price. The first atOnce lots trade regardless of the work budget
-// (match_budget.go). After those lots, match may leave the rest to a later command, and then
-// returns the special reason paused. Otherwise it returns the reason to cancel the order's
-// remainder, or NoReason.
+// at the resting order's price. It returns the reason to cancel the order's remainder, or NoReason.
+//
+// One command may do only a limited amount of work (match_budget.go). The argument atOnce is the
+// number of lots that trade regardless of that limit. After those lots, match may queue the order
+// for a later command, and then returns the constant paused. If there is no room to queue the
+// order, it returns BookFull.
 func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	allOrNone := m.orders.First(&ladders[levels.AllOrNones+side]) // the next resting all-or-none order
 	funds := m.fundsOf(o)
-	if funds != 0 { // an order with funds skips all-or-none orders, whose fills could exceed its funds
+	if funds != 0 { // skip all-or-none orders: they could cost more than this order may spend
 		allOrNone = 0
 	}
 	hasVoid, valued, busy := m.mayHaveVoid(), m.hasValueLimits(o), m.venue.of[o.Instrument].backlog.busy
@@ -391,8 +400,8 @@ func firstAt(l *levels.Level) uint32 {
 }
 
 // trade fills an incoming and a resting order. The resting order's event comes first, and is also
-// the feed message. If the resting order is an iceberg, the quantity comes from its displayed part
-// if ofPart is true, and otherwise from its reserve.
+// the feed message. The argument ofPart matters if the resting order is an iceberg. The quantity
+// then comes from the displayed part if ofPart is true, and otherwise from the reserve.
 func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart bool) {
 	in, rest := m.order(incoming), m.order(resting)
 	fees := m.countTrade(rest, in, price, qty, 0, nil)
@@ -428,9 +437,9 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 }
 
 // settle rests or cancels the remainder of an incoming order, as its type and time in force
-// require. The argument why is the result of matching. The value paused means that the order is
-// already queued for a later command. Any other value but NoReason cancels the remainder, except
-// that a triggered stop may join a call phase.
+// require. The argument why is the result of matching. If it is the constant paused, the order is
+// already queued for a later command. Any other reason than NoReason cancels the remainder. As an
+// exception, a triggered stop may join a call phase that has just begun.
 func (m *Market) settle(slot uint32, why Reason) {
 	o := m.order(slot)
 	switch {

@@ -12,9 +12,9 @@ func (m *Market) sameGroup(session, other uint16) bool {
 	return a.Group == b.Group || a.Label != "" && a.Label == b.Label
 }
 
-// prevented is the quantity and price of the last trade that the mode DecrementAndCancel prevented.
-// The market keeps them because the incoming order's Cancelled event is made later, and may report
-// them.
+// prevented is the quantity and price of the last trade that the self-trade prevention mode
+// DecrementAndCancel prevented. The market stores them because the incoming order's Cancelled event
+// is created later, and may report them.
 type prevented struct {
 	qty   uint32
 	price int64 // 0 if another mode prevented the last self-trade

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// One trade may move all trailing stops of an instrument, so each participant may have only a share
-// of them. Stops in another instrument do not count, a cancelled stop frees its place, and a
-// restored market still knows the shares.
+// One trade may move all trailing stops of an instrument, so the number of such stops is limited
+// for each participant. Stops in another instrument do not count, and neither does a cancelled
+// stop. The limit still holds after the market is restored from a snapshot.
 func TestShareOfTrailingStops(t *testing.T) {
 	l := Limits{Orders: 2 * mostTrailing, ClientIDs: 8 * mostTrailing, PriceNodes: 1000, Instruments: 3, Participants: 3, Sessions: 4}
 	m, _ := openMarket(t, l, 3, 4)

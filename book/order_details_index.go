@@ -5,30 +5,33 @@ import (
 	"hash/maphash"
 )
 
-// detailsIndex finds the details number for details that are already in the table. No command takes
-// time in proportion to the size of the index: each day has its own map, so a change of day moves
-// no entries, and a Go map grows in parts of at most 1,024 entries. The index is not in snapshots
-// or hashes.
+// detailsIndex finds the number under which a DetailsTable already stores a set of optional order
+// fields (details). No command takes time in proportion to the size of the index. Each day has its
+// own map, so a change of day moves no entries. And a Go map grows in parts of at most 1,024
+// entries. The index is not in snapshots or hashes.
 type detailsIndex struct {
 	// days[0] is today's map and days[1] is yesterday's. days[2] holds the day before yesterday,
 	// but only during a change of day.
 	days [3]detailsOfDay
-	// lowest is the lowest number that a lookup may return. Older details can only be read by their
-	// number.
+	// lowest is the lowest number in the DetailsTable that a lookup may return. Older entries of
+	// the table can still be read by their number, but are not reused.
 	lowest uint32
 }
 
-// detailsOfDay maps the hash of encoded details to their number. If two details have the same hash,
-// the later ones use the next free key (linear probing).
+// detailsOfDay maps the hash of an order's encoded optional fields to their number in the
+// DetailsTable. If two entries have the same hash, the later one uses the next free key (linear
+// probing).
 type detailsOfDay map[uint32]uint32
 
-// detailsSeed is random, so that a client cannot choose many details with the same hash.
+// detailsSeed is random, so that a client cannot choose many sets of optional fields with the same
+// hash.
 var detailsSeed = maphash.MakeSeed()
 
 func hashOfDetails(key []byte) uint32 { return uint32(maphash.Bytes(detailsSeed, key)) }
 
-// find returns the details number for the encoded details in key, or 0 if they are not in the map.
-// The second result is the map key under which they are stored, or should be stored.
+// find returns the number in the DetailsTable of the encoded optional fields in the argument key,
+// or 0 if they are not in the map. The second result is the map key under which they are stored, or
+// should be stored.
 func (d detailsOfDay) find(v *detailsView, key []byte, hash uint32) (number, place uint32) {
 	for place = hash; ; place++ {
 		number = d[place]
@@ -47,13 +50,13 @@ func (d *detailsOfDay) put(place, number uint32) {
 
 func (x *detailsIndex) beginDay() { x.days = [3]detailsOfDay{nil, x.days[0], x.days[1]} }
 
-// endDay makes the index forget all details that are older than yesterday. The argument is
-// yesterday's first details number.
+// endDay makes the index forget all entries of the DetailsTable that are older than yesterday. The
+// argument is the number of yesterday's first entry.
 func (x *detailsIndex) endDay(yesterday uint32) { x.days[2], x.lowest = nil, yesterday }
 
-// numberOfKey returns the details number for the encoded details in t.key, or 0 if they are empty.
-// The argument is the lowest details number that it may reuse. If the table has no equal details
-// from that number on, numberOfKey adds them. It allocates only in that case.
+// numberOfKey returns the table's number for the encoded optional order fields in t.key, or 0 if
+// they are empty. The argument is the lowest number that it may reuse. If it finds no equal entry
+// from that number on, it adds one. It allocates only in that case.
 func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	if string(t.key) == string(noDetailsKey[:]) {
 		return 0

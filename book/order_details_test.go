@@ -41,7 +41,8 @@ func TestDetailsAreKeptOnce(t *testing.T) {
 	}
 }
 
-// The table drops details from two days ago, unless an open order still uses them.
+// The table drops the optional order fields that were stored two days ago, unless an open order
+// still uses them.
 func TestDetailsOfOtherDays(t *testing.T) {
 	table := newDetailsTable(10_000)
 	say := func(day, i int) Details { return Details{Fields: fieldsOf(fmt.Sprintf("1=D%dN%d", day, i))} }
@@ -109,7 +110,7 @@ func TestDamagedDetails(t *testing.T) {
 }
 
 // A table that is restored from a snapshot must have the same hash as the original, even after days
-// without new details. Replicas compare these hashes.
+// on which nothing was added to it. Replicas compare these hashes.
 func TestDetailsOfNoRecentDay(t *testing.T) {
 	table := newDetailsTable(100)
 	table.number(&Details{MinQty: 1}, nil)
@@ -122,8 +123,8 @@ func TestDetailsOfNoRecentDay(t *testing.T) {
 	}
 }
 
-// written returns the bytes that a snapshot section's Code function writes. The function read below
-// passes such bytes back to a Code function.
+// written returns the bytes that the given function writes for a snapshot section. The helper named
+// read passes such bytes back to a function of the same kind.
 func written(code func(*state.Codec)) []byte {
 	var c state.Codec
 	code(&c)

@@ -9,7 +9,8 @@ import (
 )
 
 // The search in worst_case_test.go must find each planted (deliberate) bug that makes commands too
-// costly. It must do so without the costly sequences of requests in knownWorst.
+// costly. It gets no help from knownWorst, the list of request sequences that are known to be
+// costly.
 func TestPlantedFaultsOfCost(t *testing.T) {
 	defer planted.Plant("")
 	for _, bug := range []string{"an order has any number of fills", "all-or-none orders are all tried", "funds are sized before the checks"} {

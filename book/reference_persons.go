@@ -2,21 +2,22 @@ package book
 
 // From cluster version 15 on, a participant number stands for one person, that is, one customer or
 // firm. If the name of a removed participant is added again, it gets a new number, like any new
-// name. The removed person's sessions, orders, trades, positions and block stay with the old
-// number, so the new person inherits none of them. The old number is then marked as Replaced, and
-// cannot be found by name.
+// name. The removed person's sessions, orders, trades and positions stay with the old number, and
+// so does a block on its trading. The new person inherits none of them. The old number is then
+// marked as Replaced, and cannot be found by name.
 //
 // The name is refused while the removed person still has a balance, because nobody could withdraw
 // that money afterwards. With ParticipantChange.SameCustomer, the removed person returns under the
 // old number instead.
 
-// needsNumber reports whether the record adds a new person, who needs a new participant number. The
-// parameter last is the participant number that the name has had so far, or 0 for a new name.
+// needsNumber reports whether the change adds a new customer or firm, which needs a new participant
+// number. The parameter last is the participant number that the name has had so far, or 0 for a new
+// name.
 func (r *ParticipantChange) needsNumber(m *Market, last uint16) bool {
 	return last == 0 || m.rules.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
 }
 
-// admissionReason returns the reject reason if the record's name cannot be added or changed.
+// admissionReason returns the reject reason if the participant r.Name cannot be added or changed.
 func (r *ParticipantChange) admissionReason(m *Market) Reason {
 	last := m.ref.LastParticipant(r.Name)
 	switch {
@@ -32,9 +33,9 @@ func (r *ParticipantChange) admissionReason(m *Market) Reason {
 	return NoReason
 }
 
-// addPerson adds a new person with a name, and returns the participant number. The parameter last
-// is the participant number that the name has had so far, or 0 for a new name. If the table of
-// participants is full, addPerson reuses the number of a removed participant.
+// addPerson adds a new customer or firm with a name, and returns its participant number. The
+// parameter last is the participant number that the name has had so far, or 0 for a new name. If
+// the table of participants is full, addPerson reuses the number of a removed participant.
 func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 	if last != 0 {
 		m.replacePerson(last)
@@ -60,8 +61,9 @@ func (m *Market) personAdded(number uint16, name ClientID) {
 }
 
 // isForgotten reports whether the sessions of a removed participant allow its number to be reused.
-// That is so if it has no sessions left. From cluster version 15 on, it is also so if they all are
-// closed and have been retired for so long that the market has forgotten their client order ids.
+// That is so if it has no sessions left. From cluster version 15 on, it is also so if all its
+// sessions are closed, and were removed at least daysRetired trading days ago. By then the market
+// has forgotten their client order ids.
 func (m *Market) isForgotten(participant uint16) bool {
 	for _, number := range m.sessions.Of(participant) {
 		e := &m.reference.sessions[number]
@@ -72,9 +74,10 @@ func (m *Market) isForgotten(participant uint16) bool {
 	return true
 }
 
-// disownSessions is called before a participant number is reused for a new person. The old sessions
-// still have that participant number. So it makes sure that they cannot be found by name, and drops
-// their undelivered reports, trade capture requests and REST lists.
+// disownSessions is called before a participant number is reused for a new customer or firm. The
+// old sessions still have that participant number. So disownSessions makes sure that they cannot be
+// found by name. It also drops their undelivered reports, their trade capture requests, and the
+// orders and fills that REST clients can list.
 func (m *Market) disownSessions(participant uint16) {
 	for _, number := range m.sessions.Of(participant) {
 		if name := m.sessions.All[number].Name; m.reference.named[name] == number {
@@ -87,9 +90,10 @@ func (m *Market) disownSessions(participant uint16) {
 	}
 }
 
-// replacePerson marks a removed participant as Replaced, because its name goes to a new person. The
-// participant must have no balances. replacePerson also drops the ledger rows and REST lists that
-// the new person could otherwise find by the name.
+// replacePerson marks a removed participant as Replaced, because its name goes to a new customer or
+// firm. The participant must have no balances. replacePerson also drops its ledger rows, which the
+// new customer could otherwise find by the name. For the same reason it drops the lists of orders
+// and fills of each REST session that has no open orders.
 func (m *Market) replacePerson(number uint16) {
 	m.ref.Participants[number].Replaced = true
 	m.ledger.rows.forget(number)

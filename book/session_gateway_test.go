@@ -48,8 +48,8 @@ func TestAContestGoesOnAfterARestore(t *testing.T) {
 		t.Fatalf("a second Logon gives %s", got)
 	}
 	snapshot := m.AppendSnapshot(nil)
-	// These are the expected bytes of the snapshot section: 16 streams, and then the link of each
-	// session.
+	// These are the expected bytes of the snapshot section: 16 GatewayStream values, and then each
+	// session's connection to a gateway.
 	stored, _ := hex.DecodeString("0700000000000000" + "6000000000000000" + "01" + "0900000000000000" + "0000000000000000" +
 		"01" + strings.Repeat("00", 14*17) + "0100" + "0100" + "01000000" + "0094357700000000" + "0200000000000000")
 	if _, section, _ := bytes.Cut(snapshot, []byte("gateways")); !bytes.HasPrefix(section[4:], stored) {

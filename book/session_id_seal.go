@@ -22,18 +22,20 @@ import (
 // leader proposes the results just before the request (session_id_recall.go). So no replica waits
 // for a disk while it applies commands, and all replicas give the same answer.
 
-// MaxForgotten is the maximum count of id tables that can move to disk in one day.
+// MaxForgotten is how many tables of client order ids can move from memory to disk in one day.
 const MaxForgotten = clientid.MaxForgotten
 
-// NewIDs returns how many client order ids have been added since the last SealIDs, or since the day
-// began if it has had no SealIDs.
+// NewIDs returns how many client order ids have been added since the last SealIDs command, or since
+// the day began if it has had none. Ids that were only copied from the previous table do not count.
 func (m *Market) NewIDs() int { return m.ids.New() }
 
-// MaySeal reports whether a SealIDs command would have an effect now.
+// MaySeal reports whether a SealIDs command would have an effect now. That command starts a new
+// table of client order ids, so that the old table can move to disk.
 func (m *Market) MaySeal() bool { return m.rules.sealsIDs() && m.ids.MaySeal() }
 
-// Sealed returns the sealed table, which is ready to be written to disk. It returns nil if there is
-// no sealed table, or if open orders are still being carried over from it.
+// Sealed returns the table of client order ids that the last SealIDs command has closed, when that
+// table is ready to be written to disk. It returns nil if there is no such table in memory, or if
+// the ids of open orders are still being copied from it to the new table.
 func (m *Market) Sealed() *IDTable {
 	if m.ids.Uncarried() > 0 {
 		return nil
@@ -41,12 +43,12 @@ func (m *Market) Sealed() *IDTable {
 	return (*IDTable)(m.ids.Sealed())
 }
 
-// Forgotten returns the marks of the tables that ForgetIDs has removed from memory today, oldest
-// first.
+// Forgotten identifies the tables of client order ids that ForgetIDs commands have removed from
+// memory today. It returns each table's identifying value (its mark), oldest first.
 func (m *Market) Forgotten() []uint64 { return m.ids.Forgotten() }
 
-// ForgottenInPast is like Forgotten, but for the oldest earlier day whose ids the market keeps. No
-// other earlier day can have tables on disk.
+// ForgottenInPast is like Market.Forgotten, but for the oldest earlier day whose client order ids
+// the market keeps. No other earlier day can have tables on disk.
 func (m *Market) ForgottenInPast() []uint64 {
 	if day := m.past.Oldest(); day != nil {
 		return day.Forgotten()
@@ -54,21 +56,22 @@ func (m *Market) ForgottenInPast() []uint64 {
 	return nil
 }
 
-// AllForgotten returns the marks of all id tables that a replica must have on disk.
+// AllForgotten returns the identifying values (marks) of all tables of client order ids that a
+// replica must have on disk.
 func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPast(), m.Forgotten()) }
 
-// NewDayNeedsSpare reports whether a NewDay may soon have to allocate an id table. The caller can
-// avoid that delay by calling Market.Spare.
+// NewDayNeedsSpare reports whether a NewDay command may soon have to allocate a table of client
+// order ids. The caller can avoid that delay by calling Market.Spare.
 func (m *Market) NewDayNeedsSpare() bool {
 	return m.rules.keepsPastOutcomes() && m.ids.EndNeedsSpare(&m.past)
 }
 
-// NeedsSpare reports whether SealIDs would have to allocate an id table, which takes several
-// milliseconds. The caller can avoid that delay with Spare.
+// NeedsSpare reports whether a SealIDs command would have to allocate a table of client order ids,
+// which takes several milliseconds. The caller can avoid that delay by calling Market.Spare.
 func (m *Market) NeedsSpare() bool { return m.ids.NeedsSpare() }
 
-// Spare gives the market an empty table for the next SealIDs or NewDay. The table must come from
-// NewIDTable, with the market's limits.
+// Spare gives the market an empty table of client order ids for the next SealIDs or NewDay command.
+// The table must come from NewIDTable, with the market's limits.
 func (m *Market) Spare(t *IDTable) { m.ids.Spare(t.table()) }
 
 func (m *Market) sealIDs() {
@@ -80,13 +83,13 @@ func (m *Market) sealIDs() {
 	for i := range m.sweeps.asked { // mass cancels in progress will store their answers under their ids
 		m.ids.CarryRequest(m.sweeps.asked[i].session, m.sweeps.asked[i].id.raw())
 	}
-	m.sessions.RenewShares(false) // the shares count only the ids in the new table
+	m.sessions.RenewShares(false) // a session's quota of ids counts only the ids in the new table
 	m.continueCarrying()
 }
 
-// continueCarrying copies the ids of the next batch of open orders from the sealed table to the new
-// table (step 2 above). It walks through all books. An order may move to a place that the walk has
-// already passed, so the walk restarts until no order is left.
+// continueCarrying copies the client order ids of the next batch of open orders from the previous
+// table to the new table. It walks through all books. An order may move to a place that the walk
+// has already passed, so the walk restarts until no order is left.
 func (m *Market) continueCarrying() {
 	p, t := &m.carrying, &m.sweeps
 	for steps := t.piece; m.ids.Uncarried() > 0 && steps > 0; steps -= t.look {
@@ -102,12 +105,12 @@ func (m *Market) continueCarrying() {
 	}
 }
 
-// carrySteps is the cost of carrying over one order's id, in the steps that limit the size of a
-// batch (order_sweep.go).
+// carrySteps is the cost of copying one order's client order id to the new table of ids. Its unit
+// is the step of work, in which the size of a batch is limited (order_sweep.go).
 const carrySteps = 4
 
-// carry carries an order over to the new table, unless that has already happened. It reports
-// whether it added an id to the table.
+// carry moves an open order from the previous table of client order ids to the new table, unless
+// that has already happened. It reports whether it added an id to the new table.
 func (m *Market) carry(slot uint32) bool {
 	o := m.order(slot)
 	if !m.ids.InSealed(o.ID, &o.Entry) {

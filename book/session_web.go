@@ -25,7 +25,8 @@ import (
 //
 // session_blotter.go keeps the orders and fills that REST clients can list.
 
-// Web is the Protocol of a web (REST) session. It exists from VenueBehaviour on.
+// Web is the Protocol of a web (REST) session. It exists from the cluster version VenueBehaviour
+// on.
 const Web Protocol = session.Web
 
 // webSessionOf returns the number of a participant's web session, or 0 if it has none.
@@ -38,15 +39,16 @@ func (r *reference) webSessionOf(sessions *session.Table, participant uint16) ui
 	return 0
 }
 
-// earlierWebSession returns the web session that a participant had when it was last removed. It
-// returns 0 if there is none, or if the rules do not continue that session.
+// earlierWebSession returns the web (REST) session that a participant had when it was last removed.
+// It returns 0 if there is none, or if the cluster version in effect does not reuse such a session.
 func (m *Market) earlierWebSession(participant uint16) (last uint16) {
 	if !m.rules.continuesWebSessions() {
 		return 0
 	}
 	all := m.reference.sessions
 	for _, number := range m.sessions.Of(participant) {
-		// A replaced session belongs to an earlier person with this participant number.
+		// Skip a session that is marked as replaced. It belongs to an earlier customer who had this
+		// participant number.
 		if m.sessions.All[number].IsWeb() && !all[number].replaced && all[number].day >= all[last].day {
 			last = number
 		}
@@ -88,7 +90,7 @@ func (m *Market) webRequest() {
 	switch s := m.sessionOf(); {
 	case s == nil || !s.IsWeb() || m.refusesKey(s.Participant):
 	case m.cmd.Kind == Enter && !m.repeatsWebOrder():
-		s.NextIn++ // count the request against the session's share of the client order ids
+		s.NextIn++ // count the request against the session's quota of client order ids
 		m.enterWeb()
 	case m.cmd.Kind == Cancel:
 		m.cancelWeb()
@@ -97,9 +99,10 @@ func (m *Market) webRequest() {
 	}
 }
 
-// repeatsWebOrder reports whether an Enter repeats the client order id of an earlier order. If so,
-// it answers with that order's status. The market recognizes an id as long as the blotter has the
-// order. With PossResend, it also searches the ids of today and of at least the previous day.
+// repeatsWebOrder reports whether an Enter command repeats the client order id of an earlier order.
+// If so, it answers with that order's status. It searches the orders that the session's REST client
+// can still list. If the command has the flag PossResend, it also searches the ids of today and of
+// at least the previous day.
 func (m *Market) repeatsWebOrder() bool {
 	c := m.cmd
 	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {
@@ -121,8 +124,8 @@ func (m *Market) repeatsWebOrder() bool {
 	return outcome != nil
 }
 
-// cancelWeb applies the Cancel of a web session. It looks the order up in the blotter, which has
-// all open orders of the session.
+// cancelWeb applies the Cancel command of a web (REST) session. It looks the order up in the
+// session's list of orders for REST clients, which has all its open orders.
 func (m *Market) cancelWeb() {
 	c := m.copyCommandAs(Cancel)
 	switch o := m.WebOrder(c.Session, c.OrderID(), &c.OrigID); {
@@ -138,8 +141,9 @@ func (m *Market) cancelWeb() {
 	}
 }
 
-// enterWeb applies the Enter of a web session. A market order with funds gets the quantity that its
-// funds can pay for (order_by_funds.go).
+// enterWeb applies the Enter command of a web (REST) session. If a market order is limited by an
+// amount of money (SetFunds), it gets the quantity that this amount can pay for
+// (order_by_funds.go).
 func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		c = m.copyCommandAs(Enter)
@@ -179,10 +183,10 @@ func (m *Market) fundsOf(o *order) int64 {
 	return max(m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound), 1)
 }
 
-// WebOrder looks up an order in a web session's blotter, by its order id. If that id is 0, it looks
-// the order up by its client order id instead, which is the parameter name. It returns nil if the
-// blotter does not have the order. The result is valid until the next command, and the caller must
-// not change it.
+// WebOrder looks up an order among the open and recently ended orders of a web (REST) session. It
+// searches by the order id, or by the client order id in the parameter name if the order id is 0.
+// It returns nil if the order is not found. The result is valid until the next command, and the
+// caller must not change it.
 func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
 	return m.blotters.order(session, id, name)
 }
@@ -196,8 +200,8 @@ func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Se
 	return m.blotters.ordersFrom(session, ended, above, id)
 }
 
-// WebFills is like WebOrders, but yields fills with their positions. The position of a fill is
-// twice its match number, plus 1 if the fill is not Resting.
+// WebFills is like WebOrders, but yields fills, each with its sort key (its position). That key is
+// twice the match number, plus 1 if the fill's field Resting is false.
 func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
 	return m.blotters.fillsFrom(session, above, position)
 }

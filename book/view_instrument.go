@@ -6,7 +6,8 @@ import "cmp"
 // gives such a field its proper name. This file has the views for an instrument's listing, trading
 // state and auctions.
 
-// listed is the content of an InstrumentListed event. name is empty if it equals the symbol.
+// listed is the content of an InstrumentListed event. The field name is empty if the instrument's
+// name equals its symbol.
 type listed struct {
 	instrument, locate uint16
 	symbol, name       ClientID
@@ -28,11 +29,12 @@ func (e *Event) Decimals() Decimals { return Decimals(e.Seconds) }
 // Locate returns the instrument's ITCH stock locate from an InstrumentListed event.
 func (e *Event) Locate() uint16 { return cmp.Or(uint16(e.Epoch), e.Instrument) }
 
-// haltedWhileClosed in the RefTag of a TradingStateChanged marks a closed instrument that is also
-// halted.
+// haltedWhileClosed is a value of the field RefTag in a TradingStateChanged event. It means that
+// the instrument is both closed and halted.
 const haltedWhileClosed = 1
 
-// setTradingState stores in a TradingStateChanged the instrument's phase, and whether it is halted.
+// setTradingState stores the instrument's phase in a TradingStateChanged event, and whether the
+// instrument is halted.
 func (e *Event) setTradingState(phase TradingPhase, halted bool) {
 	e.Seconds = uint16(phase)
 	switch {

@@ -18,18 +18,19 @@ func (b Bounds) Command() Command {
 
 func (c *Command) bounds() Bounds { return Bounds{int(c.Qty), int(c.Price), int(c.StopPrice)} }
 
-// Command returns the Recall command that brings a session's client order id back from disk, with r
-// as its record.
+// Command returns the Recall command that passes r to the market. r is what a table on disk has
+// stored about the given client order id of the session.
 func (r *IDRecord) Command(session uint16, id *ClientID) Command {
 	c := Command{Kind: Recall, Session: session, ClientID: *id, NextIn: r[7]}
 	*c.priceToExpire() = [7]uint64(r[:])
 	return c
 }
 
-// recallPast is the Code of a Recall for an id of an earlier day (Market.ForgottenInPast).
+// recallPast is the Code of a Recall command that brings a client order id of an earlier day back
+// from disk (Market.ForgottenInPast).
 const recallPast = 'P'
 
-// PastCommand is like Command, but for a record from a table of an earlier day
+// PastCommand is like IDRecord.Command, but for a client order id from a table of an earlier day
 // (Market.ForgottenInPast).
 func (r *IDRecord) PastCommand(session uint16, id *ClientID) Command {
 	c := r.Command(session, id)
@@ -46,16 +47,17 @@ func (c *Command) recalled() IDRecord {
 
 func (c *Command) priceToExpire() *[7]uint64 { return (*[7]uint64)(unsafe.Pointer(&c.Price)) }
 
-// recordHead has the values that are the same in all RecordPart commands of one Record. length is
-// the size of the whole record in bytes.
+// recordHead has the values that are the same in all RecordPart commands of one Record. A Record is
+// a change that is sent in parts, such as a change of reference data. The field length is the size
+// of the whole Record in bytes.
 type recordHead struct {
 	kind    byte
 	request uint64
 	length  int64
 }
 
-// part returns the RecordPart command that carries up to MaxText bytes of fields, starting at
-// offset.
+// part returns the RecordPart command that carries up to MaxText bytes of the encoded Record in the
+// argument fields, starting at offset.
 func (h recordHead) part(fields []byte, offset int) Command {
 	c := Command{Kind: RecordPart, Code: h.kind, InSeq: h.request, Qty: h.length, Price: int64(offset)}
 	c.setText(fields[offset:])
@@ -66,18 +68,18 @@ func (c *Command) recordPart() (h recordHead, offset int64) {
 	return recordHead{c.Code, c.InSeq, c.Qty}, c.Price
 }
 
-// phasePoint is the content of a SetPhase command. A point is a time at which a calendar changes
-// the phase.
+// phasePoint is the content of a SetPhase command. That command comes from an operator, or from a
+// scheduled change of phase in a trading calendar.
 type phasePoint struct {
 	to TradingPhase
 	// The field at is the time of the calendar's change of phase, in ns since the Unix epoch. It is
 	// 0 if an operator asks for the change.
 	at int64
-	// missed is true for a close that comes after the next trading day has begun. The day orders
-	// still end, but there is no closing auction.
+	// missed is true if a calendar's close is applied late, after the next trading day has begun.
+	// The day orders still end, but there is no closing auction.
 	missed bool
-	// due is used only in an operator's command. It is the time of the calendar's latest change of
-	// phase when the command was proposed, or 0 if that is not known.
+	// The field due is used only in an operator's command. It is the time of the calendar's latest
+	// change of phase when the command was proposed, or 0 if that is not known.
 	due int64
 }
 
@@ -92,10 +94,10 @@ func (c *Command) phasePoint() phasePoint {
 	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price}
 }
 
-// NoteDuePoint adds the time of the calendar's latest change of phase to an operator's SetPhase.
-// The leader calls it when it proposes the command. That change of phase may be due but not yet
-// applied, for example during the random end of a call phase. The market then skips it, so that it
-// does not undo the operator's phase.
+// NoteDuePoint adds the time of the calendar's latest change of phase to an operator's SetPhase
+// command. The leader calls it when it proposes the command. The calendar's change may be due but
+// not yet applied, for example during the random end of a call phase. The market then skips the
+// calendar's change, which would otherwise undo the operator's.
 func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.rules.operatorPassesPoint() {
 		return
@@ -110,13 +112,13 @@ func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
 const holdsCalls, finishesClose = 'R', 'F'
 
 // HoldCalls returns a command that keeps all call phases from ending automatically before the given
-// time, which is in ns since the Unix epoch. From IsolationBehaviour on, the leader proposes it
-// after an outage, so that clients have time to reconnect.
+// time, which is in ns since the Unix epoch. From the cluster version IsolationBehaviour on, the
+// leader proposes it after an outage, so that clients have time to reconnect.
 func HoldCalls(until int64) Command { return Command{Kind: Tick, Code: holdsCalls, Expire: until} }
 
 // FinishClose returns a command that ends an instrument's closing call phase without another
-// extension. From IsolationBehaviour on, the leader proposes it before the next day begins or the
-// instrument opens again.
+// extension. From the cluster version IsolationBehaviour on, the leader proposes it before the next
+// day begins or the instrument opens again.
 func FinishClose(instrument uint16) Command {
 	return Command{Kind: CallTimer, Code: finishesClose, Instrument: instrument}
 }

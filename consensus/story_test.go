@@ -95,8 +95,8 @@ func sortedKeys(m map[string]func()) []string {
 }
 
 // args returns the command's plain arguments, which are those without a value. The parameter words
-// is their expected count, or -1 for any count. args fails the test on another count, and on a
-// key=value argument whose key is not listed in settings.
+// is their expected count, or -1 for any count. The test fails if the count differs, or if a
+// key=value argument has a key that is not in the parameter settings.
 func (s *story) args(words int, settings ...string) []string {
 	s.t.Helper()
 	var plain []string

@@ -7,7 +7,8 @@ import (
 	"exchange/book"
 )
 
-// suffixFrom is a HistoryTable whose second history begins at this log index.
+// suffixFrom is a HistoryTable that gives ExecIDs a suffix from this log index on, as after the
+// restore of a backup.
 type suffixFrom uint64
 
 func (s suffixFrom) ExecIDSuffix(index uint64) string {

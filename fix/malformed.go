@@ -8,9 +8,9 @@ import (
 )
 
 // A message is malformed if its framing is correct but some of its fields are not tag=value.
-// Correct framing means that 8, 9 and 35 come first, and that BodyLength and CheckSum are right.
-// Such a message arrived intact, so it is not garbled: it is rejected, and uses up its sequence
-// number. If we ignored it, we would ask for it again and get the same bytes forever.
+// Correct framing means that the tags 8, 9 and 35 come first, and that BodyLength and CheckSum are
+// right. Such a message arrived intact, so it is not garbled: it is rejected, and uses up its
+// sequence number. If we ignored it, we would ask for it again and get the same bytes forever.
 
 // Placeholders for fault.tag, for faults that have no real tag.
 const (
@@ -20,8 +20,8 @@ const (
 	overlongTag
 )
 
-// readMalformed handles a frame for which parse has returned an error. It rejects a malformed
-// message of an active session, and drops any other frame as garbled.
+// readMalformed handles a frame that could not be parsed. If the session is active and the framing
+// is correct, it rejects the message. It drops any other frame as garbled.
 func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 	if a.state != stateActive || !hasValidFraming(frame) {
 		a.dropGarbled(string(why))
@@ -65,9 +65,9 @@ func hasValidFraming(frame []byte) bool {
 	return ok && also && length == uint64(trailer-second-1) && sum == uint64(checkSum(frame[:trailer]))
 }
 
-// salvage fills the table with the readable fields of a frame. It returns the fault for which the
-// message must be rejected, if the fields cannot all be read. It returns no fault if the frame does
-// not begin with 8, 9 and 35, because such a frame is garbled.
+// salvage fills m.fields with the readable fields of a frame. If the fields cannot all be read, it
+// returns the fault for which the message must be rejected. It returns no fault if the frame does
+// not begin with the tags 8, 9 and 35, because such a frame is garbled.
 func (m *Message) salvage(frame []byte) (f fault) {
 	if m.split(frame) == garbledTag {
 		f = faultOf(rejectInvalidTag, unreadableTag)

@@ -97,13 +97,14 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 // noSymbol is the FIX placeholder for a missing Symbol.
 const noSymbol = "[N/A]"
 
-// namesInstrument lists the carried fields that identify one particular instrument.
+// namesInstrument lists the optional fields that identify one particular instrument. In an order,
+// these fields are only echoed in the reports.
 var namesInstrument = []int{tagSecurityID, tagIssuer, tagSecurityDesc}
 
-// selectOrders reads the filter of a mass request. scope is the tag of the request type, which must
-// be 7 (all orders) or 1 (one symbol). id is the tag of the request's id. A request for all orders
-// that also names an instrument is rejected, because the client may have meant only that
-// instrument.
+// selectOrders reads the filter of a mass request. The argument scope is the tag of the request
+// type, and that field's value must be 7 (all orders) or 1 (one symbol). The argument id is the tag
+// of the request's id. A request for all orders is rejected if it also names an instrument, because
+// the client may have meant only that instrument.
 func (a *Acceptor) selectOrders(m *Message, scope, id int) (s selection) {
 	all, v := m.is(scope, '7'), a.session.Version
 	switch symbol := m.get(tagSymbol); {

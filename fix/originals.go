@@ -30,10 +30,10 @@ type original struct {
 	body                [456]byte
 }
 
-// originalKey identifies a report's body. index, session and outSeq are the parts of the ExecID,
-// and identify the event. The time tells apart events with the same ExecID parts before and after a
-// restore. The event's instrument number and its index into the table of order details are not in
-// the key, because these values are reused.
+// originalKey identifies a report's body. The fields index, session and outSeq are the parts of the
+// ExecID, and identify the event. After the restore of a backup these parts can repeat, so the key
+// also has the time. The event's instrument number and the index of its optional order fields would
+// not identify it, because these values are reused.
 type originalKey struct {
 	index, outSeq uint64
 	time          int64

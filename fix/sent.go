@@ -15,8 +15,8 @@ type sentRecord struct {
 // sentStore keeps a client's newest application messages for resends, up to a limit on their number
 // and on their total size. If the venue asks for an older message, it gets a GapFill.
 type sentStore struct {
-	// records is a ring buffer in ascending order of seq. It has count records, starting at index
-	// first.
+	// records is a ring buffer in ascending order of sequence numbers. The field first is the index
+	// of its oldest element, and the field count is the number of elements in use.
 	records      []sentRecord
 	first, count int
 	// bytes is a ring buffer of the bodies. A body never wraps around the end. w is the offset for

@@ -128,8 +128,8 @@ func (f *flow) keep(n named) {
 	}
 }
 
-// agree checks that the builder's books have the same visible orders as the market, in the same
-// priority.
+// agree checks that the books that were built from the feed have the same visible orders as the
+// market, in the same priority.
 func agree(t *testing.T, m *book.Market, infos []itch.InstrumentInfo, b *depth.Builder) {
 	t.Helper()
 	for number := 1; number < len(infos); number++ {

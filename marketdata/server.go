@@ -22,7 +22,8 @@ type ServerConfig struct {
 	// further connection at once.
 	MaxConnections int
 	// WriteTimeout is how long a write to a client may block before the server disconnects the
-	// client (default 10 s). The client can log in again and continue.
+	// client (default 10 s). The client can log in again and continue. It also limits how long the
+	// server waits for a client to close a connection that has ended.
 	WriteTimeout time.Duration
 	// Closed, if not nil, is called for each connection that ends, with the reason. It must not
 	// block.
@@ -34,7 +35,7 @@ const (
 	// tickInterval is how often an idle connection checks its heartbeat and timeouts.
 	tickInterval = 250 * time.Millisecond
 	// sendBuffer is about how many bytes go into one write to a socket. replayBuffer is the smaller
-	// limit that applies while a client is reading old messages.
+	// limit for a client that still has to read many messages from before its login.
 	sendBuffer   = 64 << 10
 	replayBuffer = 16 << 10
 )
@@ -67,7 +68,8 @@ type Server struct {
 }
 
 // NewServer returns a server for the store. The server rejects logins until SetSession is called.
-// It registers one follower with the store, which counts towards feed.MaxFollowers.
+// It subscribes to the store's new messages with one feed.Follower, which counts towards
+// feed.MaxFollowers.
 func NewServer(store *feed.Store, config ServerConfig) (*Server, error) {
 	s := &Server{store: store, tick: tickInterval}
 	s.port = soupport.New(soupport.Config{
@@ -94,7 +96,7 @@ func (s *Server) SetEndedSessions(stores map[soupbin.Session]*feed.Store) {
 }
 
 // sessionFor returns the ended session that the login names, with its store. For any other login it
-// returns the active session and the server's own store.
+// returns the argument active and the server's own store.
 func (s *Server) sessionFor(l *soupbin.Login, active soupbin.Session) (soupbin.Session, *feed.Store) {
 	if ended := s.endedSessions.Load(); ended != nil && l.Session != active && (*ended)[l.Session] != nil {
 		return l.Session, (*ended)[l.Session]
@@ -137,17 +139,17 @@ func (s *Server) Close() {
 	s.closing.Do(s.follower.Close)
 }
 
-// wakeAll wakes all connections that wait for messages. The store calls it through the server's
-// follower. Before a connection waits, it requests a wake-up (it sets its flag armed and calls
-// Follower.Arm), and then reads the store once more. So any message that this read misses causes a
-// wake-up.
+// wakeAll wakes all connections that wait for messages. The store calls it through s.follower when
+// it has new messages. No wake-up is lost. Before a connection waits, it sets its field armed and
+// calls Follower.Arm, and then reads the store once more. Any message that this read misses causes
+// a wake-up.
 func (s *Server) wakeAll() { s.port.Each((*connection).wakeIfArmed) }
 
-// maxDirectConnections is the highest number of connections for which the store's writer sends new
-// messages itself, on the fast path.
+// maxDirectConnections limits the fast path, in which the thread that publishes messages also
+// writes them to the sockets. With more connections than this, the fast path is not used.
 const maxDirectConnections = 2
 
-// sendDirect is the fast path, which sends new messages on the thread of the store's writer. With
+// sendDirect is the fast path, which sends new messages on the thread that has published them. With
 // few connections and few messages, that is cheaper than waking the connections' goroutines. It
 // reports whether all messages were written to all sockets.
 func (s *Server) sendDirect() bool {

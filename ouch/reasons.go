@@ -3,8 +3,8 @@ package ouch
 import "exchange/book"
 
 // rejectReason returns the OUCH reject code for a Rejected event. If the acceptor itself found the
-// request invalid, the event already has the code. Otherwise rejectReason translates the state
-// machine's reason.
+// request invalid, the event already has the code. Otherwise rejectReason translates the event's
+// book.Reason.
 func rejectReason(e *book.Event) RejectReason {
 	if e.RejectCode() != 0 {
 		return RejectReason(e.RejectCode())

@@ -1,8 +1,8 @@
 package rdmaio
 
 // Directory is a Provider whose list of peers can change while it runs. A Provider that does not
-// implement Directory can reach every id. Queue pairs still exist after their peer is removed, so
-// do not call Connect again when the peer is added back.
+// implement Directory needs no such list, and can reach a peer with any id. Queue pairs still exist
+// after their peer is removed, so do not call Connect again when the peer is added back.
 type Directory interface {
 	// SetPeer adds a peer, or changes its address. After a change of address, the pairs to the peer
 	// fail, and after a Reset they connect to the new address. A transport that works within one

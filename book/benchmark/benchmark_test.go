@@ -33,9 +33,10 @@ func TestFromC(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant\n%s", way, got, want)
 		}
 	}
-	// engine_prebuild must not change any report. There are enough messages that most are
-	// translated in advance, and the last ones only when they are handled. The test also modifies
-	// partly filled orders, whose filled quantity is not known in advance.
+	// The library's function engine_prebuild translates messages in advance, and must not change
+	// any report. The test sends so many messages that only the last ones are not translated in
+	// advance. It also modifies partly filled orders, whose filled quantity is not known in
+	// advance.
 	messages.Reset()
 	for i := 1; i <= 600; i++ {
 		fmt.Fprintf(&messages, "enter %d sell 9@100\nioc 7000 buy %d@100\n", i%50, 1+i%8)
@@ -47,8 +48,8 @@ func TestFromC(t *testing.T) {
 	}
 }
 
-// answers returns the output that the C program should print for a story. The program repeats only
-// the first two words of each message.
+// answers returns the output that the C program should print for the text of testdata/messages.txt.
+// The program repeats only the first two words of each message.
 func answers(story string) string {
 	var b strings.Builder
 	for line := range strings.Lines(story) {

@@ -8,9 +8,9 @@ import (
 )
 
 // Truncate drops the records and snapshots after a position, because the cluster has continued
-// without them. It waits for the disk. To keep a copy of them, call SetAside first. It does nothing
-// if the journal already ends at the position, and returns an error if the journal does not have
-// the position.
+// without them. To keep a copy of them, call SetAside first. Truncate waits for the disk. It drops
+// nothing if the journal already ends at the position. It returns an error if the journal does not
+// have the position.
 func (j *Journal) Truncate(after consensus.Position) error {
 	for j.Work() {
 	}
@@ -80,7 +80,7 @@ func (j *Journal) restart(at consensus.Position, empty bool) error {
 	j.next = at.Index + 1
 	j.ring.reset(h.id, h.session, at.Index)
 	if err := j.removeDropped(); err != nil {
-		j.fail(err) // the cut is done, but the caller would read the error as "nothing changed"
+		j.fail(err) // the records are dropped, but the caller would read a mere error as "nothing changed"
 		return err
 	}
 	return nil
@@ -103,7 +103,7 @@ func (j *Journal) Prune(keepSnapshots int, neededFrom uint64) error {
 	if planted.Bug("one segment too many pruned") {
 		needed += 100
 	}
-	err := j.remove(func(name string) bool { // by name, so that damaged snapshots are removed too
+	err := j.remove(func(name string) bool { // select by file name, so that damaged snapshots are removed too
 		index, ok := snapshotIndex(name)
 		return ok && index < kept[len(kept)-1].At.Index
 	})

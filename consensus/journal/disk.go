@@ -27,9 +27,10 @@ type Disk interface {
 	Remove(name string) error
 	// SyncDir makes the directory's list of files survive a power cut.
 	SyncDir(dir string) error
-	// Memory returns shared memory that belongs to the directory. If the system supports that, the
-	// memory keeps its content and size when the process ends, but not in a power cut. If size is
-	// 0, Memory returns only existing memory, and Bytes is empty if there is none.
+	// Memory returns shared memory that belongs to the directory. Where the system supports it, the
+	// memory keeps its content and size when the process ends. It never survives a power cut. If
+	// size is 0, Memory returns only existing memory, and the result's Bytes is empty if there is
+	// none.
 	Memory(dir string, size int) (Memory, error)
 }
 

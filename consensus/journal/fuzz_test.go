@@ -14,7 +14,8 @@ import (
 	"exchange/consensus/journal/simdisk"
 )
 
-// stored is a journal.Source that returns the appended records, as another replica would.
+// stored is a journal.Source that returns the records that the test has appended. It stands in for
+// the other replica from which a repair fetches records.
 type stored struct {
 	w     *world
 	index uint64
@@ -222,8 +223,8 @@ func readAnything(w *world) {
 	}
 }
 
-// readChanged opens, repairs and checks a journal with changed bytes. Pass true if at most one byte
-// was changed.
+// readChanged opens, repairs and checks a journal with changed bytes. The argument is true if at
+// most one byte was changed.
 func (w *world) readChanged(one bool) error {
 	for range 20 {
 		j, err := journal.Open(w.dir(), w.o)

@@ -7,7 +7,7 @@ import "bytes"
 const labelBytes = 8
 
 // HasLabel reports whether the journal's id begins with the label. That is the case if the journal
-// was created with this label as its Options.Label.
+// was created with this label as its Options.Label, and the label has at most 8 bytes.
 func (v *View) HasLabel(label string) bool {
 	return bytes.HasPrefix(v.newest.id[:labelBytes], []byte(label))
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Remove deletes a journal that is not in use. It deletes the segments, snapshots, shared memory
-// and set-aside folders, and any further files that the caller names. It also deletes the directory
-// if that is then empty.
+// Remove deletes a journal that is not in use. It deletes the segments, the snapshots, the shared
+// memory, the folders in which SetAside has saved dropped records, and any further files that the
+// caller names. It also deletes the directory if that is then empty.
 func Remove(dir string, others ...string) error {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -32,7 +32,7 @@ func Remove(dir string, others ...string) error {
 	if err == nil {
 		err = os.RemoveAll(filepath.Join(dir, AsideDir))
 	}
-	if err == nil { // last, so that an interrupted removal still looks like an unfinished copy
+	if err == nil { // remove this marker last, so that a half-removed copy still counts as unfinished
 		err = f.remove(func(name string) bool { return name == unfinishedName })
 	}
 	if err == nil {

@@ -145,8 +145,8 @@ func (h *header) ordered() bool {
 		(h.previous == 0 || h.continues.previous < h.previous)
 }
 
-// checkHeader returns the damage if a copy of the header, or its padding, differs from what was
-// written. Otherwise it returns nil.
+// checkHeader returns a Damage if a copy of the segment's header, or its padding, differs from what
+// was written. It returns nil if they are intact, or if the file cannot be read.
 func (s *segment) checkHeader(disk Disk) *Damage {
 	f, err := disk.Open(s.name)
 	if err != nil {
@@ -185,7 +185,7 @@ type segment struct {
 	name string
 	next atomic.Pointer[segment] // nil for the newest segment
 
-	file    sync.Mutex // held while the file is being opened for reading, or replaced
+	file    sync.Mutex // locked while the file is being opened for reading, or replaced
 	offsets *offsets   // known offsets of records in the current file; nil until it is opened
 }
 

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sleeper lets the writer sleep until the replica's loop wakes it. It uses a futex and not a
-// channel. The loop's thread never enters the Go scheduler, so a goroutine that it woke through a
-// channel would wait until another thread found it.
+// sleeper lets the journal's writer goroutine sleep until the replica's loop wakes it. It uses a
+// futex and not a channel. A channel would queue the writer on the loop's own thread, and the loop
+// does not yield to other goroutines. The writer would then wait until another thread found it.
 type sleeper struct{ word atomic.Uint32 }
 
 const (
@@ -23,11 +23,13 @@ const (
 	futexWakePrivate = 1 | 128
 )
 
-// prepare announces a sleep, or cancels it. After announcing a sleep, the caller must check for
-// work once more, so that it misses no wake-up.
+// prepare announces a sleep if its argument is the constant sleeping, and cancels the sleep if it
+// is the constant awake. After announcing a sleep, the caller must check for work once more, so
+// that it misses no wake-up.
 func (s *sleeper) prepare(how uint32) { s.word.Store(how) }
 
-// sleep waits until wake is called, but at most for d.
+// sleep waits until wake is called, but at most for d. It returns at once unless prepare has
+// announced a sleep.
 func (s *sleeper) sleep(d time.Duration) {
 	if how := s.word.Load(); how != awake {
 		ts := unix.NsecToTimespec(int64(d))

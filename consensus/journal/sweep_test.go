@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Sweep keeps the shared memory of a killed replica as long as its directory exists.
+// The function Sweep removes the shared memory of killed replicas. It must keep the memory as long
+// as the replica's directory exists.
 func TestSweep(t *testing.T) {
 	if _, err := os.Stat(sharedMemory); err != nil {
 		t.Skip(err)
@@ -62,8 +63,8 @@ func TestSweep(t *testing.T) {
 }
 
 // A new directory reuses the inode number of a removed one, and so finds that directory's shared
-// memory. Sweep must not remove the memory while it is in use. The new journal must get a ring of
-// the full size, although the old memory is smaller.
+// memory. The function Sweep must not remove the memory while it is in use. The new journal must
+// get a ring buffer of the full size, although the old memory is smaller.
 func TestMemoryOfAnEarlierDirectory(t *testing.T) {
 	if _, err := os.Stat(sharedMemory); err != nil {
 		t.Skip(err)

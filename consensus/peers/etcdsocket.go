@@ -15,7 +15,7 @@ import (
 )
 
 // messageHead is the size of the big-endian length that precedes each message on a socket. The
-// message itself has the library's own encoding.
+// message itself is in the protobuf encoding of etcd's Raft library.
 const messageHead = 4
 
 // connect makes a member use the sockets for its messages. It calls the callback when a socket is

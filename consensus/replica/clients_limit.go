@@ -8,8 +8,9 @@ import (
 	"syscall"
 )
 
-// ClientLimit limits the client connections of one replica, both served and forwarded. Without a
-// limit, clients could use up the file descriptors that the journal needs.
+// ClientLimit limits the client connections of one replica. It counts both those that the replica
+// serves and those that it forwards to the leader. Without a limit, clients could use up the file
+// descriptors that the journal needs.
 type ClientLimit struct {
 	// Most is the largest number of connections at a time. The process's limit on open files may
 	// allow fewer, and is the only limit if Most is 0. Setting is the name under which the user
@@ -19,7 +20,7 @@ type ClientLimit struct {
 	// Files is how many file descriptors the application opens for each client that it serves.
 	Files int
 	// Refusal turns the reason for a refusal into a message of the application's protocol. If
-	// Refusal is nil, the connection is closed without a message.
+	// Refusal is nil, or the connection uses TLS, the connection is closed without a message.
 	Refusal func(why string) string
 }
 
@@ -64,8 +65,9 @@ func (c *Clients) Limit(l ClientLimit) {
 	}
 }
 
-// take counts a new connection and returns true. If the limit is reached, it sends the refusal,
-// closes the connection and returns false. It never waits for the client.
+// take counts a new connection and returns true. If the limit is reached, it closes the connection
+// and returns false. A plain TCP connection first gets the refusal message. take never waits for
+// the client.
 func (p *connectionLimiter) take(conn net.Conn) bool {
 	if p.taken.Add(1) <= p.most {
 		return true

@@ -18,8 +18,8 @@ import (
 // Member describes one member of the cluster. Its addresses have the form host:port.
 type Member struct {
 	ID int `json:"id"`
-	// Replication is the address at which other replicas reach this member's memory. The transport
-	// shm does not need it.
+	// Replication is the address at which other replicas reach this member's memory. The
+	// shared-memory transport "shm" does not need it.
 	Replication string `json:"replication,omitempty"`
 	// State is the member's HTTP address. Other replicas fetch its state there, and forward clients
 	// to it. If the address begins with https://, they use TLS (Config.StateTLS) and forward no
@@ -40,8 +40,8 @@ type Member struct {
 }
 
 // Config is the configuration of a replica. All members must have the same Cluster, LogBytes and
-// MaxPayload, and the founders must have the same voters in Members. A zero value means the
-// default, except where a value is required.
+// MaxPayload. The members that begin a new cluster must also have the same voters in Members. A
+// zero value means the default, except where a value is required.
 type Config struct {
 	Cluster string // the name of the cluster; required
 	// StateTLS is the TLS configuration for requests to a Member.State address that begins with
@@ -53,36 +53,39 @@ type Config struct {
 	// reaches the port can fetch the state.
 	Secrets []string
 	ID      int // this replica's id; required
-	// Members lists the founders of the cluster. After the first change of members, the stored list
-	// is used instead.
+	// Members lists the members with which the cluster begins. After the first change of members,
+	// the stored list is used instead.
 	Members []Member
-	// Join is set on a host that is added to a running cluster. It is the State address of any
-	// member, and Members may then be empty. Open waits until that member's list contains this ID
-	// (see AwaitMembers).
+	// Join is set on a host that is added to a running cluster. It is the Member.State address of
+	// any member, and Members may then be empty. Open waits until that member's list contains this
+	// ID (see AwaitMembers).
 	Join string
 	// MembersChanged is called outside the loop with each new list of members. It is also called at
 	// the start if a list is stored.
 	MembersChanged func(Membership)
-	// Stored is the list of members that an earlier start knew. It is for Embed, which has no
-	// files.
+	// Stored is the list of members that the replica knew before it restarted. It is for a replica
+	// that is created with Embed, which has no files to read the list from.
 	Stored *Membership
-	// Dir is the directory in which this replica counts its starts. It is required. With the
-	// transport shm, all replicas share this directory and find each other through it.
+	// Dir is the directory for this replica's small files, such as the count of its starts. It is
+	// required. With the transport "shm", all replicas share this directory and find each other
+	// through it.
 	Dir string
 
 	// Journal is the directory of this replica's journal. If it is empty, the replica keeps
 	// everything in memory only.
 	Journal string
-	// LeftJournal is the directory in which this replica may have kept a journal under an earlier
-	// Durability. It is used only with DurabilityNone, to mark that journal as out of date.
+	// LeftJournal is for a replica that runs without a journal. It is the directory in which the
+	// replica may have kept a journal under an earlier Durability. The replica marks that journal
+	// as out of date, and may read the cluster id and the list of members there.
 	LeftJournal string
 	// Durability says which copies of an entry must exist before any answer to it is sent:
 	// DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. The default is
 	// DurabilityMemory with a journal, and DurabilityNone without one. The policy in effect is
 	// lowered only when a majority of the voters is configured with a weaker policy.
 	Durability string
-	// DurabilityFollows is set if no operator chose Durability for this replica, and it was copied
-	// from Replica.ClusterDurability. Such a value neither raises nor lowers the policy in effect.
+	// DurabilityFollows is set if no operator chose Durability for this replica, and the value was
+	// copied from Replica.ClusterDurability. Such a value neither raises nor lowers the durability
+	// policy in effect.
 	DurabilityFollows bool
 	// InForce is called on the loop when another durability policy has taken effect.
 	InForce func(durability string)
@@ -94,7 +97,8 @@ type Config struct {
 	// JournalDisk is the disk that the journal uses. If it is nil, the journal uses the operating
 	// system's files.
 	JournalDisk journal.Disk
-	// A follower saves a snapshot when one of three limits is reached since its last snapshot:
+	// A follower saves a snapshot when one of three limits is reached since its last snapshot. It
+	// may save one earlier, so that the members do not all save at the same moment. The limits are:
 	//
 	//   - The log has grown by SnapshotEntries entries.
 	//   - The log has grown by SnapshotBytes bytes. If saving is slow, this snapshot waits until up
@@ -110,7 +114,8 @@ type Config struct {
 	// AwayBytes is how many bytes of older entries the journal keeps for members that are down. A
 	// member that needs more has to fetch the whole state.
 	AwayBytes uint64
-	// Keeper, if not nil, gets the entries before they leave the journal.
+	// Keeper, if not nil, gets the entries before they are removed from the journal, so that it can
+	// store them elsewhere.
 	Keeper Keeper
 	// SnapshotFailed is called when a snapshot could not be saved, or old files could not be
 	// removed.
@@ -119,19 +124,20 @@ type Config struct {
 	// replica whose records have repaired the damage. It is this replica's own id if no record was
 	// missing, and 0 if the damage was not repaired.
 	Damaged func(why error, from int)
-	// SetAside is called when the replica has saved entries that the cluster continues without,
-	// before it drops them from its journal.
+	// SetAside is called when the replica has copied entries to a separate folder, because the
+	// cluster continues without them. The replica drops them from its journal afterwards.
 	SetAside func(journal.Aside)
-	// Orders, if not nil, returns the number of orders in an entry that is set aside. The entry's
-	// first byte belongs to this package, not to the application's payload.
+	// Orders, if not nil, returns the number of orders in an entry. It is used to count the orders
+	// in entries that the cluster continues without (see SetAside). The entry's first byte belongs
+	// to this package, not to the application's payload.
 	Orders func(entry []byte) int
 	// EntryTime, if not nil, returns the time of an entry in ns since the Unix epoch, or 0 if the
 	// entry has no time. The entry is passed as for Orders. An operator can then see up to which
 	// time each journal goes.
 	EntryTime func(entry []byte) int64
-	// Amends is set if the application's Staged implements Amender. A replica with a journal that
-	// has crashed twice on the same entry then stops before that entry, and waits until an operator
-	// sets the command aside (poison.go).
+	// Amends is set if the application's type for Staged implements Amender. If a replica with a
+	// journal has crashed twice on the same entry, it then stops before that entry. It waits until
+	// an operator decides that the command is skipped (poison.go).
 	Amends bool
 	// Volatile is called at the start if, on this host, the journal would lose its unsynced entries
 	// when the process is killed.
@@ -145,20 +151,22 @@ type Config struct {
 	LogBytes, MaxPayload                     int
 	HeartbeatInterval, CommitPush, MaxLogPin time.Duration
 	// SuspectAfter is how soon a stalled leader is replaced, as in consensus.Config. Zero means
-	// DefaultSuspectAfter while this replica's application uses a stream of its own (see Streamer),
-	// and SuspectNever otherwise.
+	// DefaultSuspectAfter while this replica passes its own clients' commands to the leader (see
+	// Streamer), and SuspectNever otherwise.
 	SuspectAfter time.Duration
 
-	// StreamSilence is how long a member may be silent before the leader ends its stream. The
-	// default is 3 s. Leaderless is how long a member keeps its stream while it has no leader, gets
-	// no record committed, or has no room in its journal. The default is 5 s. See Streamer.
+	// These two timeouts end a member's stream, which carries its clients' commands to the leader
+	// (see Streamer). StreamSilence is how long the member may be silent before the leader ends the
+	// stream. The default is 3 s. Leaderless is how long the member itself keeps the stream while
+	// it has no leader, gets no command committed, or has no room in its journal. The default is 5
+	// s.
 	StreamSilence, Leaderless time.Duration
 
-	// Spin is how a leader waits for work: SpinAdaptive, SpinBusy or SpinPark.
+	// Spin is how the replica's loop waits for work: SpinAdaptive, SpinBusy or SpinPark.
 	Spin string
-	// FollowerNap is how long an idle follower sleeps between two polls. The follower sleeps for at
-	// least 2 ms while clients reconnect to a new leader. It also sleeps longer while no client
-	// waits for it (see Occupied).
+	// FollowerNap is how long an idle follower normally sleeps between two polls. It may sleep
+	// longer, for example while clients reconnect to a new leader, or while it has no clients (see
+	// Occupied). It may also sleep less, for example during an election.
 	FollowerNap time.Duration
 	// EntriesPerTurn limits how many entries the loop applies in one go, so that it soon polls
 	// consensus again.
@@ -167,10 +175,10 @@ type Config struct {
 	// election begins, if the system allows that.
 	Realtime bool
 
-	// Found lets a replica with an empty directory begin a new cluster although not all members
-	// answer. If a cluster already existed, its acknowledged entries are lost. Without a journal,
-	// Found also lets replicas that have run before begin a new cluster, if all voters answer and
-	// all of them set Found.
+	// Found lets a replica with an empty directory begin (found) a new cluster although not all
+	// members answer. If a cluster already existed, its acknowledged entries are lost. Replicas
+	// without a journal may also use Found after they have run before. For that, all voters must
+	// answer and must set Found.
 	Found bool
 	// Waits is called with the reason every 10 s while the replica waits for other members, for
 	// example because its directory is empty or its journal needs a repair.
@@ -179,43 +187,44 @@ type Config struct {
 	// starts.
 	Joined func()
 	// Over is called after Stop, on a replica without a journal. It returns true if the application
-	// has finished with its state. The next start of these members then begins a new cluster, as
-	// with empty directories. A nil Over counts as false. A replica with a journal always continues
-	// from the journal.
+	// no longer needs the replicated state. The next start of these members then begins a new
+	// cluster, as with empty directories. A nil Over counts as false. A replica with a journal
+	// always continues from the journal.
 	Over func() bool
-	// Ready is called when the directory is locked, before this start is counted and the transport
-	// is opened. Open the application's ports in Ready. Ended is called when the loop has ended,
-	// before the transport is closed. Close the ports in Ended.
+	// Ready is called during the start, after the directory is locked and before the transport is
+	// opened. If it fails, the start is not counted in Dir. Open the application's ports in Ready.
+	// Ended is called when the loop has ended, before the transport is closed. Close the ports in
+	// Ended.
 	Ready func() error
 	Ended func()
 	// Notice is called on the loop for each consensus event that is worth a line in the server log.
 	Notice func(consensus.Event)
 	// Connection is called when a connection to another replica changes. Any goroutine may call it.
 	Connection func(peer rdmaio.NodeID, what string)
-	// StateTaken is called outside the loop when this replica has received a state, or with the
-	// error if another replica did not send its state.
+	// StateTaken is called outside the loop when this replica has received a copy of the replicated
+	// state. It is also called with the error of a failed attempt, but not for every attempt.
 	StateTaken func(Transfer, error)
 
-	// epoch is the Epoch.Memory of the current epoch. The transport connects only replicas that
-	// have the same value.
+	// epoch is the Epoch.Memory of the current epoch, which identifies that epoch. The transport
+	// connects only replicas that have the same value.
 	epoch uint64
 
-	// clusterID returns the cluster id of the replica that has this Config. It is nil in a tool's
-	// Config.
+	// clusterID returns the cluster id of the replica that has this Config. It is nil if the Config
+	// belongs to a command-line tool, and not to a running replica.
 	clusterID func() string
 
-	ringBytes int // the size of a stream's ring, for tests; 0 means defaultRingBytes
+	ringBytes int // the size of a stream's ring buffer, for tests; 0 means defaultRingBytes
 
 	simulated *simulated // nil if the replica runs on a real host
 }
 
-// simulated replaces a replica's network, disk thread and loop in the simulation of operators
-// (operators_test.go).
+// simulated replaces a replica's network, disk thread and loop in the test that simulates an
+// operator's actions (operators_test.go).
 type simulated struct {
 	transport http.RoundTripper    // carries requests to other members' State ports
-	journal   journal.Options      // the journal's sizes, and Manual
-	connect   func(*Replica) error // sets the transport and calls join
-	loop      func(*Replica)       // calls Turn until the replica stops or leaves
+	journal   journal.Options      // the journal's sizes, and its option Manual
+	connect   func(*Replica) error // sets the transport and calls Replica.join
+	loop      func(*Replica)       // calls Replica.Turn until the replica stops or leaves
 	// deliver returns the answers to a message about epochs. It either delivers the message
 	// directly, or sends it with the function byHTTP.
 	deliver func(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message
@@ -236,13 +245,13 @@ type Provider struct {
 	TrafficClass, ServiceLevel, PartitionKey int // for verbs: see verbs.Config
 }
 
-// Values of Config.Spin, which says how a leader waits for work.
+// Values of Config.Spin, which says how the replica's loop waits for work.
 const (
 	// With SpinAdaptive, the leader polls for the time of a few round trips to a client, and then
-	// sleeps until it is woken.
+	// sleeps until it is woken. A follower usually sleeps at once.
 	SpinAdaptive = "adaptive"
-	SpinBusy     = "busy" // the leader never sleeps, and needs a processor of its own
-	SpinPark     = "park" // the leader sleeps as soon as it has no work
+	SpinBusy     = "busy" // the loop never sleeps, and needs a processor of its own
+	SpinPark     = "park" // the loop sleeps as soon as it has no work
 )
 
 func (c *Config) complete() error {

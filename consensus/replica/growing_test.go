@@ -12,7 +12,8 @@ import (
 	"exchange/testnet"
 )
 
-// growing is a trio to which hosts can be added. A new host knows the address of only one member.
+// growing is a test cluster of three replicas (a trio) to which hosts can be added. A new host
+// knows the address of only one member.
 type growing struct {
 	*trio
 	through int         // the member whose address new hosts use for Config.Join

@@ -10,33 +10,41 @@ import (
 // GET, and a key in its query says which request it is.
 const membersPath = "/v1/state/members"
 
-// These are the keys of the requests at membersPath. Each line says who sends the request, and what
-// the member answers. Answers are JSON. Replicas of different releases send these keys to each
-// other, so a key must never change.
+// These are the keys of the requests at membersPath. Each comment says what the request asks for,
+// and what the member answers. Answers are JSON. Replicas of different releases send these keys to
+// each other, so a key must never change.
 const (
 	// A member sends an epoch.Message, and gets the epoch.Messages that reply to it.
 	queryEpochMessage = "message"
-	// A member, a joining host or a command asks for the list of members, and gets a listAnswer.
+	// A member, a joining host or a command-line tool asks for the list of members, and gets a
+	// listAnswer.
 	queryList = "list"
 	// Replica.MemberProgress asks how far a member has caught up, and gets a MemberProgress.
 	queryProgress = "progress"
 	// A member asks for another member's durability policy and epoch, and gets a durabilityAnswer.
 	queryDurability = "durability"
-	// A command or a recovering member asks what a member's journal has, and gets a Standing.
+	// A command-line tool or another member asks about a member's journal and status. The answer
+	// has the type Standing.
 	queryStanding = "standing"
-	// A command asks for the folders with entries that were set aside, and gets []journal.Aside.
+	// A command-line tool asks for the folders in which a member has saved the entries that the
+	// cluster continued without. It gets []journal.Aside.
 	queryAsideFolders = "aside"
-	// A command or a recovering member asks which commands were set aside, and gets []Poison.
+	// The sender asks which commands in the log are skipped because they crash the replicas. It
+	// gets []Poison.
 	queryDecisions = "decisions"
-	// SetCommandAside sets aside a command that crashes the replicas, and gets its Poison.
+	// SetCommandAside asks a member to skip a command that crashes the replicas. The answer is the
+	// Poison value that describes this command.
 	querySetAside = "set_aside"
-	// Survivors.TakeOver requests a takeover, and gets an empty answer.
+	// Survivors.TakeOver asks a member to replace the lost voters (a takeover). The answer is
+	// empty.
 	queryTakeOver = "take_over"
-	// Survivors.TakeOver withdraws that request after a failure, and gets a Standing.
+	// Survivors.TakeOver withdraws its request for a takeover after a failure. The answer has the
+	// type Standing.
 	queryWithdraw = "withdraw"
 	// ContinueFrom tells a member to continue the cluster from its journal. The answer is empty.
 	queryContinue = "continue"
-	// A member asks who answers and whether the cluster has begun, and gets answerAsks's answer.
+	// A starting member asks for the receiver's id, and whether the cluster has begun. The method
+	// answerAsks builds the answer.
 	queryAsks = "asks"
 )
 

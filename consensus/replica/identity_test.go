@@ -47,8 +47,8 @@ func (c *trio) wipe(id int) {
 }
 
 // Another cluster with the same name takes the addresses of a stopped member. Both clusters
-// continue, and each keeps its id and its list of members. A tool that has only the addresses
-// cannot tell which cluster is meant.
+// continue, and each keeps its id and its list of members. A command-line tool that has only the
+// addresses cannot tell which cluster is meant.
 func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 	forBothKinds(t, func(t *testing.T, change func(*Config)) {
 		c, other := newTrio(t, change), newTrio(t, change)
@@ -92,8 +92,8 @@ func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 	})
 }
 
-// The founder's configuration names only the founder. When it starts with empty directories, it
-// must still join the two other members.
+// Replica 1 has begun the cluster alone, so its configuration names no other member. When it starts
+// with empty directories, it must still join the two members that were added since.
 func TestAFounderWithANewDisk(t *testing.T) {
 	forBothKinds(t, func(t *testing.T, change func(*Config)) {
 		var c *trio
@@ -151,7 +151,7 @@ func TestProofOfAMember(t *testing.T) {
 	number := r.identity.number.Load()
 	for request, want := range map[string]bool{
 		"/v1/state/members?list" + proof(number): true,
-		// the proof as an earlier release sends it
+		// an earlier release sends the secret number in this form
 		fmt.Sprintf(`/v1/state/members?list&has={"version":1,"founded":%d}`, number): true,
 		"/v1/state/members?list":                            false,
 		"/v1/state/members?list&proof=" + id:                false,
@@ -166,8 +166,8 @@ func TestProofOfAMember(t *testing.T) {
 	}
 }
 
-// A service manager restarts a replica that has lost the disk with its journal. Commands and a
-// restore must still find the cluster id in its Dir afterwards.
+// A service manager restarts a replica that has lost the disk with its journal. Command-line tools
+// and a restore must still find the cluster id in its Config.Dir afterwards.
 func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
@@ -188,8 +188,9 @@ func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 	}
 }
 
-// The cluster of a configuration file is down, and its directories are on other hosts. Only another
-// cluster with the same name answers, and a tool must not take it for the file's cluster.
+// A command-line tool reads a configuration file. That file's cluster is down, and its directories
+// are on other hosts. Only another cluster with the same name answers, and the tool must not
+// mistake it for the file's cluster.
 func TestALoneAnswerOfAnotherCluster(t *testing.T) {
 	c, other := newTrio(t, nil), newTrio(t, nil)
 	other.members = c.members[2:]

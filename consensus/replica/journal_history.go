@@ -9,14 +9,15 @@ import (
 )
 
 // All journals of one epoch have the same entries, as far as each journal goes. If another member's
-// journal has different entries, that member belongs to a cluster that was founded again while this
+// journal has different entries, that member belongs to a new cluster, which was begun while this
 // replica was down (Config.Found). This replica must not join it. That cluster would mistake this
 // replica's last entry for a future entry of its own, and no replica could lead.
 
 // History returns when the cluster's current history began. A new history begins when the cluster
-// continues from a state that may lack what clients have seen, such as a backup or a member that an
-// operator chose. The result is the zero time if that never happened. All replicas return the same
-// time. It is known from the call of Config.Joined on.
+// continues from a state that may lack what clients have seen. Examples are a backup, and the
+// journal of a member that an operator chose. The result is the zero time if that never happened,
+// or if this replica has no journal. All replicas with a journal return the same time. It is known
+// from the call of Config.Joined on.
 func (r *Replica) History() (began time.Time) {
 	if r.storage == nil {
 		return began
@@ -27,9 +28,9 @@ func (r *Replica) History() (began time.Time) {
 	return began
 }
 
-// StoredHistory returns when the latest history began that a replica's directories record, in ns
-// since the Unix epoch. It returns 0 for the cluster's first history, and if the directories cannot
-// be read. cfg is used as in StoredMembers.
+// StoredHistory reads from a replica's directories when the cluster last continued from a backup or
+// at an operator's request (see Replica.History). The result is in ns since the Unix epoch. It is 0
+// if that never happened, or if the directories cannot be read. cfg is used as in StoredMembers.
 func StoredHistory(cfg *Config) int64 {
 	f, err := cfg.membersFile()
 	if err != nil || f.Cluster != cfg.Cluster || f.ID != cfg.ID {
@@ -39,9 +40,10 @@ func StoredHistory(cfg *Config) int64 {
 	return int64(max(f.Record.Begun.History, list.TookOver))
 }
 
-// HistoryIsTagged reports whether no member ran an early program (version 0 in package epoch) when
-// the history began. If one did, an application must derive its ids from History in the same way as
-// that program.
+// HistoryIsTagged takes a result of Replica.History. It reports whether, at that time, all members
+// ran a release that marks (tags) such times. Releases with version 0 of the protocol in package
+// epoch do not. If it returns false, an application must derive its ids from the time in the same
+// way as those releases.
 func HistoryIsTagged(history time.Time) bool {
 	return epoch.Origin{History: uint64(history.UnixNano())}.Tagged()
 }
@@ -73,7 +75,8 @@ func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	return false, nil
 }
 
-// hasEntriesOf reports whether a member's journal counts in the epoch, and is not empty.
+// hasEntriesOf reports whether a member's journal is not empty, and is a valid journal of the given
+// epoch.
 func hasEntriesOf(i epoch.Info, in epoch.Epoch) bool {
 	return i.Begun == in && i.Log == in.Number && i.Counts && i.Last.Index > 0
 }

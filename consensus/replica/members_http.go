@@ -29,9 +29,10 @@ import (
 //  3. answerList returns the receiver's list. If the sender's list is newer, the receiver then asks
 //     the sender for it.
 //
-// A joining host (AwaitMembers) and an operator's commands (FindCluster) send the same request.
+// A joining host (AwaitMembers) and the command-line tools (FindCluster) send the same request.
 
-// maxList bounds an answer with a list, in bytes.
+// maxList is the most bytes that getJSON reads of any answer. It also limits the list of members in
+// a state transfer.
 const maxList = 1 << 20
 
 // listAnswer is the answer to queryList.
@@ -43,14 +44,15 @@ type listAnswer struct {
 	// Cluster and List.
 	Numbers bool   `json:"numbers,omitempty"`
 	Number  uint64 `json:"number,omitempty"`  // the cluster's secret number, or 0 if the member has none yet
-	History bool   `json:"history,omitempty"` // see hasHistory
+	History bool   `json:"history,omitempty"` // true if the member has data from which a cluster could continue
 	Votes   bool   `json:"votes,omitempty"`
 	Lives   bool   `json:"lives,omitempty"` // true if the member sees a leader and a majority
-	// Begun is the member's epoch. It is sent only after a takeover.
+	// Begun is the member's epoch. It is sent only after a takeover, in which an operator has
+	// replaced the voters.
 	Begun *epoch.Epoch `json:"begun,omitempty"`
 	Claim epoch.Claim  `json:"claim,omitempty"`
-	// FirstState is the member's Replica.firstState. It is sent only while the member has no
-	// history.
+	// FirstState is the checksum of the application's state before the first entry. It is sent only
+	// while the field History is false.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
 
@@ -95,8 +97,8 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 	return json.Unmarshal(text, into)
 }
 
-// askList asks a member for the newest list that it knows. query has further parameters, each
-// beginning with "&".
+// askList asks a member for the newest list of members that it knows. The argument query has
+// further URL parameters, each beginning with "&".
 func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
 	switch err := getJSON(ctx, client, address, membersRequest(queryList+query), &a); {
 	case err != nil:
@@ -105,16 +107,17 @@ func (c *Config) askList(ctx context.Context, client *http.Client, address, quer
 		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
 	case a.List == nil:
 		return a, errEarlierProgram
-	// an earlier release has the secret number only in its list, and only if it has run in that
-	// cluster
+	// An earlier release sends the cluster's secret number only in its list of members, and only if
+	// it has run in that cluster.
 	case !a.Numbers:
 		a.Number, a.History, a.Votes, a.Lives = a.List.Founded, true, true, true
 	}
 	return a, nil
 }
 
-// compareMembers exchanges lists with the members that are not connected, until the context ends.
-// The requests run in parallel, so that an address that does not answer delays no other.
+// compareMembers regularly exchanges lists of members with the addresses that membersToAsk returns,
+// until the context ends. The requests run in parallel, so that an address that does not answer
+// delays no other request.
 func (r *Replica) compareMembers(ctx context.Context) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -150,9 +153,10 @@ func (r *Replica) compareMembers(ctx context.Context) {
 	}
 }
 
-// membersToAsk returns the members to ask for their lists. While there is a leader and the cluster
-// has a secret number, it leaves out the connected members. While there is no leader, it adds the
-// address in Config.Join, and the members that were removed since the last takeover.
+// membersToAsk returns the members to ask for their lists of members. It leaves out the connected
+// members while there is a leader, if this replica knows the cluster's secret number. While there
+// is no leader, it adds the members that were removed since the last takeover. It then also adds
+// the address in Config.Join, unless this replica is the only member.
 func (r *Replica) membersToAsk() []Member {
 	inStep, led := r.inStep(), r.Status().Leader != 0
 	all := slices.DeleteFunc(r.others(), func(m Member) bool {
@@ -167,9 +171,9 @@ func (r *Replica) membersToAsk() []Member {
 	return all
 }
 
-// exchangeLists asks all other members and the given former members for their lists, and waits for
-// the answers. If this host was removed or moved, this is the only request that they still answer
-// (see Admits).
+// exchangeLists asks all other members and the given former members for their lists of members, and
+// waits for the answers. If this host was removed or moved, they may refuse its other requests, but
+// still answer this one (see Admits).
 func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()
@@ -180,8 +184,8 @@ func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	all.Wait()
 }
 
-// fetchList asks a member for its list, and handles the answer. m.ID is 0 if only the address is
-// known.
+// fetchList asks a member for its list of members, and handles the answer. m.ID is 0 if only the
+// address is known.
 func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) {
 	list := r.Members()
 	own, listed := list.Member(r.cfg.ID)
@@ -255,9 +259,10 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	}
 }
 
-// askAnyMember asks the member at Join and then the known members, and returns the first answer
-// from the cluster with this secret number. If number is 0, any cluster will do. If all requests
-// fail, it returns the error from Join.
+// askAnyMember asks the member at Config.Join for the list of members, and then the members in the
+// argument known. It returns the first answer that does not come from another cluster. The argument
+// number is the wanted cluster's secret number, or 0 if any cluster will do. If all requests fail,
+// it returns the first error.
 func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []Member,
 	number uint64) (_ listAnswer, first error) {
 	for _, m := range append([]Member{{State: c.Join}}, known...) {
@@ -287,14 +292,15 @@ func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 //
 // If the configuration's directories are on this host, they identify the cluster. Otherwise it is
 // the cluster that answers at the members' addresses. If several clusters answer, or one that was
-// founded with other members, the error wraps ErrOtherCluster and names them. The list is then that
-// of cfg.
+// founded with other members, the error wraps ErrOtherCluster and names them. The list is then the
+// result of StoredMembers.
 //
-// After a takeover, the list is that of the history which cfg's replica would follow
-// (takeover_commands.go). FindCluster also returns an error if that history is not clear, or if the
-// directories belong to a takeover that was given up.
+// A takeover, in which an operator replaces the voters, can split a cluster into rival groups. The
+// list is then that of the group which cfg's replica would follow (takeover_commands.go).
+// FindCluster also returns an error if that group is not clear, or if the directories belong to a
+// takeover that was given up.
 func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
-	own, _ := StoredMembers(cfg) // after an error, own has the members of cfg
+	own, _ := StoredMembers(cfg) // after an error, the result has the members of cfg
 	client := cfg.httpClient(askTimeout, 0)
 	number := cfg.storedNumber()
 	defer client.CloseIdleConnections()
@@ -374,7 +380,8 @@ type MemberProgress struct {
 	Member
 	Leads     bool `json:"leads"`
 	Reachable bool `json:"reachable"`
-	// CaughtUp is true if the member has a state, and gets new entries from the leader.
+	// CaughtUp is true if the member has loaded the replicated state, and leads or gets new entries
+	// from the leader.
 	CaughtUp bool   `json:"caught_up"`
 	Applied  uint64 `json:"applied_index"`
 	Behind   uint64 `json:"behind_entries"` // how many entries it is behind the most advanced member
@@ -412,8 +419,9 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// connectedTimeout is the timeout for a member that is known to run. TCP needs 3 s to repeat the
-// first packet of a connection twice.
+// connectedTimeout is how long Replica.MemberProgress waits for a member that is connected, and so
+// is known to run. It allows for the 3 s that TCP needs to repeat the first packet of a connection
+// twice.
 const connectedTimeout = 4 * time.Second
 
 // MemberProgress asks all members how far they have caught up. Any goroutine except the loop may

@@ -19,22 +19,23 @@ import (
 	"exchange/rdmaio/sim"
 )
 
-// network is what the sites of a simulation share: the clock, the addresses and the results.
+// network is what the simulated clusters (sites) of one test share: the clock, the addresses and
+// the results.
 type network struct {
 	sites []*site
 	step  time.Duration // how far the clock advances at a time
 	began time.Time
-	// steps counts the steps of the clock. A goroutine that a timer wakes reads it, so that the
-	// race detector knows that the checks of the last step came first.
+	// steps counts the steps of the clock. A goroutine reads it when a timer wakes that goroutine.
+	// This tells the race detector that the goroutine runs after the checks of the last step.
 	steps atomic.Int64
 	// trusting is true if members answer any host, as they do when all run on one machine.
 	trusting bool
 	// connects passes functions to the goroutine that advances the clock, because only that
-	// goroutine may use a fabric.
+	// goroutine may use the simulated transport.
 	connects chan func()
-	rewire   bool // true if cuts, addresses or peers have changed; only for the clock's goroutine
+	rewire   bool // true if faults, addresses or peers have changed; only for the clock's goroutine
 
-	wires sync.Mutex       // guards at and cuts
+	wires sync.Mutex       // guards the fields at and cuts
 	at    map[string]*host // by address
 	cuts  map[[2]*host]cut // the fault from the first host to the second
 
@@ -59,7 +60,7 @@ const (
 )
 
 func newNetwork() *network {
-	time.Sleep(time.Until(clockStart.Round(0).Add(time.Hour))) // Now must not be negative
+	time.Sleep(time.Until(clockStart.Round(0).Add(time.Hour))) // the result of the function Now must not be negative
 	return &network{
 		step: 10 * time.Millisecond, began: time.Now(), connects: make(chan func(), 2*rdmaio.MaxNodes),
 		at: map[string]*host{}, cuts: map[[2]*host]cut{}, done: map[string]int{},
@@ -79,7 +80,8 @@ func (s *site) find(format string, a ...any) {
 	})
 }
 
-// rewired calls a function that changes addresses or cuts, and then updates the fabrics.
+// rewired calls a function that changes addresses or network faults, and then updates the simulated
+// transports.
 func (n *network) rewired(change func()) {
 	n.wires.Lock()
 	change()
@@ -113,7 +115,7 @@ func (n *network) reach(from *host, address string) *process {
 // fabric is the simulated transport that connects the replicas of one epoch.
 type fabric struct {
 	*sim.Network
-	cards [rdmaio.MaxNodes + 1]*card // each member's latest card
+	cards [rdmaio.MaxNodes + 1]*card // each member's latest simulated network card
 }
 
 // card is a simulated rdmaio.Provider. Like the transports tcp and verbs, it finds its peers by
@@ -157,7 +159,7 @@ func (q blockablePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return q.QueuePair.PostSend(wr)
 }
 
-// wire updates the fabrics after cuts, addresses or peers have changed.
+// wire updates the simulated transports after network faults, addresses or peers have changed.
 func (n *network) wire() {
 	if !n.rewire {
 		return
@@ -250,8 +252,9 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(body))}, nil
 }
 
-// known reports whether the receiving process has the sender's host in its list of members. For any
-// other host, the exchange's server asks Admits.
+// known reports whether the receiving process has the sender's host in its list of members. It also
+// returns true for the operator, and if members answer any host. The real server passes the
+// requests of all other hosts to Replica.Admits.
 func (l link) known(by *process) bool {
 	return l.from == nil || l.trusting || slices.ContainsFunc(by.replica.Members().Members, func(m Member) bool { return m.State == l.from.host.address })
 }
@@ -290,9 +293,9 @@ type question struct {
 	shortcuts int
 }
 
-// deliver is a shortcut for messages about epochs, which would take most of a seed's time: waiting
-// members ask each other 25 times a second. If an epoch.Ask only repeats one that was answered over
-// HTTP, it skips JSON and HTTP in 31 cases of 32.
+// deliver is a shortcut for messages about epochs. Waiting members ask each other 25 times a
+// second, so these messages would take most of a test's time. If an epoch.Ask only repeats one that
+// was answered over HTTP, deliver skips JSON and HTTP in 31 cases of 32.
 func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
 	p := l.to(to.State)
 	if p == nil || !l.known(p) {

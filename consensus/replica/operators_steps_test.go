@@ -17,7 +17,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// steps are the operator's actions and the faults of hosts, from which each seed chooses.
+// steps lists the operator's actions and the faults of hosts. The simulation chooses among them at
+// random.
 var steps = map[string]func(*operator){
 	"stop some":          func(o *operator) { o.endSome(o.some()) },
 	"stop all":           func(o *operator) { o.endSome(o.hosts) },
@@ -47,8 +48,9 @@ var steps = map[string]func(*operator){
 
 // shelf holds a host's directories while the operator has replaced them.
 type shelf struct {
-	// unmounted is the host's real disk while an empty one is in its place. If unmountedDir is set,
-	// Config.Dir is on the real disk too, as with the default journal.dir.
+	// unmounted is the host's real disk while an empty one is in its place. The field unmountedDir
+	// is the real Config.Dir if that directory is replaced too. With the default setting
+	// journal.dir, it is on the same disk.
 	unmounted    *simdisk.Disk
 	unmountedDir string
 	// blind is true if the host cannot tell that its directories are out of date. The other hosts
@@ -67,7 +69,7 @@ func (o *operator) takeStep() {
 	o.pause()
 }
 
-// pause trades for a random time, which is at most about as long as a restart takes.
+// pause sends orders for a random time, which is at most about as long as a restart takes.
 func (o *operator) pause() { o.trade(time.Duration(o.random.IntN(1500)) * time.Millisecond) }
 
 // settle gives the running replicas time to find each other and take orders.
@@ -100,7 +102,7 @@ func (o *operator) newDisk() *simdisk.Disk { return simdisk.New(o.random.Uint64(
 
 func (o *operator) newDir() string { return filepath.Join(o.dir, fmt.Sprint("dir", o.random.Uint64())) }
 
-// end ends replicas.
+// end stops or kills the hosts' replicas, or cuts their power, as the argument how says.
 func (o *operator) end(how string, hosts ...*host) {
 	o.note("%s of %v", how, ids(hosts))
 	if how == power {
@@ -153,8 +155,8 @@ func (o *operator) network() {
 }
 
 // mayBlind reports whether a host may get outdated directories without being able to tell
-// (shelf.blind). At most one host may be in that state, because nobody can detect an old copy if
-// the hosts that knew better were rolled back too.
+// (shelf.blind). At most one host may be in that state. Only the other hosts can detect an old
+// copy, so they must not be rolled back too.
 func (o *operator) mayBlind() bool {
 	return o.risk == "" && !slices.ContainsFunc(o.shelves, func(s shelf) bool { return s.blind || s.unmounted != nil })
 }
@@ -231,7 +233,7 @@ func (o *operator) lose(h *host) {
 	o.end(killed, h)
 	h.disk, o.shelves[h.id] = o.newDisk(), shelf{}
 	// Host 1 keeps its Config.Dir. If no host had anything left, a new cluster would begin and
-	// reuse the first session.
+	// reuse the first session id.
 	if h.id > 1 && o.random.IntN(2) == 0 {
 		h.dir = o.newDir()
 	}
@@ -391,7 +393,8 @@ func (o *operator) damage() {
 	o.start(hosts...)
 }
 
-// recoverFromAny runs recover --continue-from for a random replica, which may be far behind.
+// recoverFromAny does what "exchange recover --continue-from" does, for a random replica. That
+// replica may be far behind.
 func (o *operator) recoverFromAny() {
 	h := o.one()
 	if o.random.IntN(2) == 0 {
@@ -418,8 +421,9 @@ func (o *operator) recoverFromAny() {
 	o.settle()
 }
 
-// recoverInVain requests a recovery from a replica whose peers are only cut off. Later that replica
-// misses orders before an outage, and the old request must not count then.
+// recoverInVain requests a recovery from a replica whose peers are only cut off, so the recovery is
+// not needed. Later that replica misses orders, and then the cluster has an outage. The old request
+// must no longer count at that time.
 func (o *operator) recoverInVain() {
 	all := o.shuffled()
 	h, others := all[0], all[1:]
@@ -488,7 +492,7 @@ func (o *operator) takeBackup() {
 	}
 }
 
-// copyJournal copies a journal as the commands backup and restore do.
+// copyJournal copies a journal as "exchange backup" and "exchange restore" do.
 func copyJournal(from, to journal.Disk) error {
 	v, err := journal.Inspect(journalDir, journal.Options{Disk: from})
 	if err != nil {
@@ -554,7 +558,7 @@ func (o *operator) restore(hosts []*host) {
 	o.start(hosts...)
 }
 
-// startFounding starts the hosts as serve --found does.
+// startFounding starts the hosts as "exchange serve --found" does.
 func (o *operator) startFounding(hosts []*host) {
 	for _, h := range hosts {
 		h.found = true

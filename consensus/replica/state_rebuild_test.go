@@ -9,12 +9,13 @@ import (
 	"exchange/testnet"
 )
 
-// heldRelay is a relay whose copies of the state wait until the test lets them continue.
+// heldRelay is the test application relay, changed so that each copy of its state blocks until the
+// test lets it continue.
 type heldRelay struct {
 	relay
 	armed   atomic.Bool
 	damaged atomic.Bool
-	copying chan bool // reports a waiting copy; true if it is made from the journal
+	copying chan bool // reports a blocked copy; true if that copy is rebuilt from the journal
 	goOn    chan struct{}
 }
 
@@ -53,9 +54,9 @@ func (b *rebuiltRelay) Copy() error {
 	return nil
 }
 
-// The replica continues to apply its clients' records while a copy of its state is held up, whether
-// the copy is for a snapshot or for another replica. If the copy from the journal fails, a snapshot
-// is still saved.
+// The replica continues to apply its clients' commands while a copy of its state is blocked. That
+// holds both for a snapshot and for a copy for another replica. If the state cannot be rebuilt from
+// the journal, a snapshot is still saved.
 func TestCopiesDoNotPauseClients(t *testing.T) {
 	app := &heldRelay{relay: relay{id: 1, fail: func(err error) { t.Error(err) }}, copying: make(chan bool), goOn: make(chan struct{})}
 	var failures atomic.Int32

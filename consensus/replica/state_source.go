@@ -32,7 +32,8 @@ import (
 // unless it has joined the epoch with this Epoch.Memory, because it may still have entries that the
 // cluster has given up.
 //
-// A state or a piece is sent in this format, with little-endian integers:
+// A piece is a part of the application's append-only stores, which are sent before the rest of the
+// state (see Stores). A state or a piece is sent in this format, with little-endian integers:
 //
 //  1. A magic string.
 //  2. For a state, its position. With membersMagic, which is used after a change of members, the
@@ -48,8 +49,8 @@ const (
 	// entries that change the members.
 	knowsMembers = "&members"
 	maxChunk     = 1 << 20
-	// copyRest limits the time that a leader spends on copies of its state. After a copy, it
-	// refuses further copies for copyRest times as long as that copy took.
+	// copyRest limits the time that a leader spends on copies of its state for other replicas.
+	// After a copy, it refuses further requests for copyRest times as long as that copy took.
 	copyRest = 20
 )
 
@@ -114,7 +115,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.storage.records(after, tailPiece)
 		}
 		answer, err := r.copyEntries(after, q.Get("chain"))
-		// checked after the copy, which may include a new change of members
+		// Check this after the copy, because the copied entries may include a new change of
+		// members.
 		if r.known.changed.Load() && !q.Has("members") && !r.embedded {
 			return nil, errors.New("the members of this cluster have changed, " +
 				"and this program does not know such entries; upgrade it")
@@ -124,8 +126,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 	return nil, fmt.Errorf("%w: %s", ErrRequest, u.Path)
 }
 
-// serves reports whether a replica that joins the epoch with this Epoch.Memory may take entries or
-// a state from this replica.
+// serves reports whether this replica may send entries or its state to a replica that joins an
+// epoch. The argument is that epoch's Epoch.Memory, which identifies the epoch.
 func (s *storage) serves(memory uint64) bool {
 	if !s.opened.Load() {
 		return false
@@ -139,8 +141,9 @@ func (s *storage) serves(memory uint64) bool {
 // copyState copies the state at one position for another replica, and starts to keep the entries
 // that follow it. The caller writes the result outside the loop.
 //
-// A leader that has a confirmed follower refuses, unless the request is urgent. A leader also
-// limits the time that it spends on copies (copyRest).
+// A leader refuses if it has a confirmed follower to ask instead, unless the argument urgent is
+// true. A leader also limits the time that it spends on copies (copyRest). If the argument spare is
+// true, a replica also refuses if its clients would have to wait for the copy.
 func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error) {
 	var captured capture
 	refusal, leads := ErrStopping, false
@@ -185,8 +188,9 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 	return &c, err
 }
 
-// copyPiece returns the next piece of the application's Stores. Its argument is the result of the
-// receiver's Staged.Has.
+// copyPiece returns the next part of the application's append-only stores (see Stores), for a
+// replica that fetches the state. The argument says what that replica already has, and comes from
+// its Staged.Has.
 func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	app, ok := r.app.(PieceOf)
 	if !ok {
@@ -203,7 +207,8 @@ func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	return c, refusal
 }
 
-// carried writes a state or a piece in the format at the top of this file.
+// carried is the answer in a state transfer: the state, or a part of the application's append-only
+// stores. Its WriteTo uses the format at the top of this file.
 type carried struct {
 	magic string
 	head  []byte
@@ -278,8 +283,8 @@ type chunkReader struct {
 	members string // the encoded list of members that came with a state
 }
 
-// openChunks reads the head of a state or a piece, and returns a reader for the rest. For a state
-// it also returns the position.
+// openChunks reads the header of an answer in a state transfer, and returns a reader for the rest.
+// If the answer is a whole state, it also returns that state's log position.
 func openChunks(r io.Reader, magic string) (c *chunkReader, at consensus.Position, err error) {
 	c = &chunkReader{r: r, sum: crc32.New(castagnoli)}
 	head := make([]byte, len(magic))

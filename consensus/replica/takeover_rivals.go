@@ -10,8 +10,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// After a takeover there may be two histories, and both may have acknowledged entries. Normally the
-// takeover wins. But a host that merely boots must not end a running cluster. So three rules apply:
+// In a takeover, an operator replaces voters that seem to be lost. If the old voters come back, the
+// cluster is split into two rival groups, here called histories. Both may have acknowledged
+// entries. Normally the takeover wins. But a host that merely boots must not end a running cluster.
+// So three rules apply:
 //
 //  1. A running cluster yields only to a takeover that has run without an outage since the
 //     operator's command (epoch.Ordered).
@@ -23,33 +25,35 @@ import (
 //
 // If rules 1 and 2 leave both histories in place, an operator stops the old site, or gives the
 // takeover up. News of a takeover comes in lists of members and in messages about epochs, and the
-// rules apply to both. takeover_commands.go applies them to an operator's commands.
+// rules apply to both. takeover_commands.go applies them to the command-line tools.
 
-// stillRuns is how long a cluster still counts as running after it last had a leader and a
-// majority. So an election, or the restart of a voter, is not an outage.
+// stillRuns is how long a cluster may lack a leader or a majority before that counts as an outage,
+// when a takeover competes with the old voters. So an election, or the restart of a voter, does not
+// change which group wins.
 const stillRuns = 5 * time.Second
 
-// orderLasts is how long after the operator's command a takeover may begin to run
-// (epoch.Member.TakeOver).
+// orderLasts is how long an operator's request for a takeover stays valid while the new voters have
+// not begun to run (see epoch.Member.TakeOver).
 const orderLasts = 2 * time.Minute
 
-// rivals is what a replica has seen of its own history and of a competing one. It is only in
-// memory, so a site that boots has forgotten the operator's command.
+// rivals is what a replica has seen of its own group of members and of a rival group, after a
+// takeover has split the cluster. It is only in memory, so a replica that restarts has forgotten
+// the operator's request for the takeover.
 type rivals struct {
 	mu sync.Mutex
-	// ownRan is when this replica last saw a leader in its own history. olderRan is when it last
-	// saw a leader in a history from before its takeover.
+	// ownRan is when this replica last saw a leader in its own group. olderRan is when it last saw
+	// a leader in a group from before its takeover.
 	ownRan, olderRan time.Time
 	// The operator's command applies to takeovers at or after the time orderedFrom, and expires at
 	// orderedUntil. orderedUntil is extended while the takeover runs.
 	orderedFrom  uint64
 	orderedUntil time.Time
-	// givenUp is the time of this replica's takeover if the older history has given it up, or else
-	// 0.
+	// givenUp is the time of this replica's takeover, if the old voters have cancelled that
+	// takeover by removing its members. Otherwise it is 0.
 	givenUp uint64
 	// asked is true once the replica has asked all members after its start. Until then it cannot
-	// know whether its own history runs, and may have to put off following a takeover. The field
-	// pending holds the newest list with such a takeover, for a decision afterwards.
+	// know whether its own group runs, so it may have to delay following a takeover. The field
+	// pending holds the newest list of members with such a takeover, for a decision afterwards.
 	asked       bool
 	pending     *Membership
 	pendingNews takeOverNews
@@ -63,8 +67,8 @@ type takeOverNews struct {
 	at    uint64
 	runs  bool
 	claim epoch.Claim
-	// The field from is the sender, and voters are the members that took over. In each of these,
-	// Member.Since is the latest list version at which the member can have been added.
+	// The field from is the sender, and the field voters has the members that took over. For all of
+	// them, Member.Since is only an upper bound of the list version that added the member.
 	from   Member
 	voters []Member
 	// succession is nil if the sender's release is too old to say who took over.
@@ -94,8 +98,9 @@ func newsOfMessage(in *epoch.Message) takeOverNews {
 	}
 }
 
-// votersIn returns the members that took over. For each, Member.Since is the list's version before
-// the takeover, or the member's Since in the given list if that is lower.
+// votersIn returns the members that took over. Each one's Member.Since is the version of the list
+// of members before the takeover. If the given list has a lower Since for that member, the lower
+// value is used.
 func (s *Succession) votersIn(list Membership) (voters []Member) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
 		since := s.Version
@@ -109,19 +114,20 @@ func (s *Succession) votersIn(list Membership) (voters []Member) {
 	return voters
 }
 
-// displaces reports whether the takeover may end a running history (rule 1).
+// displaces reports whether the takeover may end a rival group that is running. It may if it has
+// itself run without an outage since the operator's command.
 func (t takeOverNews) displaces() bool {
 	return t.runs && (t.claim == epoch.Ordered || planted.Bug("a takeover that has booted ends a running cluster"))
 }
 
-// follows reports whether the takeover has directly replaced the history of a list. Only that
-// history can tell the takeover's own members that the takeover is given up.
+// follows reports whether the takeover has directly replaced the group that has the given list of
+// members. Only that group can tell the takeover's own members that the takeover is given up.
 func (t takeOverNews) follows(list Membership) bool {
 	return list.TookOver < t.at && (t.succession == nil || t.succession.Follows == list.TookOver)
 }
 
-// hasRemoved reports whether this list has removed a member that another history still has, or has
-// given that member's id to another host.
+// hasRemoved takes a member from a rival group's list. It reports whether the list m has removed
+// that member, or has given its id to another host.
 func (m Membership) hasRemoved(theirs Member) bool {
 	own, is := m.Member(theirs.ID)
 	return theirs.ID != 0 && (is && own.Since > theirs.Since || !is && m.Version > theirs.Since)
@@ -138,15 +144,17 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 	return len(t.voters) > 0 && 2*left <= len(t.voters)
 }
 
-// ignores reports whether a replica with this list must ignore news of a later takeover. It must
-// if the takeover was given up (rule 3), or if the sender was removed.
+// ignores reports whether a replica with this list of members must ignore news of a later takeover.
+// It must if the takeover was given up (see hasGivenUp), or if the sender was removed.
 func (m Membership) ignores(t takeOverNews) bool {
 	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
 	return (givenUp || m.hasRemoved(t.from)) && !planted.Bug("a removed member has a say")
 }
 
-// acceptsNews reports whether this replica may act on a message or a list with this news. It
-// returns false only for a later takeover that the rules at the top of this file do not let win.
+// acceptsNews reports whether this replica may act on a message or a list of members that has this
+// news of a takeover. It returns false only for a takeover that is later than this replica's, and
+// does not win. Such a takeover does not win if Membership.ignores says so. It also does not win if
+// it is down or has had an outage, while this replica's own group may be running.
 func (r *Replica) acceptsNews(t takeOverNews) bool {
 	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
@@ -157,8 +165,8 @@ func (r *Replica) acceptsNews(t takeOverNews) bool {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
 	}
-	// A member that restarts while the others run learns here that the operator's command still
-	// applies.
+	// The takeover has run without an outage, so the operator's command for it still applies. A
+	// member that has restarted while the others ran learns that here.
 	if t.at != 0 && t.at >= list.TookOver && t.displaces() {
 		v.orderedFrom, v.orderedUntil = t.at, time.Now().Add(stillRuns)
 	}
@@ -192,7 +200,7 @@ func (r *Replica) lives() bool {
 }
 
 // noteRunning records that some member has a leader and a majority. tookOver is the time of that
-// member's last takeover, which identifies its history.
+// member's last takeover, and so says which of the rival groups the member belongs to.
 func (r *Replica) noteRunning(tookOver uint64) {
 	own, v := r.Members().TookOver, &r.rivals
 	v.mu.Lock()
@@ -208,8 +216,9 @@ func (r *Replica) noteRunning(tookOver uint64) {
 	}
 }
 
-// noteOrder records an operator's request for a takeover. The operator has just seen that no
-// history runs. The argument is the time of the last takeover that the operator has seen.
+// noteOrder records an operator's request for a takeover. The operator has just seen that no group
+// of members has a leader. The argument is the time of the last takeover that the operator has
+// seen.
 func (r *Replica) noteOrder(after uint64) {
 	v := &r.rivals
 	v.mu.Lock()
@@ -220,7 +229,8 @@ func (r *Replica) noteOrder(after uint64) {
 }
 
 // noteGivingUp checks whether another member's list shows that this replica's takeover was given
-// up, and records that.
+// up, and records that. A takeover is given up when the old voters have removed at least half of
+// its members.
 func (r *Replica) noteGivingUp(theirs Membership) {
 	own, v := r.Members(), &r.rivals
 	t := newsOfList(r.cfg.ID, &listAnswer{List: &own})
@@ -249,8 +259,8 @@ func (r *Replica) adoptAnswer(from int, a *listAnswer) {
 	if a.List.Version > 0 || r.known.changed.Load() {
 		r.hear(*a.List)
 	}
-	// A removed replica gets no messages about epochs, but it still has to set aside the entries
-	// that the takeover gave up. So it learns the new epoch from this answer.
+	// A removed replica gets no messages about epochs. But it still has to move the entries that
+	// the takeover has dropped out of its journal. So it learns the new epoch from this answer.
 	if s := r.storage; s != nil && s.agrees.Load() && a.Begun != nil && r.unlisted(r.Members()) != nil {
 		s.with(func(m *epoch.Member) { m.Step(epoch.Message{Kind: epoch.Tell, Info: epoch.Info{Begun: *a.Begun}}) })
 	}
@@ -298,8 +308,9 @@ func (r *Replica) askForTakeOver() {
 	}
 }
 
-// awaitsOlderHistory reports whether this replica must not start, because the history from before
-// its takeover runs (rule 2), or has given the takeover up (rule 3).
+// awaitsOlderHistory reports whether this replica must not start because of the voters that its
+// takeover has replaced. That is so if they are running, or if they have given the takeover up by
+// removing its members.
 func (r *Replica) awaitsOlderHistory() bool {
 	givenUp := r.claim() == epoch.GivenUp
 	v := &r.rivals
@@ -321,8 +332,9 @@ func (r *Replica) whyOlderHistory() string {
 		"To stay with them, remove the members that took over there (member remove)"
 }
 
-// describeRival returns a text for the operator about a history that competes with this replica's
-// running one. It returns "" if there is none.
+// describeRival returns a warning for the operator if a takeover has split the cluster, and a rival
+// group competes with this replica's group. It returns "" if there is no rival, or if this
+// replica's group is not running.
 func (r *Replica) describeRival() string {
 	v := &r.rivals
 	v.mu.Lock()

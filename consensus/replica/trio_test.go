@@ -35,7 +35,7 @@ type trio struct {
 	mu       sync.Mutex // guards the following fields
 	taken    [8][]Transfer
 	replayed [8]Replay
-	stopped  bool // set once a replica was stopped, so copying its snapshot may fail
+	stopped  bool // set once a replica was stopped; from then on, fetching a snapshot may fail
 }
 
 func newTrio(t *testing.T, change func(*Config)) *trio {
@@ -135,9 +135,9 @@ func (c *trio) wait(what string, is func() bool) {
 	}
 }
 
-// leader returns the leader's id. It first waits until every running replica has caught up, and
-// each journal counts for the cluster. Without that wait, a test could stop the replicas while a
-// slow member's journal is still incomplete.
+// leader returns the leader's id. It first waits until every running replica has caught up, and the
+// cluster could recover from each replica's journal. Without that wait, a test could stop the
+// replicas while a slow member's journal is still incomplete.
 func (c *trio) leader() (leader int) {
 	c.t.Helper()
 	c.wait("a leader, the others vote, and their journals count", func() bool {
@@ -171,8 +171,8 @@ func (c *trio) execute(commands int) {
 	}
 }
 
-// text returns the state of a running replica. It returns "" if the replica has no state, for
-// example while it restores one.
+// text returns the state of a running replica. It returns "" if the replica has not loaded the
+// replicated state, for example during a restore.
 func (c *trio) text(id int) (text string) {
 	r := c.services[id].Replica()
 	r.Do(func() {

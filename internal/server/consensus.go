@@ -16,15 +16,15 @@ import (
 // failed or this replica's role has changed, in ns.
 const reconnectTime = 30_000_000
 
-// electionTime is how long new connections may wait at a candidate for it to become the leader.
-// That is much longer than an election takes, but short enough that the client can soon try its
-// next address.
+// electionTime is how long a candidate keeps new client connections waiting, in case it becomes the
+// leader. That is much longer than an election takes, but short enough that the client can soon try
+// its next address.
 const electionTime = 20 * time.Millisecond
 
 // clientsReconnecting reports whether clients may be reconnecting to a new leader right now.
-// Background work pauses during that time. For example, a replica that has just restarted spends
-// seconds reading its archive and rebuilding the feed's books, and it may become the next leader
-// meanwhile.
+// Background work pauses during that time, so that it does not delay them. For example, a replica
+// that has just restarted spends seconds reading its archive and rebuilding the feed's books. It
+// may become the leader during that work.
 func (r *Replica) clientsReconnecting() bool { return replica.Now() < r.reconnectingUntil.Load() }
 
 // notice logs an event of the consensus node. If the event may lead to a new leader, notice also
@@ -71,8 +71,8 @@ func (r *Replica) logVolatile(why string) {
 		why).Msg("if this process is killed, entries that are not on disk yet are lost here")
 }
 
-// damaged logs damage in the journal. The parameter from is the id of the replica whose entries
-// repaired the damage, or 0 if the damage was not repaired.
+// damaged logs damage in the journal. The parameter from is 0 if the damage was not repaired, and
+// otherwise the id of the replica whose entries repaired it.
 func (r *Replica) damaged(why error, from int) {
 	if from != 0 {
 		r.log.Warn().Int("from",
@@ -115,9 +115,9 @@ func (r *Replica) logDurability(durability string) {
 // BehaviourVersion returns the cluster version under which the next entry is applied.
 func (r *Replica) BehaviourVersion() uint32 { return uint32(r.market.Behaviour()) }
 
-// stateTaken is called after each attempt to copy the state of another replica. It logs the result,
-// and starts the feed if the copy succeeded. A non-voter whose tables are too small for the state
-// stops.
+// stateTaken is called when this replica has copied the state of another replica, or has failed to.
+// It logs the result, and starts the feed if the copy succeeded. It stops a non-voter whose
+// configured limits are too small for the state.
 func (r *Replica) stateTaken(t replica.Transfer, err error) {
 	if errors.Is(err, book.ErrTables) && r.loop.Status().NonVoter {
 		r.fail(fmt.Errorf("%w: %w", ErrStaysOut, err))

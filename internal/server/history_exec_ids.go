@@ -27,8 +27,8 @@ import (
 // Under older cluster versions, the mark changes neither the market nor any stored format. An older
 // program applies it as a Tick, and loads the stored marks like any other reports.
 
-// publishHistories passes the list of history marks to the gateways, the daily records and the
-// ledger.
+// publishHistories tells the gateways, the daily records and the ledger where each new history of
+// the cluster began. A restore, a forced recovery or a takeover begins a new history.
 func (r *Replica) publishHistories() {
 	var all []gateway.History
 	var marks []records.History
@@ -45,22 +45,24 @@ func (r *Replica) publishHistories() {
 	r.entry.Directory().SetHistories(all)
 }
 
-// lacksHistoryMark reports whether the mark of the current history still has to be proposed.
+// lacksHistoryMark reports whether the leader still has to propose a history mark. That is the
+// command that records the last restore, forced recovery or takeover in the log.
 func (r *Replica) lacksHistoryMark() bool {
 	history := r.history
 	if history.IsZero() {
 		return false
 	}
 	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
-		// An older program has already executed commands in this history. It may still be a member,
-		// and it would resend reports without the suffix.
+		// An older release has already executed commands since the restore or recovery. It may
+		// still run on a member, and it would resend reports without the ExecID suffix that the
+		// mark adds.
 		return false
 	}
 	return r.lastHistoryMark() != uint64(history.UnixNano())
 }
 
-// lastHistoryMark returns when the newest marked history began, in ns since the Unix epoch. It
-// returns 0 if there is no mark.
+// lastHistoryMark returns the time of the last restore, forced recovery or takeover that a command
+// in the log has recorded, in ns since the Unix epoch. It returns 0 if there is none.
 func (r *Replica) lastHistoryMark() uint64 {
 	marks := r.outbox.HistoryMarks()
 	if len(marks) == 0 {
@@ -69,20 +71,21 @@ func (r *Replica) lastHistoryMark() uint64 {
 	return marks[len(marks)-1].Began
 }
 
-// followsTakeOver reports whether a takeover has happened since the last history mark.
+// followsTakeOver reports whether there has been a takeover that no command in the log (a history
+// mark) has recorded yet.
 func (r *Replica) followsTakeOver() bool {
 	tookOver := r.loop.TookOver()
 	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
 }
 
-// awaitsVersionsForMark reports whether the leader must delay the history mark, because it is still
-// asking the other replicas which cluster versions they support. It sends that question when it
-// first returns true.
+// awaitsVersionsForMark reports whether the leader must delay the history mark, which is the
+// command that records a restore or a forced recovery. It must while it is asking the other
+// replicas which cluster versions they support. It sends that question when it first returns true.
 //
-// From book.TurnsBehaviour on, the mark of a restore makes the market skip the ids that the lost
-// history may have used. In earlier versions, only the mark of a takeover does that. So after the
-// restore of a backup with an earlier version, the leader tries to raise the version before it
-// proposes the mark.
+// From the cluster version book.TurnsBehaviour on, the mark of a restore makes the market skip the
+// ids that the lost commands may have used. In earlier versions, only the mark of a takeover does
+// that. So after the restore of a backup with an earlier version, the leader tries to raise the
+// version before it proposes the mark.
 func (r *Replica) awaitsVersionsForMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
@@ -94,16 +97,17 @@ func (r *Replica) awaitsVersionsForMark() bool {
 	return !r.lead.rulesKnown.Load()
 }
 
-// mayRaiseForMark reports whether the cluster version may be raised before the history mark. It
-// returns false for a market without commands, because a new market chooses its version when it
-// starts.
+// mayRaiseForMark reports whether the cluster version may be raised before the command that records
+// a restore or a recovery (the history mark). It returns false for a market without commands,
+// because a new market chooses its version when it starts.
 func (r *Replica) mayRaiseForMark() bool {
 	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
 }
 
-// missingHistoryMark returns the commands that begin the current history, or nil if no mark is
-// needed (lacksHistoryMark). If the mark needs a newer cluster version, the command that raises the
-// version comes first. missingHistoryMark is called when a leadership begins.
+// missingHistoryMark returns the commands that a new leader must propose first after a restore, a
+// forced recovery or a takeover. Among them is the history mark, which records that event. If the
+// mark needs a newer cluster version, the command that raises the version comes before it. The
+// result is nil if no mark is needed (lacksHistoryMark).
 func (r *Replica) missingHistoryMark() []book.Command {
 	if !r.lacksHistoryMark() {
 		return nil
@@ -120,7 +124,7 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	case known >= book.TurnsBehaviour:
 		return append(r.raiseTo(book.TurnsBehaviour), mark)
 	case takesOver:
-		// Every program that can do a takeover supports this version.
+		// Every release that can do a takeover supports this cluster version.
 		return append(r.raiseTo(book.IsolationBehaviour), mark)
 	case r.mayRaiseForMark() && max(known, r.market.Behaviour()) == book.IsolationBehaviour:
 		return append(r.raiseTo(book.IsolationBehaviour), r.markLikeTakeOver(mark)...)
@@ -138,10 +142,11 @@ func (r *Replica) raiseTo(rules int) []book.Command {
 	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}}
 }
 
-// markLikeTakeOver returns the commands that begin a history while a member may still run a release
-// without book.TurnsBehaviour. In such a release, only the mark of a takeover skips the ids that
-// the lost history may have used. So the mark of a takeover is used for a restore too. It has three
-// unwanted effects, which the commands after it correct:
+// markLikeTakeOver returns the commands that record a restore in the log while a member may still
+// run a release without the cluster version book.TurnsBehaviour. The market must skip the ids that
+// the lost commands may have used. In such a release, only the command that records a takeover does
+// that. So that command is used for a restore too. It has three unwanted effects, which the
+// commands after it correct:
 //
 //   - It counts as a Logout, so some sessions keep orders that a disconnect would cancel.
 //   - It halts the market.

@@ -10,21 +10,21 @@ import (
 	"exchange/internal/state"
 )
 
-// These are the start times of two histories. The first history was begun by an older release. The
-// second was begun by a release that marks histories, which replica.HistoryIsTagged recognizes from
-// the time's last digits.
+// These are the times of two restores, each of which began a new history of the cluster. An older
+// release did the first restore. The second was done by a release that records restores in the log.
+// replica.HistoryIsTagged recognizes that from the time's last digits.
 var (
 	untaggedHistory = time.Date(2026, 12, 28, 9, 31, 12, 345_678_901, time.UTC)
 	taggedHistory   = time.Date(2026, 12, 28, 9, 31, 12, 345_000_001, time.UTC)
 )
 
-// restoredLoop is the loop of a cluster that has never had a takeover.
+// restoredLoop stands in for the replica's loop in a cluster that has never had a takeover.
 type restoredLoop struct{ loop }
 
 func (restoredLoop) TookOver() time.Time { return time.Time{} }
 
-// beginHistory makes a replica the leader in the given history, and returns the first entry that it
-// proposes.
+// beginHistory makes a replica the leader after a restore at the given time, and returns the first
+// entry that it proposes. The zero time means that there was no restore.
 func beginHistory(r *Replica, history time.Time) []byte {
 	r.history, r.loop = history, restoredLoop{}
 	r.Lead()
@@ -76,8 +76,9 @@ func TestEachReplicaKnowsTheHistoryOfEachCommand(t *testing.T) {
 	}
 }
 
-// If an older program has served a history, that history gets no mark. The older program would
-// resend reports without the ExecID suffix.
+// If an older release has executed commands since a restore, the leader must not record that
+// restore in the log. ExecIDs would then get a suffix, but the older release would resend reports
+// without it.
 func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	r := bareReplica(transferConfig())
 	if replica.HistoryIsTagged(untaggedHistory) || len(beginHistory(r, time.Time{})) > 0 {

@@ -19,11 +19,12 @@ type scheduled struct {
 	t          *testing.T
 	r          *Replica
 	wall, mono int64
-	// If clocksDiffer is true, no majority of the clocks agrees with wall.
+	// If clocksDiffer is true, no majority of the replicas' clocks agrees with the field wall.
 	clocksDiffer bool
 }
 
-// awakeLoop is a loop that needs no waking, because the test runs the turns itself.
+// awakeLoop stands in for the replica's loop. It needs no waking, because the test calls the
+// leader's methods itself.
 type awakeLoop struct{ loop }
 
 func (awakeLoop) Wake() {}
@@ -47,8 +48,8 @@ func newScheduled(t *testing.T, cfg *config.Config) *scheduled {
 	return s
 }
 
-// at sets the clock. The argument has a day of December 2026 and a time in New York, as in "01
-// 12:00".
+// at sets the clock. The argument has a day of December 2026 and a time in New York. An example is
+// "01 12:00".
 func (s *scheduled) at(when string) {
 	local, err := time.Parse("2006-01-02 15:04 -07", "2026-12-"+when+" -05")
 	if err != nil {
@@ -155,8 +156,8 @@ func TestAChangedScheduleHoldsFromItsNextTime(t *testing.T) {
 	s.at("02 17:00")
 	s.expect("DAY0000002")
 
-	// The day that was missed under the old schedule still begins, although the files no longer
-	// have a schedule.
+	// The day that was missed under the old schedule still begins, although the configurations no
+	// longer have a schedule.
 	none := scheduledConfig("")
 	s.at("03 18:00")
 	s.lead(none, none, none)
@@ -229,8 +230,8 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 	s.expect("BYHAND0003")
 }
 
-// heldOutput is a replica whose output waits for the durability policy, so that its feed lags
-// behind its market.
+// heldOutput acts like a replica whose reports and feed messages are not sent yet, because their
+// entries are not durable. So its feed lags behind its market.
 type heldOutput struct{ operated }
 
 func (h heldOutput) Read(f func(*book.Market, bool)) error {

@@ -13,8 +13,8 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// answerOf returns the answer that r would get in a comparison of states from a replica with the
-// newest program and the configuration cfg.
+// answerOf returns the answer that r would get if it asked another replica for its state hash. That
+// other replica runs the newest release, with the configuration cfg.
 func answerOf(r *Replica, cfg *config.Config) *replicaapi.StateHash {
 	hashes := peers.NewHashes(1)
 	hashes.Store(1, 0)
@@ -60,8 +60,9 @@ func checkRulesAfterAChange(t *testing.T) error {
 	return nil
 }
 
-// A host that joins gets its sessions only from the state. So a lost member must not keep the
-// cluster version below the version that stores sessions in the state.
+// A host that joins gets the client sessions only from the replicated state. Older cluster versions
+// do not store them there. So after a change of members, a member that never answers must not
+// prevent a raise of the version.
 func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
 	if err := checkRulesAfterAChange(t); err != nil {
 		t.Error(err)

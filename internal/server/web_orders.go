@@ -41,8 +41,8 @@ func (r *Replica) whyNoWebOrders() string {
 	})
 }
 
-// answer sends the new reports of the given sessions. It also wakes the REST requests whose entries
-// are released.
+// answer sends the new reports of the given sessions. It also wakes the REST requests that have
+// waited for their entries to meet the durability policy.
 func (r *Replica) answer(sessions []uint16, now int64) {
 	r.entry.Answer(sessions)
 	r.entry.Send(now)

@@ -10,7 +10,7 @@ import (
 // client retrying a login that all other replicas reject.
 type answers struct {
 	said  []error   // by address; nil if not tried yet, or if the login was accepted
-	since time.Time // since when all reachable replicas reject the feed number, or zero
+	since time.Time // when all reachable replicas began to reject the requested feed number, or zero
 }
 
 // errNoReplica is recorded for an address that neither accepted nor rejected the login.
@@ -49,8 +49,8 @@ func (a *answers) all(says error) (all bool) {
 	return all
 }
 
-// refused returns for how long all reachable replicas have been rejecting the feed number. It
-// returns 0 if they are not all rejecting it.
+// refused returns for how long all reachable replicas have been rejecting logins for the client's
+// next feed number. It returns 0 if they are not all rejecting them.
 func (a *answers) refused() time.Duration {
 	if a.since.IsZero() {
 		return 0

@@ -17,14 +17,15 @@ import (
 
 // Mold.Run works in these steps:
 //
-//  1. It opens a socket for each line, and one socket for requests. It then calls Join, if that is
-//     set.
+//  1. It opens a socket for each line (one replica's stream of datagrams), and one socket for
+//     retransmission requests. It then calls Mold.Join, if that is set.
 //  2. One goroutine reads each socket. Under merge.mu, it passes each datagram to a
 //     moldudp64.Receiver, which drops duplicates and puts the messages in order. The same goroutine
 //     then calls the handler.
 //  3. After each datagram, and every gapInterval, the client requests the messages that all lines
 //     have lost. It changes to the next request server if a request gets no answer.
-//  4. If the lines bring no new messages, the rules in silence.go apply.
+//  4. If the lines bring no new messages, the client asks a request server whether there are any
+//     (silence.go).
 
 // Mold follows the feed on MoldUDP64 lines. A line is one replica's copy of the feed in datagrams.
 // A setting that is zero has its default value.
@@ -35,37 +36,37 @@ type Mold struct {
 	// Interface names the network interface on which to join multicast groups. If it is empty, the
 	// operating system chooses one.
 	Interface string
-	// RequestServers lists the servers from which to request messages that all lines have lost. If
-	// a server does not answer, Run asks the next one. Without request servers, Run returns ErrLost
-	// at the first such loss.
+	// RequestServers lists the retransmission servers. Run asks them for the messages that arrived
+	// at none of the addresses in Lines. If a server does not answer, Run asks the next one.
+	// Without such servers, Run returns ErrLost at the first such loss.
 	RequestServers []string
 	// Session is the id of the feed session to follow. If it is empty, Run follows the current
-	// session, or an ended session if the lines carry no other.
+	// session. It follows an ended session only if no packets of another session arrive.
 	Session string
 	// From is the feed number of the first message to deliver (default 1). If FromNow is true, Run
 	// ignores From and starts with the first packet that arrives.
 	From    uint64
 	FromNow bool
-	// RequestAfter is how long Run waits for another line to fill a gap before it sends a request.
-	// RequestAgain is how long it waits for the answer before it repeats the request.
-	// moldudp64.ReceiverConfig has the defaults.
+	// RequestAfter is how long Run waits for another replica's datagrams to fill a gap before it
+	// requests a retransmission. RequestAgain is how long it waits for the answer before it repeats
+	// the request. moldudp64.ReceiverConfig has the defaults.
 	RequestAfter, RequestAgain time.Duration
 	// LostAfter makes Run return ErrLost if no request server has provided the next message for
 	// this long. Run also returns ErrLost if it is more than about a million messages behind, and
 	// that backlog has grown over this time. By default, Run keeps trying.
 	LostAfter time.Duration
-	// Join, if not nil, is called once the lines' sockets are open, typically to fetch a snapshot.
-	// Its results replace From and Session, but an empty session keeps the setting Session.
-	// Datagrams that arrive during the call wait in the sockets. If the sockets overflow, Run
-	// requests the lost messages.
+	// Join, if not nil, is called once the sockets are open, typically to fetch a snapshot. Its
+	// results replace the settings From and Session. If it returns an empty session, the setting
+	// Session still applies. Datagrams that arrive during the call wait in the sockets. If the
+	// sockets overflow, Run requests the lost messages.
 	Join func(ctx context.Context) (from uint64, session string, err error)
-	// Notice, if not nil, is called for each request for lost messages.
+	// Notice, if not nil, is called for each retransmission request for a gap in the feed numbers.
 	Notice func(Notice)
-	// Capture, if not nil, gets a copy of every received datagram, preceded by its length as two
-	// big-endian bytes. A write error ends Run.
+	// Capture, if not nil, gets a copy of every received datagram that Drop has not discarded. Each
+	// copy is preceded by its length as two big-endian bytes. A write error ends Run.
 	Capture io.Writer
-	// Drop, if not nil, is called for each datagram of a line. If it returns true, Run treats the
-	// datagram as lost. It is meant for fault injection tests.
+	// Drop, if not nil, is called for each datagram that arrives at an address in Lines. If it
+	// returns true, Run treats the datagram as lost. It is meant for fault injection tests.
 	Drop func(datagram []byte) bool
 
 	running atomic.Pointer[merge]
@@ -83,29 +84,33 @@ func (m *Mold) Status() (s moldudp64.ReceiverStatus) {
 }
 
 const (
-	// gapInterval is how often the client checks for due requests, even if no datagram arrives.
+	// gapInterval is how often the client checks whether it must request a retransmission, even if
+	// no datagram arrives.
 	gapInterval = 2 * time.Millisecond
-	// socketBuffer is the receive buffer size that the client requests for each line. It holds a
-	// few thousand packets.
+	// socketBuffer is the receive buffer size that the client requests for each socket of
+	// Mold.Lines. It holds a few thousand packets.
 	socketBuffer = 4 << 20
 	largestUDP   = 1 << 16
-	// serverTimeout is the minimum time between two changes of the request server after unanswered
-	// requests, unless RequestAgain is set.
+	// serverTimeout is the minimum time between two moves to another request server in the method
+	// changeServer, unless Mold.RequestAgain is set.
 	serverTimeout = 100 * time.Millisecond
-	// maxBacklog is the backlog, in messages, above which the client gives up if the backlog keeps
-	// growing. It equals the number of messages that the receiver can buffer after a gap.
+	// maxBacklog is how many messages the client may be behind. Beyond that, it gives up if
+	// Mold.LostAfter is set and the backlog keeps growing. It equals the number of messages that
+	// the receiver can buffer after a gap.
 	maxBacklog = 1 << 20
 )
 
 var (
-	// ErrLost means that a message arrived on no line, and that no request server provided it.
+	// ErrLost means that a message arrived from no replica, and that no request server provided it
+	// in time.
 	ErrLost = errors.New("a message was lost on every line, and no request server has it")
 	// ErrNewSession means that the feed has begun a new session, and that the client did not
 	// receive the end of the old session. A new Run with an empty Session follows the new session.
 	ErrNewSession = errors.New("the feed has begun a new session")
 )
 
-// merge holds the state of one call of Mold.Run, which merges the lines into one stream.
+// merge holds the state of one call of Mold.Run, which merges the replicas' datagrams into one
+// stream.
 type merge struct {
 	mold    *Mold
 	config  moldudp64.ReceiverConfig
@@ -116,13 +121,13 @@ type merge struct {
 	mu       sync.Mutex
 	receiver *moldudp64.Receiver
 	handler  Handler
-	server   int       // index in servers of the server that gets the requests
+	server   int       // index in r.servers of the server that gets the requests
 	changed  time.Time // when changeServer last moved to another server
 	stuckAt  uint64    // the receiver's next feed number at the last check
 	// stuck is the time at which stuckAt last changed.
 	stuck   time.Time
 	backlog uint64 // how many messages the receiver was behind when that was last measured
-	// looked is the time at which backlog was last measured.
+	// looked is the time at which the field backlog was last set.
 	looked   time.Time
 	silence  silence
 	captured []byte
@@ -224,7 +229,8 @@ func (r *merge) join(ctx context.Context) error {
 	return err
 }
 
-// listenToLine opens the socket for a line, and joins the multicast group if the address is one.
+// listenToLine opens the socket for one address of Mold.Lines, and joins the multicast group if the
+// address is one.
 func listenToLine(line, interfaceName string) (*net.UDPConn, error) {
 	at, err := net.ResolveUDPAddr("udp", line)
 	if err != nil {
@@ -250,7 +256,8 @@ func listenToLine(line, interfaceName string) (*net.UDPConn, error) {
 }
 
 // read handles a socket's datagrams until the socket is closed. The parameter line is true for a
-// line's socket, and false for the socket that receives the answers to requests.
+// socket of Mold.Lines, and false for the socket that receives the answers to retransmission
+// requests.
 func (r *merge) read(conn *net.UDPConn, line bool) {
 	buf := make([]byte, largestUDP)
 	for {
@@ -270,9 +277,9 @@ func (r *merge) read(conn *net.UDPConn, line bool) {
 	}
 }
 
-// take writes a datagram to Mold.Capture, and passes it to the method receive. While no session has
-// been chosen, it holds back End of Session packets instead (see silence.go). The caller must hold
-// r.mu.
+// take writes a datagram to Mold.Capture, and passes it to the method receive. If no session has
+// been chosen yet, an End of Session packet is stored for later instead, because a newer session
+// may be running (silence.go). The caller must hold r.mu.
 func (r *merge) take(datagram []byte, line bool) {
 	if r.ended {
 		return
@@ -291,8 +298,9 @@ func (r *merge) take(datagram []byte, line bool) {
 
 // receive passes a datagram to the receiver, and calls the handler for each message that is then
 // next in order. It ignores an invalid datagram, and normally also a datagram of another session.
-// But if a line brings such a datagram after the current session has been silent for longer than
-// sessionOver, Run ends with ErrNewSession.
+// But such a datagram ends Run with ErrNewSession if the current session has been silent for longer
+// than sessionOver. That applies only if the parameter line is true, that is, not to answers from
+// request servers.
 func (r *merge) receive(datagram []byte, line bool) {
 	if err := r.receiver.Receive(datagram, r.now()); err != nil {
 		if errors.Is(err, moldudp64.ErrSession) && line && r.silence.over() {

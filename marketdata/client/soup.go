@@ -27,7 +27,8 @@ import (
 type Soup struct {
 	// Addresses lists the replicas' feed ports as HOST:PORT. Run tries them in turn.
 	Addresses []string
-	// TLS, if not nil, makes the client connect with TLS. Addresses must then be itch_tls ports.
+	// TLS, if not nil, makes the client connect with TLS. Addresses must then name the replicas'
+	// ports "itch_tls".
 	TLS *tls.Config
 	// Username and Password are needed only if the server requires them.
 	Username, Password string
@@ -51,8 +52,9 @@ type Soup struct {
 	// Notice, if not nil, is called when a login is accepted, and when a connection fails or is
 	// lost.
 	Notice func(Notice)
-	// Capture, if not nil, gets a copy of every received SoupBinTCP packet. The packets of
-	// successive connections follow each other in one stream. A write error ends Run.
+	// Capture, if not nil, gets a copy of every SoupBinTCP packet on the connections over which Run
+	// follows the feed. The packets of successive connections follow each other in one stream. A
+	// write error ends Run.
 	Capture io.Writer
 }
 

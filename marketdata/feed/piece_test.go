@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A store that is copied in pieces of any size must equal its source. The receiving store is
-// sometimes replaced by its clone, which must be able to load the remaining pieces.
+// A store that is copied in parts of any size must equal its source. The receiving store is
+// sometimes replaced by its clone, which must be able to load the remaining parts.
 func TestStoreIsTakenOverInPieces(t *testing.T) {
 	const messages = 3*chunkMessages + 777
 	s := NewStore(8 * ChunkSize)
@@ -19,7 +19,7 @@ func TestStoreIsTakenOverInPieces(t *testing.T) {
 		pieces := 0
 		for to.Next() < s.Next() {
 			if room < 10_000 && to.Next() > 2000 {
-				room = chunkBytes / 2 // switch to large pieces to keep the test short
+				room = chunkBytes / 2 // switch to large parts to keep the test short
 			}
 			x := s.Export().From(to.Next()).Within(room)
 			var b bytes.Buffer

@@ -6,7 +6,8 @@ type Reader struct {
 	store  *Store
 	chunk  *chunk
 	number uint64
-	// archived is nil if the reader must not wait for a disk.
+	// archived caches the messages that the reader last got from the archive on disk. It is nil if
+	// the reader does not use the archive.
 	archived *archived
 }
 
@@ -23,8 +24,8 @@ func (s *Store) NewReader(number uint64) Reader {
 func (r *Reader) Number() uint64 { return r.number }
 
 // Next returns the next message and advances the reader. It returns ErrNotYet at the end of the
-// feed, and ErrDropped if the message is no longer kept. The bytes are shared, and the caller must
-// not change them.
+// feed, and ErrDropped if the message is too old to be available. The bytes are shared, and the
+// caller must not change them.
 func (r *Reader) Next() ([]byte, error) {
 	message, err := r.NextInMemory()
 	if err == ErrDropped && r.archived != nil {

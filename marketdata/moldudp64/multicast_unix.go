@@ -10,8 +10,8 @@ import (
 )
 
 // setMulticast sets the TTL and the outgoing interface for a socket's multicast packets. It also
-// enables loopback, so that processes on this host receive the packets too. six is true for an IPv6
-// socket.
+// enables loopback, so that processes on this host receive the packets too. The argument six is
+// true for an IPv6 socket.
 func setMulticast(fd int, six bool, interfaceName string, ttl int) error {
 	level, hops, loop := unix.IPPROTO_IP, unix.IP_MULTICAST_TTL, unix.IP_MULTICAST_LOOP
 	if six {

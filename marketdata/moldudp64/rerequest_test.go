@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// TestAReceiverCatchesUpAtAHighRate sends 200,000 messages a second, in virtual time, on two lines
-// that lose the same packets. A request server with default settings answers after 1 ms. The
-// receiver's lag must stay within a limit, both under constant loss and from two seconds after an
-// outage of one second.
+// TestAReceiverCatchesUpAtAHighRate sends 200,000 messages a second, in virtual time. Two copies of
+// the feed lose the same packets. A request server with default settings answers after 1 ms. The
+// receiver's lag must stay within a limit under constant loss. After an outage of one second, it
+// must be back within the limit two seconds later.
 func TestAReceiverCatchesUpAtAHighRate(t *testing.T) {
 	const (
 		messages  = 800_000
@@ -26,7 +26,7 @@ func TestAReceiverCatchesUpAtAHighRate(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost    func(at int64, random *rand.Rand) bool
 		answers int // how many of every 10 answers arrive
-		// right is the time from which the test checks the receiver's lag.
+		// The field right is the time from which the test checks the receiver's lag.
 		right  int64
 		behind uint64 // the highest lag allowed, in messages
 	}{

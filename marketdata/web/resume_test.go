@@ -9,7 +9,8 @@ import (
 	"exchange/book"
 )
 
-// levels is a level2 client's book. It maps a side and a price to a size.
+// levels is the book of a client of the WebSocket channel "level2". It maps a side and a price to a
+// size.
 type levels map[[2]string]string
 
 func (b levels) take(t testing.TB, m message) {
@@ -96,8 +97,8 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 	if !maps.Equal(byPrice, right) || len(right) == 0 {
 		t.Errorf("the book is %v, right is %v", byPrice, right)
 	}
-	// A second subscription to level2 gives a new snapshot. A second subscription with
-	// from_sequence restarts the events there.
+	// A second subscription to the channel "level2" gives a new snapshot. A second subscription
+	// with from_sequence restarts the events after that sequence number.
 	late.say(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["level2"]}`)
 	late.expect("subscriptions", "snapshot")
 	for _, missed := range []uint64{2, 1, 2} {

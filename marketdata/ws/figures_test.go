@@ -20,8 +20,9 @@ func encoded(t *testing.T, f *Figures) []byte {
 	return b.Bytes()
 }
 
-// The trades that Figures computes from events must equal those that a Market reads from the feed.
-// That includes the sides of hidden orders, which the feed does not reveal.
+// The type Figures computes trades from the market's events. They must equal the trades that the
+// type Market reads from the feed. That includes the sides of hidden orders, which the feed does
+// not reveal.
 func TestFiguresOfEventsEqualThoseOfTheFeed(t *testing.T) {
 	hidden := 0
 	for seed := range uint64(30) {
@@ -50,8 +51,8 @@ func addTrade(f *Figures, t Trade) {
 		LastPrice: int64(t.Price), LastQty: int64(t.Size), Time: t.Time}}, 0, itch.InstrumentInfo{Tick: 1, Lot: 1})
 }
 
-// candleOf computes one candle directly from the trades, without using a history. It includes the
-// trades at or after the given time, which is in seconds since the Unix epoch.
+// candleOf computes one candle directly from the trades, as a reference for the stored candles. It
+// includes the trades at or after the given time, which is in seconds since the Unix epoch.
 func candleOf(trades []Trade, from int64) Candle {
 	c := Candle{Low: math.MaxUint32}
 	for _, t := range trades {
@@ -66,8 +67,9 @@ func candleOf(trades []Trade, from int64) Candle {
 	return c
 }
 
-// This test ends sessions and reloads the figures at random moments, also within a minute. Each
-// time, the figures must match those computed from a plain list of all trades.
+// This test ends feed sessions and reloads the trade statistics (Figures) at random moments, also
+// in the middle of a minute. Each time, the statistics must match those computed from a plain list
+// of all trades.
 func TestFiguresSpanSessions(t *testing.T) {
 	random, f, now := rand.New(rand.NewPCG(1, 2)), new(Figures), opening.UnixNano()
 	var all []Trade

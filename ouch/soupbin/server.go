@@ -8,8 +8,9 @@ import (
 
 // The timers of a connection. Only the server uses LoginLimit.
 const (
-	HeartbeatInterval = time.Second      // an end that has sent nothing for this long sends a heartbeat
-	DeadAfter         = 15 * time.Second // a connection is dead if nothing arrives for this long
+	// After the login, either end sends a heartbeat if it has sent nothing for HeartbeatInterval.
+	HeartbeatInterval = time.Second
+	DeadAfter         = 15 * time.Second // a logged-in connection is dead if nothing arrives for this long
 	LoginLimit        = 30 * time.Second // a client must log in within this time after it connects
 )
 
@@ -18,7 +19,8 @@ const (
 const ServerMaxPayload = 4096
 
 var (
-	// ErrDead means that nothing was received for DeadAfter, or for the time in Client.Silence.
+	// ErrDead means that nothing was received for the time DeadAfter. A client may also set its own
+	// limit in Client.Silence.
 	ErrDead = errors.New("nothing was received for too long; the connection is dead")
 	// ErrNoLogin means that the client did not send a login within LoginLimit.
 	ErrNoLogin = errors.New("no login within 30 seconds")
@@ -31,8 +33,8 @@ const (
 	// NothingFromClient means that there is nothing to handle. The packet is incomplete, is a
 	// heartbeat or a debug packet, or came after Reject or EndOfSession.
 	NothingFromClient ServerEventKind = iota
-	// LoginRequested means that the client sent the event's Login. The caller must answer with
-	// Accept or Reject.
+	// LoginRequested means that the client sent a login, which is in ServerEvent.Login. The caller
+	// must answer with Accept or Reject.
 	LoginRequested
 	// UnsequencedData means that the client sent a message. The event's Message points into the
 	// buffer that was passed to Receive.
@@ -153,8 +155,8 @@ func (s *Server) EndOfSession(dst []byte, now int64) []byte {
 	return appendHeader(dst, EndOfSession, 0)
 }
 
-// ClockStepped adjusts the timers after the caller's clock was set forward (by > 0) or back (by <
-// 0), in nanoseconds. Each timer keeps its remaining time.
+// ClockStepped adjusts the timers after the caller's clock was set. The argument is the change in
+// nanoseconds, and is negative if the clock was set back. Each timer keeps its remaining time.
 func (s *Server) ClockStepped(by int64) {
 	s.connected += by
 	s.lastReceived += by

@@ -1,6 +1,10 @@
 // Package shm is a transport for processes on one Linux host. A WRITE is a copy into memory that
 // both processes map. The process that owns the memory does nothing, and may even be stopped.
 //
+// The owner loop is the goroutine that uses the Provider and polls it. A life page is a shared page
+// in which a process shows that it is alive, and publishes its permissions and acknowledgements.
+// The section "Terms" explains more words.
+//
 // # Fencing
 //
 // The processor refuses the writes of a peer without permission, as a network card would. The

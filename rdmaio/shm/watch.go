@@ -14,23 +14,25 @@ import (
 )
 
 const (
-	futexWaiters = 0x80000000 // FUTEX_WAITERS; without this bit, the kernel wakes no waiter at a death
+	futexWaiters = 0x80000000 // FUTEX_WAITERS; without this bit, the kernel wakes no waiter when the owner dies
 	futexWait    = 0          // FUTEX_WAIT, shared between processes
 	futexWake    = 1          // FUTEX_WAKE
 	everybody    = 1 << 16
-	// watchInterval is how often a watch thread wakes up to check whether it is still needed.
+	// watchInterval is how often a thread that waits for a peer's death wakes up, to check whether
+	// it is still needed.
 	watchInterval = 100 * time.Millisecond
-	// watchLinger is how long a watch thread sleeps after a death, before it exits. It is longer
-	// than a failover takes.
+	// watchLinger is how long a thread that watches a peer sleeps after the peer's death, before
+	// the thread exits. It is longer than a failover takes.
 	watchLinger = 3 * time.Millisecond
 )
 
-// watch waits on the peer's life word, and calls Config.Watch.Died when the word is marked dead.
-// l.watched keeps the life page mapped until watch returns.
+// watch waits on the robust futex that the kernel marks when the peer's process dies, and then
+// calls Config.Watch.Died. The flag l.watched keeps the page with that futex mapped until watch
+// returns.
 func (c *caller) watch(l *link) {
 	defer l.watched.Store(false)
-	// The thread is never unlocked, so it exits with this goroutine. Begin may change its priority,
-	// so other goroutines must not use it.
+	// The thread is never unlocked, so it exits with this goroutine. Watch.Begin may change the
+	// thread's priority, so other goroutines must not use the thread.
 	runtime.LockOSThread()
 	c.p.cfg.Watch.Begin()
 	word := &l.life.word
@@ -41,7 +43,7 @@ func (c *caller) watch(l *link) {
 			_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, everybody, 0, 0, 0)
 			c.p.cfg.Watch.Died(c.peer)
 			// Exiting takes processor time, and this thread may have a higher priority than the
-			// owner loop. So wait until the failover is over.
+			// thread that handles the failover. So wait until the failover is over.
 			_, _ = blocking.Poll(nil, int(watchLinger.Milliseconds()))
 			return
 		}
@@ -56,7 +58,8 @@ func (c *caller) watch(l *link) {
 	}
 }
 
-// startWatch starts a watch thread for the link, if Config.Watch is set and the peer is alive.
+// startWatch starts a thread that waits for the death of the link's peer, if Config.Watch is set
+// and the peer is alive.
 func (c *caller) startWatch(l *link) {
 	if c.p.cfg.Watch != nil && !l.life.dead() {
 		l.watched.Store(true)

@@ -5,15 +5,16 @@ import (
 	"exchange/rdmaio/internal/contract"
 )
 
-// QueuePair is one end of a simulated pair.
+// QueuePair is one end of a simulated queue pair.
 //
-// Its requests are in a ring buffer, with the positions head <= answered <= placed <= tail:
+// Its requests are in a ring buffer. Four fields are positions in that buffer, with q.head <=
+// q.answered <= q.placed <= q.tail:
 //
-//   - From head to answered are successful unsignaled requests. They keep their slots until a later
-//     signaled request completes.
-//   - From answered to placed are requests that have reached the peer, and whose answers are in
+//   - From q.head to q.answered are successful unsignaled requests. They keep their slots until a
+//     later signaled request completes.
+//   - From q.answered to q.placed are requests that have reached the peer, and whose answers are in
 //     flight.
-//   - From placed to tail are requests that have not reached the peer yet.
+//   - From q.placed to q.tail are requests that have not reached the peer yet.
 type QueuePair struct {
 	owner *Provider
 	peer  rdmaio.NodeID
@@ -21,7 +22,7 @@ type QueuePair struct {
 	cq    *completionQueue
 
 	state  rdmaio.QPState
-	remote *Provider // the peer's incarnation that this end last connected to; access applies to it
+	remote *Provider // the run of the peer's process that this end last connected to; q.access applies to it
 	access rdmaio.Access
 	// revoked counts how often this end has revoked RemoteWrite. Each WRITE carries the count from
 	// when it was posted, so that it is refused after a revocation even if the permission was
@@ -29,7 +30,7 @@ type QueuePair struct {
 	revoked uint64
 
 	gen       uint64 // the generation; incrementing it cancels the pair's scheduled steps
-	strayLost uint64 // the value of gen when a cut link last dropped a WRITE that outlived its pair: see stray
+	strayLost uint64 // the last q.gen in which a WRITE that outlived the pair's failure was lost (see placeStray)
 	ring      []request
 	head      uint64
 	answered  uint64
@@ -40,7 +41,8 @@ type QueuePair struct {
 	// No later request or answer arrives sooner, so each direction stays in order.
 	lastDue, lastAnswer int64
 	lastAnswered        int64 // when the last answer arrived
-	// These flags are true while placeHead, answerHead or retryExpired, respectively, is scheduled.
+	// These flags are true while a call of placeHead, answerHead or retryExpired, respectively, is
+	// scheduled.
 	placing, answering, retryArmed bool
 	refused                        bool // the peer refused a request, so no later request is executed
 	seeking                        bool
@@ -53,8 +55,8 @@ type request struct {
 	flags    rdmaio.SendFlags
 	status   rdmaio.Status
 	grant    uint64 // the other end's count of revocations when the request was posted
-	half     bool   // the WRITE is torn in two steps, and the first step has been copied
-	early    bool   // the whole WRITE has overtaken an earlier WRITE: see overtake
+	half     bool   // the WRITE is copied in two steps (torn), and the first step is done
+	early    bool   // the whole WRITE has been copied before an earlier WRITE (see overtake.go)
 	inline   bool
 	remote   uint64
 	local    []byte

@@ -15,15 +15,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file has the owner's side of a pair. Each inbound connection has a goroutine:
+// This file has the side of a queue pair that owns the memory. Each inbound connection has a
+// goroutine:
 //
-//  1. It reads the peer's hello and answers it. An accepted connection replaces the pair's previous
-//     connection.
+//  1. It reads the peer's handshake message (hello) and answers it. An accepted connection replaces
+//     the pair's previous connection.
 //  2. It reads requests, and executes them on the region under the region's lock.
 //  3. After each batch of requests, it responds with the count of completed requests. After a
 //     denied request, it sends tellDenied and closes the connection.
 //
-// The owner loop also writes to the connection, to announce a new write epoch after a revocation.
+// The goroutine that revokes a write permission also writes to the connection. It announces the new
+// write epoch, which is the count of revocations that each WRITE must carry.
 
 var (
 	errBadFrame = errors.New("received data is not a frame of this protocol")
@@ -43,14 +45,14 @@ type inbound struct {
 	in, out     []byte
 
 	writing sync.Mutex
-	epoch   atomic.Uint64 // a new write epoch that must be sent to the peer, or 0
+	epoch   atomic.Uint64 // a new count of revocations (write epoch) that must be sent to the peer, or 0
 }
 
 // serve handles one inbound connection: it completes the handshake, and then executes requests
 // until the connection ends.
 func (p *Provider) serve(conn net.Conn) {
 	if p.closing.Load() {
-		return // a peer that has received askBye must not see this process as alive again
+		return // a peer that was told of the shutdown (askBye) must not see this process as alive again
 	}
 	in, err := p.greet(conn)
 	if err != nil || in == nil {
@@ -64,8 +66,9 @@ func (p *Provider) serve(conn net.Conn) {
 	in.serve()
 }
 
-// greet reads the peer's hello and answers it. If the answer is refused or notYet, greet returns
-// nil and no error.
+// greet reads the peer's handshake message (hello) and answers it. It returns a nil *inbound if it
+// does not accept the connection. A refusal in the answer, whether final or temporary, is not an
+// error.
 func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	tune(conn)
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
@@ -85,7 +88,7 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 		return nil, err
 	}
 	in := &inbound{owner: p, conn: secure, from: h.from, incarnation: h.incarnation, respondedAt: p.now()}
-	in.writing.Lock() // a new write epoch must not be sent before the answer to the hello
+	in.writing.Lock() // announceEpoch must not write before the handshake is answered
 	defer in.writing.Unlock()
 	a := p.checkHello(&h, secure, in)
 	if a.verdict == refused {
@@ -97,8 +100,8 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 	return in, conn.SetDeadline(time.Time{})
 }
 
-// checkHello checks a hello and returns the answer. If it accepts the hello, the new connection
-// becomes the pair's current connection, and the previous connection is closed.
+// checkHello checks a peer's handshake message and returns the answer. If it accepts the message,
+// the new connection becomes the pair's current connection, and the previous connection is closed.
 func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	a := answer{verdict: refused, incarnation: p.cfg.Incarnation}
 	member := p.configuredAddress(h.from) != ""
@@ -140,8 +143,9 @@ func (p *Provider) checkHello(h *hello, conn net.Conn, in *inbound) answer {
 	return a
 }
 
-// progressEvery is the minimum time between two signs of life while a long request is arriving. It
-// equals the lowest allowed Config.Unreachable, so that it suits every writer's timeout.
+// progressEvery is how often, at most, the receiver of a long request sends a response only to show
+// that it is alive. It equals the lowest allowed Config.Unreachable, so that it suits every
+// writer's timeout.
 const progressEvery = leastUnreachable
 
 // serve executes requests until the connection ends. It executes all requests that have arrived,
@@ -274,11 +278,12 @@ func (in *inbound) flush() error {
 	return nil
 }
 
-// announceEpoch notifies the writer of the new write epoch after a revocation. The writer's WRITEs
-// are refused until they carry that epoch.
+// announceEpoch sends the writer the new write epoch, which is the count of revocations of its
+// write permission. The writer's WRITEs are refused until they carry that count.
 //
-// The owner loop calls it, so it must not block. If the connection's goroutine is writing, that
-// goroutine sends the epoch afterwards. If the socket's buffer is full, the connection is closed.
+// The goroutine that polls the Provider calls announceEpoch, so it must not block. If the
+// connection's goroutine is writing, that goroutine sends the epoch afterwards. If the socket's
+// buffer is full, the connection is closed.
 func (in *inbound) announceEpoch(epoch uint64) {
 	in.epoch.Store(epoch)
 	in.sendEpoch(true)
@@ -321,8 +326,9 @@ func hasRoom(conn net.Conn) (room bool) {
 	return room
 }
 
-// hangUp closes a connection without blocking, so that the owner loop can call it. Closing the TLS
-// layer would first send an alert, and wait up to 5 s for room in the socket's buffer.
+// hangUp closes a connection without blocking, so that the goroutine that polls the Provider can
+// call it. Closing the TLS layer would first send an alert, and wait up to 5 s for room in the
+// socket's buffer.
 func hangUp(conn net.Conn) { withoutTLS(conn).Close() }
 
 func withoutTLS(conn net.Conn) net.Conn {

@@ -48,8 +48,9 @@ func (r *region) allowed(in *inbound, need rdmaio.Access, offset, length uint64)
 	return nil
 }
 
-// write copies one piece of a WRITE into the region, if the peer has the permission and the request
-// carries the current write epoch.
+// write copies one part of a WRITE into the region, if the peer has the permission. The request
+// must also carry the current count of revocations (the write epoch), so that a WRITE from before a
+// revocation is refused.
 func (r *region) write(in *inbound, q *request, src []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,9 +68,9 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 // executed a batch of requests, and before it responds to them. READs also cause a call.
 func (p *Provider) NotifyWrites(pd rdmaio.PD, wake func()) { p.regions[pd].wake.Store(&wake) }
 
-// read copies one piece of a READ into dst. The parameter whole is the remaining length of the
-// READ, including this piece. All of that range is checked, so a READ that ends outside the region
-// returns no data.
+// read copies one part of a READ into dst. The parameter whole is the remaining length of the READ,
+// including this part. All of that range is checked, so a READ that ends outside the region returns
+// no data.
 func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,8 +82,8 @@ func (r *region) read(in *inbound, offset, whole uint64, dst []byte) error {
 }
 
 // admit makes the given connection the pair's current one, so that requests on the previous
-// connection have no more effect. It returns the current write epoch and the previous connection,
-// which may be nil.
+// connection have no more effect. It returns the peer's write epoch, which counts the revocations
+// of its write permission. It also returns the previous connection, which may be nil.
 func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,9 +92,10 @@ func (r *region) admit(in *inbound) (epoch uint64, before *inbound) {
 	return t.epoch, before
 }
 
-// set changes a peer's permissions. If that revokes RemoteWrite or gives it to another incarnation,
-// a new write epoch begins. set then returns the connection, if any, on which the peer must be
-// notified of that epoch. In all other cases the returned connection is nil.
+// set changes a peer's permissions. If that revokes RemoteWrite, or moves it to a restarted process
+// of the peer, set increments the peer's count of revocations (the write epoch). It then returns
+// the connection, if any, on which the peer must be notified of the new count. In all other cases
+// the returned connection is nil.
 func (r *region) set(peer rdmaio.NodeID, incarnation uint64, a rdmaio.Access) (tell *inbound, epoch uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

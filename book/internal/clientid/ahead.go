@@ -2,17 +2,19 @@ package clientid
 
 import "exchange/book/internal/table"
 
-// askedTables records, for each array of a Table, how much of it Store.Ahead has already listed.
+// askedTables records, for each array of a Table, how much of the array Store.Ahead has already
+// listed for early page allocation.
 type askedTables struct {
 	blocks, behind, leads, outcomes, chains, orderHeads, orderLinks table.Asked
 }
 
-// Ahead appends to a the memory that the next ids will use, so that the caller can have its pages
-// allocated early. This includes the start of the spare table, which the next Seal will use. Ahead
-// leaves out memory that an earlier call has listed.
+// Ahead appends to the list a the memory that the next client order ids will use, so that the
+// caller can have its pages allocated early. This includes the start of the spare table, which
+// becomes the table for new ids at the next call of Seal. Ahead leaves out memory that an earlier
+// call has listed.
 func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	a = s.present.ahead(a, s.present)
-	if t := s.sealed; t != nil { // Carry still appends outcomes to the sealed table
+	if t := s.sealed; t != nil { // the previous table takes no new ids, but Store.Carry still appends to its outcomes
 		a = table.Next(a, t.outcomes, len(t.outcomes), &t.asked.outcomes)
 	}
 	if s.spare != nil {
@@ -21,8 +23,9 @@ func (s *Store) Ahead(a table.Ahead) table.Ahead {
 	return a
 }
 
-// ahead appends to the list a the memory of t that will be written next. It takes the current fill
-// levels from the second parameter, which is either t itself or an empty table.
+// ahead appends to the list a the memory of t that will be written next. The parameter counts says
+// how full the arrays are. It is either t itself, or an empty table if t will be cleared before
+// use.
 func (t *Table) ahead(a table.Ahead, counts *Table) table.Ahead {
 	asked := &t.asked
 	a = table.Next(a, t.blocks, counts.used, &asked.blocks)

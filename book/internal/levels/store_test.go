@@ -15,7 +15,8 @@ func name(s string) (id clientid.ID) {
 	return id
 }
 
-// countLeaves walks a ladder's tree, and returns how many levels and nodes it has.
+// countLeaves walks the radix tree that indexes the price levels of l, and returns how many levels
+// and nodes the tree has.
 func (p *nodePool) countLeaves(l *Ladder) (levels, nodes int) {
 	var walk func(n, height uint32)
 	walk = func(n, height uint32) {
@@ -87,7 +88,7 @@ func (s *Store) checkPools(open int) error {
 				return fmt.Errorf("ladder %d: the next shown level from %d is not found", i, s.levels[at].Price)
 			}
 		}
-		if i%Ladders >= Paused { // Paused, Elected and Arrived have no tree
+		if i%Ladders >= Paused { // the queues Paused, Elected and Arrived have no radix tree of prices
 			levels += linked
 			continue
 		}
@@ -109,8 +110,8 @@ func (s *Store) checkPools(open int) error {
 	return nil
 }
 
-// checkIndexes checks Find, OfSession and the expiry heap against open, which must have the slots
-// of all open orders, oldest first.
+// checkIndexes checks the methods Find and OfSession, and the expiry heap. The argument open must
+// have the slots of all open orders, oldest first.
 func (s *Store) checkIndexes(open []uint32) error {
 	first, expiring, of := uint32(0), 0, map[uint16][]uint32{}
 	for _, slot := range open {

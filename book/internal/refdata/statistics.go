@@ -65,8 +65,8 @@ func (d *Data) PriceIsSet(number uint16) bool {
 }
 
 // LastPrice returns an instrument's last price, in units of price and not in ticks. It returns 0 if
-// there is no last trade, or if PriceIsSet is true. The trade may belong to an earlier revision, so
-// the price need not be a multiple of the current tick size.
+// there is no last trade, or if PriceIsSet is true. The trade may be older than a change of the
+// instrument's tick size, so the price need not be a multiple of the current tick size.
 func (d *Data) LastPrice(number uint16) int64 {
 	if d.PriceIsSet(number) {
 		return 0
@@ -74,9 +74,9 @@ func (d *Data) LastPrice(number uint16) int64 {
 	return cmp.Or(d.Instruments[number].Day.Last*d.Instruments[number].Tick, d.Entries[number].Before.Last)
 }
 
-// InUnits returns the day's statistics of an instrument number together with its earlier revisions.
-// The result is in units of price and quantity, because the revisions have different ticks and
-// lots.
+// InUnits returns the day's statistics of an instrument. They include the trades of its earlier
+// revisions, that is, from before a change of its tick or lot size. So the result is in units of
+// price and quantity, and not in ticks and lots.
 func (d *Data) InUnits(number uint16) Statistics {
 	l, s := &d.Instruments[number], d.Entries[number].Before
 	day := &l.Day

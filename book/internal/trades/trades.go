@@ -66,8 +66,9 @@ type Prices struct {
 	Open, High, Low, Last, LastQty int64
 }
 
-// addToPrices adds trade t to the summary p, with the values that Standing returns. It skips a
-// trade that does not count, or that p already covers.
+// addToPrices adds trade t to the summary p. If t was corrected, the newest correction's price and
+// quantity count in its place (Store.Standing). addToPrices skips a cancelled trade, a correction
+// that counts in another trade's place, and a trade that p already covers.
 func (s *Store) addToPrices(p *Prices, t *Trade) {
 	price, qty := s.Standing(t)
 	if qty == 0 || t.Match <= p.Through {
@@ -97,9 +98,9 @@ type Store struct {
 	count       uint64 // counts all of the day's trades, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
-	// changeOf maps a match number to an index in changes. An original trade maps to its newest
-	// change, and a correction's trade maps to the change that created it. The map is derived from
-	// changes, and is not stored.
+	// changeOf maps a match number to an index in the slice changes. An original trade maps to its
+	// newest change, and a correction's trade maps to the change that created it. The map is
+	// derived from that slice, and is not stored in snapshots.
 	changeOf map[uint64]int
 }
 
@@ -121,9 +122,9 @@ func (s *Store) At(i int) *Trade { return s.place(s.count - uint64(s.Len()-i)) }
 
 func (s *Store) place(n uint64) *Trade { return &s.chunks[n%Kept/chunkLen][n%chunkLen] }
 
-// Next returns the memory for a new trade. If Kept trades are in memory, it adds the oldest trade
-// to Older and reuses its memory. So the caller must set every field. It may leave out Fees only if
-// the market has never charged fees.
+// Next returns the memory for a new trade. If the store is full (the constant Kept), Next adds the
+// oldest trade to the summary in s.Older and reuses that trade's memory. So the caller must set
+// every field. It may leave out Fees only if the market has never charged fees.
 func (s *Store) Next() *Trade {
 	if chunk := &s.chunks[s.count%Kept/chunkLen]; *chunk == nil {
 		*chunk = new([chunkLen]Trade)
@@ -192,8 +193,9 @@ func (s *Store) adjustmentOf(order uint64) (int, bool) {
 	return sort.Find(len(s.Adjustments), func(i int) int { return cmp.Compare(order, s.Adjustments[i].Order) })
 }
 
-// CodeHead writes or reads the counters, Older, Cancels and Adjustments. Before it reads, the
-// caller must give Older an element for each instrument number.
+// CodeHead writes or reads the snapshot data that comes before the trades: the counters, and the
+// fields Older, Cancels and Adjustments. Before a read, the caller must give s.Older an element for
+// each instrument number.
 func (s *Store) CodeHead(c *state.Codec) {
 	c.Values(&s.Before, &s.count)
 	for i := range s.Older {
@@ -207,8 +209,8 @@ func (s *Store) CodeHead(c *state.Codec) {
 	}
 }
 
-// Code writes or reads the trades in memory, without their fees. It must be called after CodeHead.
-// sessions is the highest valid session number.
+// Code writes the trades in memory to a snapshot, or reads them from it, without their fees. It
+// must be called after CodeHead. The argument sessions is the highest valid session number.
 func (s *Store) Code(c *state.Codec, sessions int) {
 	read := 0
 	for i := range state.Each[uint32](c, s.Len(), s.Len(), "trades") {
@@ -230,8 +232,8 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 	}
 }
 
-// CodeFees writes or reads each trade's Fees. It must be called after Code. participants is the
-// highest valid participant number.
+// CodeFees writes each trade's Fees to a snapshot, or reads them from it. It must be called after
+// the method Code. The argument participants is the highest valid participant number.
 func (s *Store) CodeFees(c *state.Codec, participants int) {
 	for i := 0; i < s.Len() && c.Err == nil; i++ {
 		if s.chunks[(s.count-uint64(s.Len()-i))%Kept/chunkLen] == nil {

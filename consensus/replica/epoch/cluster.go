@@ -7,27 +7,28 @@ import (
 
 // This file determines which cluster a member belongs to. See "Clusters" in the package comment.
 
-// awaitCalls is how many ticks a member waits after its start before it may fail because another
-// cluster answers. Its own cluster may be live at other addresses, and needs that time to contact
-// it.
+// awaitCalls is how many ticks must pass after a member's start before it may give up because
+// another cluster answers at its members' addresses. Its own cluster may be running at other
+// addresses, and needs that time to contact the member.
 const awaitCalls = 60
 
-// MayFound sets the cluster id that this member uses if it founds a cluster. With 0, the member
-// takes no part in founding a cluster. If the host never calls MayFound, the current time is used
-// as the id.
+// MayFound sets the cluster id that this member uses if it begins (founds) a new cluster. With 0,
+// the member takes no part in founding a cluster. If MayFound is never called, the current time is
+// used as the id.
 func (m *Member) MayFound(number uint64) { m.founds, m.foundingForbidden = number, number == 0 }
 
 // Begun returns the latest epoch that is known to have begun.
 func (m *Member) Begun() Epoch { return m.record.Begun }
 
 // barred reports whether this member must not help to begin the next epoch. That is so if the epoch
-// would found a cluster and the host forbids that, or if the member has missed a takeover.
+// would begin a new cluster after a call of MayFound(0). It is also so if the member has missed a
+// takeover, in which an operator replaced the voters.
 func (m *Member) barred() bool {
 	return m.foundingForbidden && m.record.Begun.Number == 0 || m.missedTakeOver()
 }
 
 // Identify sets the cluster id of an epoch that began without one. It does nothing if number is 0,
-// which means that the host knows no id.
+// which means that the caller knows no id.
 func (m *Member) Identify(number uint64) {
 	r := &m.record
 	if r.Begun.Number > 0 && r.Begun.Founded == 0 && number != 0 {
@@ -44,12 +45,13 @@ func (m *Member) HasJournal() bool { return m.record.Log > 0 && !m.lost }
 // has moved to that cluster.
 func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
-	// A journal from which no state can be restored may still be repaired. So only an operator's
-	// request gives it up.
+	// If no state can be restored from the journal (m.lost), the journal may still be repaired. So
+	// the member abandons it only at an operator's request.
 	givenUp := m.lost && in.Forced && !planted.Bug("a lost journal refuses an order")
 	m.strangers[in.From] = (peer{*i, m.tick})
 	if m.record.Log == 0 || givenUp {
-		// This member has no entries to lose, and its own cluster may be the one that was given up.
+		// This member has no entries to lose, so it may join the sender's cluster. Its own cluster
+		// may have been abandoned.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
 		if goesOver {
 			m.forget()

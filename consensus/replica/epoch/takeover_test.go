@@ -55,8 +55,8 @@ func TestATakeOverContinuesTheLongestJournal(t *testing.T) {
 	}
 }
 
-// orderEndsBesideAQuorum reports whether a takeover request ends when two old voters return before
-// the last survivor has promised.
+// orderEndsBesideAQuorum reports whether an operator's request for a takeover ends when two old
+// voters return. They return before all members that should take over have promised.
 func orderEndsBesideAQuorum() bool {
 	m := twoSites(4, firstEpoch, 10)
 	m.TakeOver(newVoters, newVoters)
@@ -70,8 +70,8 @@ func TestATakeOverEndsWhenAQuorumAnswers(t *testing.T) {
 	}
 }
 
-// The old voters are live, in a history that an operator began at a later time than the takeover.
-// The takeover still wins.
+// The old voters have a leader, because an operator has recovered their cluster. That recovery was
+// later than the takeover by the other site, but the takeover still wins.
 func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 	later := Epoch{Number: 5, Base: consensus.Position{Index: 20}, Origin: Origin{Founded: 7, History: 9e9 + historyTag}}
 	site, old := takenOver(), twoSites(1, later, 30)
@@ -131,8 +131,8 @@ func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	}
 }
 
-// takeOverAgain lets one non-voter take over alone, and returns the new epoch. The takeover comes
-// the given number of entries, and of seconds, after the beginning of the given epoch.
+// takeOverAgain lets one non-voter take over alone, and returns the new epoch. The arguments
+// entries and seconds say how long the given epoch has run before the takeover.
 func takeOverAgain(after Epoch, entries, seconds uint64) Epoch {
 	id := 4 + int(after.Number%2)
 	m, alone := twoSites(id, after, after.Base.Index+entries), consensus.Seats(0).With(id)
@@ -173,8 +173,8 @@ func TestAMemberYieldsToTheFirstTakeOverThatItMissed(t *testing.T) {
 }
 
 // orderedAtOnce returns the voters 1 and 2 of a cluster of three that was running. Replica 1 has
-// just lost its majority. It has got a takeover request while the last answer of replica 2 is still
-// recent.
+// just lost its majority. An operator has asked it to take over, while the last answer of replica 2
+// is still recent.
 func orderedAtOnce(sawALeader bool) (m, other *Member) {
 	m, other = twoSites(1, firstEpoch, 10), twoSites(2, firstEpoch, 10)
 	m.Runs()
@@ -210,8 +210,8 @@ func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
 	}
 }
 
-// Only replica 4 has answers from the running old voters. It must not promise to replica 5 while
-// those answers are recent.
+// Only replica 4 has answers from the running old voters. While those answers are recent, it must
+// not give replica 5 its promise for a takeover.
 func TestNoSurvivorPromisesWhileOldVotersMayRun(t *testing.T) {
 	site := []*Member{twoSites(4, firstEpoch, 10), twoSites(5, firstEpoch, 10)}
 	old := []*Member{twoSites(1, firstEpoch, 20), twoSites(2, firstEpoch, 20)}

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// ahead is how many bytes of the heap get their pages before they are used.
+	// ahead is how many bytes of unused heap KeepAhead tries to keep backed by physical pages.
 	ahead = 4 << 20
 	// piece is how many bytes one system call populates. It is small, because the process cannot
 	// change any mapping during the call. KeepAhead pauses for pieceEvery between two calls.
@@ -24,9 +24,9 @@ const (
 
 // KeepAhead makes the kernel allocate pages for the part of the heap that will be used next, until
 // the channel is closed. Otherwise the first write to each page waits for a page fault, which takes
-// microseconds in a virtual machine. That would delay the loop, and each client that connects after
-// a change of leader. KeepAhead pauses while giveWay() is true, which means that other work needs
-// the processors. It does not affect pages that are in use.
+// microseconds in a virtual machine. That would delay the replica's loop, and each client that
+// connects after a change of leader. KeepAhead does not affect pages that are in use. It pauses
+// while giveWay() is true, which means that other work needs the processors.
 func KeepAhead(done <-chan struct{}, giveWay func() bool) {
 	var seen heapSize
 	var at, end uintptr

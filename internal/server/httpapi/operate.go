@@ -78,7 +78,7 @@ func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
 
 // requestOf reads an operation's parameters from the query and the body. The body is a JSON object,
 // a form, or a file if the operation takes one. If the query names the operator, a name in the body
-// is ignored, because the port admin puts the authenticated name into the query.
+// is ignored, because the handler of the port "admin" puts the authenticated name into the query.
 func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, isJSON bool, err error) {
 	body, err := bodyOf(c)
 	text, typed := bytes.TrimSpace(body), hasJSONType(c.Request.Header.ContentType())

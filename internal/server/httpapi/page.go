@@ -16,8 +16,8 @@ import (
 )
 
 // PageReplica is the answer of /page/replica, which the public page shows about a replica. Most
-// clients get only the ID. The other fields are for clients that may use the replica's own routes
-// on the port http, and the port http_public never has them.
+// clients get only the ID. The other fields are for clients that may also use routes such as
+// /v1/status on the port "http". The port "http_public" never sends these fields.
 type PageReplica struct {
 	ID           int    `json:"id"`
 	Role         string `json:"role,omitempty"` // as in /v1/status, or "waiting" before it joins
@@ -31,7 +31,8 @@ type PageReplica struct {
 	Differ  []int  `json:"differ,omitempty"`
 }
 
-// public returns the handler for a port that does not serve the replica's own routes.
+// public returns the handler for a port that serves only the public page and the market's API, and
+// no routes such as /v1/status.
 func (h *Server) public(port ports.Page) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) { h.answerPublic(c, port) }
 }
@@ -50,8 +51,8 @@ func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
 }
 
 // allowPages sets the CORS headers that let a web page read the answer, if the page comes from a
-// member or from web.origins. It reports whether the request comes from such a page or has no
-// Origin header.
+// member or from an origin in the setting web.origins. It reports whether the request comes from
+// such a page or has no Origin header.
 func (h *Server) allowPages(c *fasthttp.RequestCtx) bool {
 	origin := string(c.Request.Header.Peek("Origin"))
 	known := origin == "" || slices.Contains(ports.PageOrigins(h.r.Config), origin)

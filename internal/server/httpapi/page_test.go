@@ -22,7 +22,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// atOnce is a loop that runs each function in the caller's goroutine.
+// atOnce is a Loop whose method Do runs each function in the caller's goroutine.
 type atOnce struct{ Loop }
 
 func (atOnce) Do(f func()) bool {
@@ -66,7 +66,7 @@ func (m calendarMarket) apply(commands ...book.Command) {
 // would propose at that time.
 func (m calendarMarket) tick(now time.Time, lead bool) {
 	m.apply(book.Command{Kind: book.Tick, Time: now.UnixNano()})
-	for i := 0; lead && i < 3; i++ { // repeat, because a missed close must be applied before the next phase
+	for i := 0; lead && i < 3; i++ { // repeat, because an overdue close must be applied before the next phase
 		m.apply(m.AppendPhaseCommands(nil, now.UnixNano(), time.UTC, 0)...)
 	}
 }
@@ -95,7 +95,7 @@ func TestTheEndOfACallPhase(t *testing.T) {
 		calendar book.Calendar
 		now      string
 		then     []book.Command
-		asked    string // if not empty, the page asks at this later time, during the random end
+		asked    string // if not empty, the page asks at this later time, within the call's random end
 		want     string
 	}{
 		{"opening", week, "08 08:10:00", nil, "", "08 09:00:00"},

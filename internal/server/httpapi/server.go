@@ -40,12 +40,12 @@ type Replica struct {
 	// Metrics answers /metrics.
 	Metrics  fasthttp.RequestHandler
 	LastHour *metrics.LastHour
-	// Opening makes clients wait while a demo builds its market.
+	// Opening makes clients wait while a demo fills the market with its initial data.
 	Opening *admission.Opening
 
 	// Status returns the last status that the loop has published, or nil if there is none yet.
-	// FreshStatus first asks the loop to publish a new status. Complete fills in, on a copy of the
-	// status, the fields that the loop does not publish.
+	// FreshStatus first asks the loop to publish a new status. Complete fills in the fields that
+	// the loop does not publish, and must be given a copy of the status.
 	Status, FreshStatus func() *replicaapi.Status
 	Complete            func(*replicaapi.Status)
 	// Published returns when the last status was published, in monotonic ns, or 0 if none was.
@@ -59,8 +59,8 @@ type Replica struct {
 	// Operate executes an operator's request. It fails if the login is no longer valid when the
 	// request's first command is queued.
 	Operate func(o *admin.Operation, request url.Values, login leader.Login) (any, error)
-	// FileFollowed reports whether the changes of reference data from the replica's own
-	// configuration file have been made.
+	// FileFollowed reports whether this replica, as the leader, has applied the changes of
+	// reference data from its own configuration file.
 	FileFollowed func() bool
 	// ReadIndex returns the index of the last committed entry, or nil unless a majority confirms in
 	// time that this replica leads. AwaitApplied waits until an entry is applied. read_index.go
@@ -75,7 +75,8 @@ type Replica struct {
 	Settings func() ([]byte, error)
 	// MembersVersion returns the version of the list of members in effect.
 	MembersVersion func() uint64
-	// Histories lists the histories that a restore, a forced recovery or a takeover has begun.
+	// Histories lists the restores, forced recoveries and takeovers. Each of them has begun a new
+	// history of the cluster.
 	Histories func() []records.History
 
 	loop Loop // set by Server.Serve
@@ -101,7 +102,8 @@ type Loop interface {
 	ReadJournal(after uint64) (*journal.Reader, error)
 }
 
-// Server serves the ports http, http_tls, http_public and admin.
+// Server serves the ports that the settings "http", "http_tls", "http_public" and "admin"
+// configure.
 type Server struct {
 	r       *Replica
 	queries *queries
@@ -157,8 +159,8 @@ func Listen(r Replica) (*Server, error) {
 }
 
 // Serve starts to answer requests. It is separate from Listen because the ports are opened before
-// the replica has a loop. In that way, a port in use is reported before the other replicas see this
-// replica.
+// the replica has a loop. So if a port is in use, the start fails before the other replicas see
+// this replica.
 func (h *Server) Serve(loop Loop) {
 	h.r.loop = loop
 	for _, p := range h.ports {

@@ -7,32 +7,33 @@ import (
 	"exchange/book"
 )
 
-// A new cluster begins with an older cluster version (foundingRules), in which a reset of sequence
-// numbers loses undelivered reports. So the first leader does not wait for the regular comparison
-// of states to learn which versions the other replicas support. It asks them at once, and raises
-// the version before it takes an order.
+// A new cluster begins with an older cluster version (foundingRules). In that version, a reset of
+// sequence numbers loses undelivered reports. So the first leader raises the version before it
+// takes an order. It asks the other replicas at once which versions they support, and does not wait
+// to learn that from the regular comparison of states.
 
-// founding has the state of the first leader's question about cluster versions.
+// founding tracks how a new cluster's first leader asks the other replicas which cluster versions
+// they support.
 type founding struct {
 	due      bool
-	answered *atomic.Bool // nil until the question is sent; true when it has ended
+	answered *atomic.Bool // nil until the replicas are asked; true when they have answered or timed out
 	// askedAt is when the question was last sent, in monotonic ns. warned is true once
 	// warnOfBuyingPower has logged its warning.
 	askedAt int64
 	warned  bool
 }
 
-// askEvery is how often the leader repeats the question while a new market stays closed because
-// funds.require_cover needs a newer cluster version.
+// askEvery is how often the leader asks the other replicas for their cluster versions, while a new
+// market stays closed because the setting funds.require_cover needs a newer version.
 const askEvery = int64(time.Second)
 
 // awaitsFirstRules reports whether a new market must stay closed because its first cluster version
 // is not settled yet. It asks the other replicas, and queues the command that raises the version.
 func (l *Leader) awaitsFirstRules(now int64) bool {
 	f, m := &l.founding, l.r.Market()
-	// An older cluster version would accept orders without buying power. Check this even if
-	// founding.due is false, because an earlier leader may have begun the market and then waited
-	// here.
+	// An older cluster version would accept orders without buying power. Check this even if f.due
+	// is false, because an earlier leader may have created the market and then waited at this same
+	// check.
 	lacksCover := l.r.Config.Funds.RequireCover && m.Behaviour() < book.IsolationBehaviour &&
 		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
 	switch {

@@ -11,7 +11,7 @@ type Hashes struct {
 	cells []hashCell
 }
 
-// HashesKept is how many hashes a real replica keeps.
+// HashesKept is how many state hashes a replica keeps, except in tests.
 const HashesKept = 1 << 16
 
 type hashCell struct{ index, hash uint64 }
@@ -42,8 +42,8 @@ func (r *Hashes) Publish() {
 	r.fresh = r.fresh[:0]
 }
 
-// At returns the state hash after the command with the given index. It returns false if that
-// command has not been applied yet, or if its hash is no longer kept.
+// At returns the state hash after the command with the given index. It returns false if that hash
+// has not been published yet (see Publish), or has been overwritten by a newer one.
 func (r *Hashes) At(index uint64) (uint64, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

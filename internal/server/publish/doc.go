@@ -1,7 +1,7 @@
 // Package publish serves a replica's copy of the feed over SoupBinTCP, MoldUDP64, WebSocket and
-// REST, and as GLIMPSE snapshots of the books. It reads only the feed store, which the loop fills,
-// and never the market. The protocols themselves are in package marketdata. In this package, a
-// "session" is a feed session, and the "line" is this replica's MoldUDP64 stream.
+// REST, and as GLIMPSE snapshots of the books. It never reads the market itself, but only the feed
+// store, which the replica's loop fills. The protocols themselves are in package marketdata. In
+// this package, a "session" is a feed session, and the "line" is this replica's MoldUDP64 stream.
 //
 //	feed.go            changing from one feed session to the next
 //	session.go         the ports of one feed session

@@ -11,13 +11,15 @@ import (
 	"exchange/marketdata/moldudp64"
 )
 
-// moldReceiver is one destination of a line: a multicast group, or a receiver's host.
+// moldReceiver is one destination of this replica's MoldUDP64 packets: a multicast group, or a
+// receiver's host.
 type moldReceiver struct {
 	host *names.Host
 	port uint16
 }
 
-// moldReceivers parses the setting mold. It does not resolve host names.
+// moldReceivers parses the setting "mold", which lists the destinations of the MoldUDP64 packets.
+// It does not resolve host names.
 func moldReceivers(setting string) (all []moldReceiver, err error) {
 	destinations, err := config.MoldDestinations(setting)
 	for _, d := range destinations {
@@ -26,7 +28,7 @@ func moldReceivers(setting string) (all []moldReceiver, err error) {
 	return all, err
 }
 
-// lookUpReceivers resolves the host names of the line's receivers.
+// lookUpReceivers resolves the host names of the MoldUDP64 receivers.
 func (l *moldLine) lookUpReceivers() {
 	var hosts []*names.Host
 	for _, r := range l.receivers {
@@ -48,8 +50,8 @@ func (l *moldLine) destinations() (all []netip.AddrPort, away []string) {
 	return all, away
 }
 
-// followReceivers resolves the receivers' names regularly, and updates the line's destinations when
-// their addresses change. It runs until the line is closed.
+// followReceivers resolves the receivers' host names regularly, and updates the publisher's
+// destinations when their addresses change. It runs until l is closed.
 func (l *moldLine) followReceivers(p *moldudp64.Publisher) {
 	sendsTo, reported := l.config.Destinations, []string(nil)
 	for {

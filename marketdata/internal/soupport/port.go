@@ -41,7 +41,7 @@ type Config struct {
 	// accepts any credentials.
 	Username, Password string
 	// MaxConnections limits the number of open connections. The port closes any further connection,
-	// and passes ErrTooMany to Closed.
+	// and calls the callback Closed with ErrTooMany.
 	MaxConnections int
 	ErrTooMany     error
 	// WriteTimeout is how long a write to a client may block (default 10 s).
@@ -53,7 +53,7 @@ type Config struct {
 // Port accepts connections from its listeners, and runs each connection in its own goroutine.
 type Port[C Conn] struct {
 	Config
-	// Suspended, if not nil, makes Check reject all logins. It points to the reason.
+	// Suspended, if not nil, makes the method Check reject all logins. It points to the reason.
 	Suspended atomic.Pointer[string]
 
 	open  func(net.Conn) C

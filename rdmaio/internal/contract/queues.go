@@ -47,8 +47,8 @@ func (c *Completions) Take(dst []rdmaio.Completion) (k int) {
 // Events holds the PeerUp and PeerDown events that have not been polled, oldest first.
 type Events []rdmaio.AsyncEvent
 
-// Add queues an event. If an incarnation dies before its PeerUp was polled, Add removes that PeerUp
-// and drops the PeerDown. So at most two events wait for each peer.
+// Add queues an event. If an incarnation (one run of a peer's process) dies before its PeerUp was
+// polled, Add removes that PeerUp and drops the PeerDown. So at most two events wait for each peer.
 func (e *Events) Add(kind rdmaio.EventKind, peer rdmaio.NodeID, incarnation uint64) {
 	up := rdmaio.AsyncEvent{Kind: rdmaio.PeerUp, Peer: peer, Incarnation: incarnation}
 	if i := slices.Index(*e, up); i >= 0 && kind == rdmaio.PeerDown {
