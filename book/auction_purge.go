@@ -14,25 +14,26 @@ import (
 //   - The instrument is frozen while the auction waits, so it accepts no new orders. So a cancel on
 //     disconnect that begins during the wait leaves no order that a later one could cancel. The
 //     auction therefore ignores that session's later cancels on disconnect.
-//   - A client's mass cancel may leave orders open, so the auction waits for each mass cancel.
-//     After sweepsPerSession mass cancels of one participant, its further mass cancels are
-//     rejected.
+//   - A client's mass cancel may leave orders open, so from cluster version 15 on, the auction
+//     waits for each mass cancel. After sweepsPerSession mass cancels of one participant, its
+//     further mass cancels are rejected.
 
-// sweptSessions records the sweeps that have finished while an auction is in progress. It has two
-// kinds of key. For a sweptKey, the value is the next order id at the time when the session's last
-// cancel on disconnect began. For a cancelsKey, the value is a participant's count of mass cancels.
+// sweptSessions records the cancels on disconnect and the mass cancels that have finished while an
+// auction is in progress. It has two kinds of key. For a sweptKey, the value is the next order id
+// at the time when the session's last cancel on disconnect began. For a cancelsKey, the value is a
+// participant's count of mass cancels.
 type sweptSessions map[uint32]uint64
 
-// sweptKey returns the key in sweptSessions for a cancel on disconnect. A sweep that spares
-// good-till orders has a different key than a sweep of all the session's orders.
+// sweptKey returns the key in sweptSessions for the cancel on disconnect s. A cancel that spares
+// good-till orders has a different key than a cancel of all the session's orders.
 func sweptKey(s *sweep) uint32 { return uint32(s.of)<<8 | uint32(s.only) }
 
 // cancelsKey returns the key in sweptSessions for a participant's count of finished mass cancels.
 func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) }
 
-// noteSwept is called for each finished sweep. While an auction is in progress, it records cancels
-// on disconnect in venue.swept, from IsolationBehaviour on. From TurnsBehaviour on, it also counts
-// clients' mass cancels there.
+// noteSwept is called for each finished sweep, such as a mass cancel. It does nothing unless an
+// auction is in progress. From cluster version 14 on, it records cancels on disconnect in
+// venue.swept. From version 15 on, it also counts clients' mass cancels there.
 func (m *Market) noteSwept(s *sweep) {
 	ve, isClients := &m.venue, s.why == UserRequest && m.rules.voidsOnMassCancel()
 	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.notesFinishedSweeps() {
@@ -48,7 +49,8 @@ func (m *Market) noteSwept(s *sweep) {
 	}
 }
 
-// waitsFor reports whether an instrument's auction has to wait for the unfinished sweep s.
+// waitsFor reports whether an instrument's auction has to wait until the sweep s, such as a mass
+// cancel, has ended its orders.
 func (m *Market) waitsFor(number uint16, s *sweep) bool {
 	if m.rules.skipsEmptySweeps() && !m.mayFind(s, number) || !m.rules.voidsOnMassCancel() && s.why == UserRequest {
 		return false

@@ -9,21 +9,21 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// One command fixes an auction's price and volume, which determine all its fills. The rest of the
-// work is done in pieces (batches) by later Tick commands, so that other instruments do not have to
-// wait. The steps are:
+// One command fixes an auction's price and volume, which determine all its fills. Later Tick
+// commands do the rest of the work in batches, so that other instruments do not have to wait. The
+// steps are:
 //
 //  1. filling: the first buy order trades with the first sell order, until the whole volume has
 //     traded. An Uncrossed event follows.
 //  2. releasing: the remaining market orders are cancelled. Market-to-limit orders rest at the
 //     auction price.
-//  3. clearing: a sweep (order_sweep.go) cancels the remaining on-open, on-reopen and on-close
-//     orders.
+//  3. clearing: the remaining on-open, on-reopen and on-close orders are cancelled
+//     (order_sweep.go).
 //  4. The next phase begins. In continuous trading, the all-or-none orders are tried, and then the
 //     triggered stops enter. At the close, the day orders end.
 //
 // During these steps the instrument is frozen: it accepts no order and no replacement. During step
-// 1, nothing can cancel or change an order that may get a fill.
+// 1, no request can cancel or change an order that may get a fill.
 
 // step is the stage that an instrument's auction has reached. It is noStep if no work for an
 // auction is in progress.
@@ -31,14 +31,14 @@ type step uint8
 
 const (
 	noStep step = iota
-	// In the step joining, the on-close orders join the closing call phase. The instrument is not
-	// frozen.
+	// In the step "joining", the on-close orders join the closing call phase. The instrument still
+	// accepts orders.
 	joining
 	filling
 	releasing
 	clearing
-	// The step purging comes before the auction price is fixed. It waits until the orders that have
-	// expired or are due to be cancelled have ended (order_overdue.go).
+	// The step "purging" comes before the auction price is fixed. It lasts until the orders that
+	// have expired or are due to be cancelled have ended (order_overdue.go).
 	purging
 	steps
 )
@@ -284,7 +284,7 @@ func (m *Market) endFills(number uint16) {
 
 // releaseNext handles the next market order that the auction left open. A market-to-limit order
 // rests at the auction price if it can, and any other order is cancelled. When no market order is
-// left, releaseNext begins the step clearing.
+// left, releaseNext begins to cancel the remaining auction-only orders, such as on-open orders.
 func (m *Market) releaseNext(number uint16) {
 	v, slot := m.venue.of[number], m.orders.firstHeld(number, levels.AtMarket)
 	switch o := m.order(slot); {
@@ -305,8 +305,8 @@ func (m *Market) releaseNext(number uint16) {
 	}
 }
 
-// clears reports whether a sweep is still cancelling the orders that were only for the instrument's
-// auction.
+// clears reports whether the instrument's remaining auction-only orders, such as on-open orders,
+// are still being cancelled.
 func (t *sweeps) clears(number uint16) bool {
 	for i := range t.asked {
 		if s := &t.asked[i]; s.whose >= ofAuction && s.instrument == number {
@@ -316,9 +316,9 @@ func (t *sweeps) clears(number uint16) bool {
 	return false
 }
 
-// beginNextPhase unfreezes an instrument after its auction, and begins the next phase. Two cases
-// need another call phase before continuous trading: the instrument was halted during the fills, or
-// the book is still crossed because value limits cancelled orders.
+// beginNextPhase begins an instrument's next phase after its auction. Two cases need another call
+// phase before continuous trading. The instrument may have been halted during the fills. Or the
+// book may still be crossed, because value limits cancelled orders.
 func (m *Market) beginNextPhase(number uint16) {
 	v := m.venue.of[number]
 	v.step = noStep

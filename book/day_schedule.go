@@ -27,8 +27,8 @@ type Schedule struct {
 }
 
 // ResetRule is the Record that says when one session's sequence numbers are reset. If Reset is
-// empty, the session follows the Schedule. The record is refused for a session that a SessionChange
-// has configured, because that record has its own reset rule.
+// empty, the session follows the Schedule. A ResetRule is refused for a session that a
+// SessionChange has configured, because a SessionChange contains its own reset rule.
 type ResetRule struct {
 	Session string `record:"session"`
 	Reset   string `record:"reset"`
@@ -42,7 +42,8 @@ const (
 )
 
 // With one of these Codes, a NewDay resets sequence numbers according to each session's reset rule.
-// With the Code 0, it resets them only if it has the flag ResetNumbers.
+// With the Code 0, it ignores those rules. If it has the flag ResetNumbers, it resets the sequence
+// numbers whatever the Code is.
 const (
 	ScheduledDay  = 'D'
 	ScheduledWeek = 'W' // the new day also begins a new week

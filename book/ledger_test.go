@@ -8,7 +8,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// These tests use the ledger alone, without a Market.
+// These tests use the ledger of balances alone, without a Market.
 
 const buyer, seller, unfunded = 1, 2, 3
 

@@ -15,24 +15,26 @@ import (
 //     remainder, and does not return to that order. It may then trade at worse prices, and rest at
 //     a price that crosses the skipped order. So the displayed book is never locked or crossed, and
 //     it trades first at each price.
-//  2. An incoming all-or-none order trades only if a dry run of the matching fills it. Otherwise it
-//     waits.
-//  3. Whenever an order rests, the market tries the waiting all-or-none orders of the other side,
-//     by price and then by age. The first order that can be filled trades like a new order, at the
-//     resting orders' prices. The search then starts again. Before IsolationBehaviour, each order
-//     is tried only once. When the quantity of an all-or-none order is lowered, both sides are
-//     tried.
+//  2. An incoming all-or-none order trades only if a trial match fills it. Otherwise it waits.
+//  3. When an incoming order comes to rest, the market tries the waiting all-or-none orders of the
+//     other side, by price and then by age. The first order that can be filled trades like a new
+//     order, at the resting orders' prices. The search then starts again. Before cluster version
+//     14, each order is tried only once. When the quantity of an all-or-none order is lowered, both
+//     sides are tried.
 //
 // The market searches for no other combination of orders. Price and time decide, not size.
 
 const (
-	// mostAllOrNone is how many all-or-none orders may be open in an instrument.
+	// mostAllOrNone is how many all-or-none orders may be open in an instrument, from cluster
+	// version 14 on.
 	mostAllOrNone = 4096
 	// retryingFirms bounds a search for an all-or-none order that can be filled. The search ends
-	// after retryingFirms * retrySteps steps of the work budget.
+	// after retryingFirms * retrySteps steps of work, where each participant counts for at most
+	// retrySteps at a time.
 	retryingFirms = 16
-	// A participant that has used up its retrySteps is skipped by later searches, for retryPause
-	// ns. The market remembers up to mostCostly such participants.
+	// If trying a participant's all-or-none orders has cost retrySteps steps without success, later
+	// searches skip the participant for retryPause ns. Each search considers up to mostCostly such
+	// participants.
 	retryPause, mostCostly = second / 100, 256
 )
 
@@ -46,11 +48,11 @@ func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 		!planted.Bug("all-or-none orders are all tried")
 }
 
-// nextAllOrNone returns the first resting all-or-none order, from the slot allOrNone on, that the
-// incoming order o can fill with the given lots. It returns 0 if there is none. From
-// IsolationBehaviour on, it also skips orders whose prices are outside the range r. The second
-// result is false if the search stopped early because the work budget ran out, which happens only
-// if mayPause is true.
+// nextAllOrNone returns the first resting all-or-none order that the incoming order o can fill with
+// the given lots, or 0 if there is none. The search begins at the slot allOrNone. From cluster
+// version 14 on, it also skips orders whose prices are outside the range r. The second result is
+// false if the search stopped early because the command's limit on work was reached. That happens
+// only if mayPause is true.
 func (m *Market) nextAllOrNone(allOrNone uint32, o *order, lots uint32, r *reach,
 	mayPause bool) (_ uint32, decided bool) {
 	for ; allOrNone != 0; allOrNone = m.orders.After(allOrNone) {
@@ -71,8 +73,8 @@ func (m *Market) nextAllOrNone(allOrNone uint32, o *order, lots uint32, r *reach
 }
 
 // retry tries again to fill the waiting all-or-none orders of one side, if the instrument is in
-// continuous trading. From IsolationBehaviour on, it only adds that work to the instrument's
-// backlog.
+// continuous trading. From cluster version 14 on, it only adds that task to the instrument's
+// unfinished matching work (backlog).
 func (m *Market) retry(instrument uint16, side Side) {
 	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.tradesContinuously(instrument) {
 		m.retryFrom(m.orders.First(l))
@@ -123,8 +125,8 @@ func (m *Market) tryAgain(slot uint32) Reason {
 }
 
 // retryFirst finds a side's first all-or-none order that can be filled, and matches it. It returns
-// NoReason if it matched an order, NotFillable if it found none, and paused if the work budget ran
-// out.
+// NoReason if it matched an order, and NotFillable if it found none. It returns the Reason "paused"
+// if the command's limit on work was reached.
 //
 // When a participant's orders have used retrySteps without success, this search skips the
 // participant. Later searches skip it too, for the time retryPause. So a firm whose orders are
@@ -164,10 +166,10 @@ type costlyFirm struct {
 	side                    Side
 }
 
-// initialRetrySteps returns the steps that count as used at the start of a search, indexed by
-// participant. A participant that the search must skip gets the value of the argument retry, which
-// is the limit. All others get 0. initialRetrySteps also drops the expired and the excess entries
-// from t.costly.
+// initialRetrySteps prepares a search for an all-or-none order that can be filled. It returns the
+// steps of work that each participant counts as having used already. A participant that the search
+// must skip gets the argument retry, which is the limit. All others get 0. initialRetrySteps also
+// drops the expired and the excess entries from t.costly.
 func (t *matching) initialRetrySteps(participants int, retry int, now int64, instrument uint16, side Side) []int {
 	if len(t.tried) <= participants {
 		t.tried = make([]int, participants+1)

@@ -7,8 +7,9 @@ import (
 	"exchange/book/internal/state"
 )
 
-// This file has the naive market's work budget and backlogs, written from docs/book.md. Its budget
-// counts only fills and queued orders. Examining an order costs nothing.
+// This file has the naive reference market's limit on the matching work of a command, and its
+// unfinished matching work (backlogs). It was written from docs/book.md. The limit counts only
+// fills and queued orders. Examining an order costs nothing.
 
 type naiveWork struct {
 	on                    bool // true from IsolationBehaviour on
@@ -17,7 +18,7 @@ type naiveWork struct {
 	first                 bool
 	busy                  []uint16
 	firm                  int // the participant that sent the current command
-	met                   int // how many orders the current dry run has met
+	met                   int // how many resting orders the current trial match has visited
 	goal                  int64
 }
 
@@ -39,7 +40,8 @@ type naiveReach struct {
 	corridor, collar band
 }
 
-// These values of naiveOrder.held stand for the three queues of a backlog.
+// These values of naiveOrder.held stand for the three queues of orders that wait to be matched:
+// interrupted orders, triggered stops and new orders.
 const (
 	inPaused = forClose + 1 + iota
 	inElected
@@ -75,7 +77,8 @@ func (n *naive) pause(o *naiveOrder, minimum int64, reach *naiveReach) Reason {
 	return paused
 }
 
-// followUp starts to work on each backlog that the current command has created.
+// followUp starts on the matching work that the current command has left unfinished, in each
+// instrument.
 func (n *naive) followUp() {
 	n.runElected()
 	for i := uint16(1); n.work.on && int(i) < len(n.listings); i++ {
@@ -88,7 +91,7 @@ func (n *naive) followUp() {
 	}
 }
 
-// matchingOn does a Tick's piece of work on the backlog of the first busy instrument.
+// matchingOn does one Tick's batch of work for the first instrument with unfinished matching.
 func (n *naive) matchingOn() {
 	w := &n.work
 	if len(w.busy) == 0 {
@@ -200,7 +203,8 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 	return NotFillable
 }
 
-// fillable returns the reason why the given lots of an order cannot trade at once now, or NoReason.
+// fillable returns the reason why the given lots of an order cannot trade at once, or NoReason if
+// they can.
 func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 	filled, met := n.triedFor(o, lots)
 	switch {
@@ -284,7 +288,7 @@ func (n *naive) turnFault(o *naiveOrder, queue int, minimum int64) Reason {
 	return InstrumentHalted
 }
 
-// shown lists the displayed orders that a market order of a side would meet.
+// shown lists the displayed orders that a market order of the given side could trade with.
 func (n *naive) shown(i uint16, side Side) []*naiveOrder {
 	book, _ := n.opposite(&naiveOrder{Command: Command{Instrument: i, Side: side, Type: MarketOrder}})
 	return slices.DeleteFunc(book, (*naiveOrder).secret)

@@ -23,12 +23,12 @@ import (
 const partEvents = 1 << 14
 
 type eventParts struct {
-	// A part is packed when the command has produced this many events. The value is math.MaxInt if
-	// the caller wants all events at once.
+	// The field from is the number of events at which a command packs them into a part. It is
+	// math.MaxInt if the caller wants all events at once.
 	from   int
 	packed []eventPart
-	// tradesAfter counts the trades in the parts that follow the part which the caller is
-	// processing.
+	// tradesAfter is used while ApplyInParts passes a command's events to its callback in parts. It
+	// counts the trades in the parts that are still to come.
 	tradesAfter uint64
 }
 
@@ -50,8 +50,9 @@ func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Comman
 	return m.ApplyAll(commands, out, then)
 }
 
-// packEvents packs the command's events so far into a part. It does nothing if the rest of the
-// command may still need to read or change those events.
+// packEvents compresses the events that the command has produced so far, and moves them from m.out
+// to m.parts. It does nothing if the rest of the command may still need to read or change those
+// events.
 func (m *Market) packEvents() {
 	if m.copied != 0 || m.out[len(m.out)-1].Kind == Accepted {
 		return
@@ -81,7 +82,7 @@ func (m *Market) packFrom(first int) {
 }
 
 // finishParts makes the drop copies and updates the rolling hash, for a command whose events were
-// packed into parts. Apply does the same for all other commands.
+// compressed in groups (parts). Apply does the same for all other commands.
 func (m *Market) finishParts(c *Command) {
 	m.packFrom(0)
 	for i, originals := 0, len(m.parts.packed); i < originals && m.sessions.HasDropCopies(); i++ {
@@ -102,7 +103,8 @@ func (m *Market) finishParts(c *Command) {
 	m.counters.stream = hashAdded(l.fold(m.counters.stream, m.counters.time), 0, c.added())
 }
 
-// give unpacks each part and passes its events to the callback. It frees each part after use.
+// give unpacks each compressed group of events, and passes it to the callback. It frees each group
+// after use.
 func (t *eventParts) give(c *Command, out []Event, then func(*Command, []Event)) []Event {
 	for _, part := range t.packed {
 		t.tradesAfter += part.trades

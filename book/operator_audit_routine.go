@@ -22,7 +22,8 @@ const (
 // participant names, a currency, an amount and the longest transfer id.
 const maxTransferSubject = 400
 
-// listFor returns the list of the audit log that keeps the actions with the given verb.
+// listFor returns the list of the audit log that stores the actions of one kind. The argument verb
+// names that kind, such as "deposit".
 func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
 	if !rules.keepsRoutineApart() {
 		return &o.actions
@@ -85,9 +86,9 @@ func (o *operations) hasRoutine() bool {
 	return len(o.routine[routineTransfers])+len(o.routine[routineSignUps]) > 0
 }
 
-// routineSection returns the snapshot section with the routine actions. It also has the numbers of
-// the other actions, because routine actions leave gaps in those numbers. The section is not
-// hashed, because hashActions covers the same data.
+// routineSection returns the snapshot section with the audit log's routine actions, which are
+// transfers and sign-ups. The section also stores the Number of every other action, because those
+// numbers are not consecutive. The section is not hashed, because hashActions covers the same data.
 func (o *operations) routineSection() state.Section {
 	return state.Section{Name: "routine actions", Empty: !o.hasRoutine(), Large: true, Code: func(c *state.Codec) {
 		for i := range o.actions {

@@ -59,8 +59,8 @@ func TestOracleWithPhases(t *testing.T) {
 	}
 }
 
-// found enables the commands of VenueBehaviour in the flow, and queues the reference data that they
-// need. The third instrument starts without a reference price.
+// found makes the flow also generate the commands of cluster version 13, such as phase changes, and
+// queues the reference data that they need. The third instrument starts without a reference price.
 func (f *flow) found(m *Market) {
 	f.venue = m
 	f.propose(CalendarChange{Calendar: Calendar{Name: "DAY", OpeningCall: 1, Continuous: 2, ClosingCall: 3, Close: 4}})
@@ -89,8 +89,8 @@ func (f *flow) instrumentRules(i uint16) InstrumentRules {
 		CallSeconds: f.perhaps(1), ExtensionSeconds: f.perhaps(2)}}
 }
 
-// venueCommand sometimes returns a random command for the features of VenueBehaviour. Its second
-// result is false if it has no command.
+// venueCommand sometimes returns a random command for phases, auctions, risk limits, funds or trade
+// cancels. Its second result is false if it has no command.
 func (f *flow) venueCommand() (c Command, is bool) {
 	r, n := f.r, f.n
 	i := uint16(1 + r.IntN(len(f.mid)-1))
@@ -117,7 +117,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k < 956: // an order arrives during a mass cancel by the exchange
 		session := uint16(1 + r.IntN(4))
 		if l.phase == PhaseContinuous && n.work.on && n.pieces.most <= 2 {
-			firm = "" // cancel for all firms, so that the order meets orders that await their cancel
+			firm = "" // cancel for all firms, so that the order could match orders that await their cancel
 		}
 		f.pending = append(f.pending, Command{Kind: MassCancel, Code: CancelOfParticipant, OrigID: name(firm), Instrument: i},
 			Command{Kind: Enter, Session: session, Epoch: n.epoch[session], InSeq: n.nextIn[session], Instrument: i,
@@ -140,7 +140,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k < 964:
 		f.propose(f.instrumentRules(i))
 	case k < 970:
-		// The record sets at most one limit, which k selects.
+		// The participant gets at most one limit, which k selects.
 		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] }
 		number, _ := f.venue.ParticipantByName(firm)
 		used := f.venue.Exposure(number)

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// Rebuilding the index would make one command allocate a lot: 4 MiB at 262,144 details. The test
-// checks that neither a batch of 256 orders nor a change of day allocates more than a few parts of
-// a map, however many details the table has.
+// The table of order details has a hash index. Rebuilding that index would make one command
+// allocate a lot: 4 MiB at 262,144 entries. The test checks that neither a batch of 256 orders nor
+// a change of day allocates more than 256 KiB, however many entries the table has.
 func TestNoCommandRebuildsTheIndexOfDetails(t *testing.T) {
 	const details, step, mostBytes = 300_000, 256, 256 << 10
 	table := newDetailsTable(2 * details)

@@ -7,26 +7,27 @@ import (
 	"exchange/internal/planted"
 )
 
-// Expiries and sweeps (order_sweep.go) end many orders in batches, so an order may still be open
-// after it should have ended. From cluster version 14 on, such an order is called void, and never
-// trades:
+// Expiries and sweeps, such as mass cancels, end many orders in batches (order_sweep.go). So an
+// order may still be open after it should have ended. From cluster version 14 on, such an order is
+// called void, and never trades:
 //
 //  1. If an incoming order would trade with a void order, the void order ends at once, and matching
 //     continues.
-//  2. An auction fixes its price only after all void orders have ended (the step purging).
+//  2. An auction fixes its price only after the instrument's void orders have ended (Market.purge).
 //
 // Before cluster version 15, a client's own mass cancel does not make an order void.
 //
 // The second half of this file handles call phases whose end is overdue.
 
-// mayHaveVoid reports whether any open order may be void. It takes constant time, so matching uses
-// it to skip isVoid.
+// mayHaveVoid reports whether any open order may be void, which means expired or due to be
+// cancelled. It takes constant time, so matching uses it to skip isVoid.
 func (m *Market) mayHaveVoid() bool {
 	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.hasVoidOrders()
 }
 
-// isVoid reports whether an open order must not trade, because it has expired or a sweep in
-// progress has selected it. Before cluster version 15, a client's own mass cancel does not count.
+// isVoid reports whether an open order must not trade. That is so if it has expired, or if a sweep
+// in progress, such as a mass cancel, is going to end it. Before cluster version 15, a client's own
+// mass cancel does not count.
 func (m *Market) isVoid(slot uint32) bool {
 	if planted.Bug("orders trade after their end") {
 		return false
@@ -46,10 +47,10 @@ func (m *Market) isVoid(slot uint32) bool {
 	return false
 }
 
-// purge does one step of the work that must precede an instrument's auction. The result ended is
-// true if purge has ended an expired order, which may be in any instrument. The result waits is
-// true if the auction must wait for a sweep, or for the fills of another auction. If both results
-// are false, the auction can begin.
+// purge does one step towards ending the expired and cancelled orders before an instrument's
+// auction. The result ended is true if purge has ended an expired order, which may be in any
+// instrument. The result waits is true if the auction must wait for a bulk cancel in progress, or
+// for the fills of another auction. If both results are false, the auction can begin.
 func (m *Market) purge(number uint16) (ended, waits bool) {
 	if planted.Bug("an auction does not wait for expiries") {
 		return false, false
@@ -104,8 +105,9 @@ func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 
 // finishClose ends a closing call phase that cannot be extended any longer, because the day ends or
 // the instrument opens again. It skips the auction if auctions are still delayed after an outage,
-// or if the auction price would be outside the wide price band. It does nothing in other phases, or
-// before IsolationBehaviour.
+// or if the auction price would be outside the wide price band. If work for an auction is in
+// progress, it only records the change of phase for later. It does nothing in other phases, or
+// before cluster version 14.
 func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
 	if !m.rules.finishesExtendedClose() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {

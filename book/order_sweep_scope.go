@@ -2,10 +2,12 @@ package book
 
 import "exchange/book/internal/levels"
 
-// This file decides which orders a sweep selects, and which parts of the market its pass can skip.
-// order_sweep.go explains sweeps and passes.
+// A sweep ends many orders in batches, for example for a mass cancel. A pass is the cursor with
+// which sweeps scan the open orders (order_sweep.go). This file decides which orders a sweep
+// selects, and which parts of the market its pass can skip.
 
-// isSweptBy reports whether a sweep has to end the open order in slot.
+// isSweptBy reports whether the sweep s, such as a mass cancel, has to end the open order in the
+// given slot.
 func (m *Market) isSweptBy(s *sweep, slot uint32) bool {
 	o := m.order(slot)
 	if o.ID > s.last || !m.selects(s, o) {
@@ -17,8 +19,9 @@ func (m *Market) isSweptBy(s *sweep, slot uint32) bool {
 	return s.whose != ofAuction || o.tif() != OnClose || !m.orders.held(slot)
 }
 
-// selects reports whether an order matches a sweep's instrument, side, owner, id pattern and kind
-// of order. The caller checks the remaining criteria, such as the account.
+// selects reports whether an order matches the criteria of the sweep s, such as a mass cancel. It
+// checks the instrument, side, owner, id pattern and kind of order. The caller checks the remaining
+// criteria, such as the account.
 func (m *Market) selects(s *sweep, o *order) bool {
 	if s.instrument != 0 && o.Instrument != s.instrument || s.flags&OneSide != 0 && o.side() != s.side ||
 		s.only == onlyDayOrders && !o.endsWithDay() {
@@ -43,8 +46,8 @@ func (m *Market) selects(s *sweep, o *order) bool {
 	return true
 }
 
-// firmOf returns the participant whose orders a sweep selects. It returns 0 if the sweep is not
-// limited to one participant.
+// firmOf returns the participant whose orders the sweep s cancels, for example in a mass cancel. It
+// returns 0 if s is not limited to one participant.
 func (m *Market) firmOf(s *sweep) uint16 {
 	switch s.whose {
 	case ofSession:
@@ -55,9 +58,9 @@ func (m *Market) firmOf(s *sweep) uint16 {
 	return 0
 }
 
-// mayFind reports whether a sweep may have orders to end in an instrument, or in any instrument if
-// instrument is 0. It looks only at counts of open orders, so a true result does not prove that
-// such an order exists.
+// mayFind reports whether the sweep s, such as a mass cancel, may have orders to end in an
+// instrument. The instrument number 0 stands for any instrument. mayFind looks only at counts of
+// open orders, so a true result does not prove that such an order exists.
 func (m *Market) mayFind(s *sweep, instrument uint16) bool {
 	return m.mayFindOn(s, instrument, Buy) || m.mayFindOn(s, instrument, Sell)
 }
@@ -76,8 +79,10 @@ func (m *Market) mayFindOn(s *sweep, instrument uint16, side Side) bool {
 	}
 }
 
-// skipOthers moves pass k to the end of its current ladder if none of its sweeps can have an order
-// there. It returns false if those sweeps have no orders left anywhere, so that the pass can end.
+// skipOthers speeds up m.sweeps.passes[k], a cursor that scans the open orders for sweeps such as
+// mass cancels. If none of those sweeps can have an order in the list that the cursor is in, the
+// cursor skips the rest of that list. skipOthers returns false if the sweeps have no orders left
+// anywhere, so that the scan can end.
 func (m *Market) skipOthers(k int) (goesOn bool) {
 	p := &m.sweeps.passes[k]
 	for i := range m.sweeps.asked {
@@ -94,8 +99,9 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 	return goesOn
 }
 
-// sweepOf returns the oldest sweep that selects an order, or nil. If the argument pass is not 0, it
-// considers only the sweeps whose field pass has that value.
+// sweepOf returns the oldest sweep in progress, such as a mass cancel, that has to end an order. It
+// returns nil if there is none. If the argument pass is not 0, it considers only the sweeps whose
+// field pass has that value.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.isSweptBy(s, slot) {

@@ -73,8 +73,8 @@ func (f *referenceFlow) apply(c Command) []Event {
 func (f *referenceFlow) record(r Record) {
 	parts, err := f.m.AppendRecord(nil, r, f.m.Index())
 	f.must(err)
-	// The naive implementation does not model the limit on session numbers, so it skips a record
-	// that gets SessionsFull.
+	// The naive implementation does not model the limit on session numbers, so it skips a change
+	// that the market refuses with SessionsFull.
 	revision, want := f.m.ReferenceRevision(), f.m.Preview(r).Reason
 	if want != SessionsFull {
 		want = f.naive.change(r)
@@ -240,8 +240,8 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 }
 
 // The stored files of cluster version 12 have reference data of all kinds, including changed and
-// removed entries. KEEP_VERSION=testdata/v12 writes the files again, which is allowed only as long
-// as no release has these rules.
+// removed entries. KEEP_VERSION=testdata/v12 writes the files again. That is allowed only as long
+// as no release has cluster version 12.
 func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		f := newReferenceFlow(t, 1, map[Reason]int{})
@@ -282,7 +282,8 @@ func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	}
 }
 
-// answer applies a record, and returns the Reason in the market's answer.
+// answer applies a change record, such as a change of reference data, and returns the Reason in the
+// market's answer.
 func answer(t testing.TB, m *Market, r Record, request uint64) Reason {
 	t.Helper()
 	parts, err := m.AppendRecord(nil, r, request)
@@ -328,8 +329,8 @@ func TestActionsAreOnRecord(t *testing.T) {
 	}
 }
 
-// Each record changes the hash of the reference data. ReferenceRevision rises only if a record
-// really changes something.
+// Each change record alters the hash of the reference data. ReferenceRevision rises only if a
+// record really changes something.
 func TestReferenceDataIsInTheHash(t *testing.T) {
 	m := marketUnderReferenceRules(referenceLimits)
 	seen := map[uint64]bool{}
@@ -407,8 +408,8 @@ func TestLimitsOfReferenceData(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeReference measures a market with 10,000 instruments and 2,000 sessions, each with a
-// note.
+// BenchmarkLargeReference measures a market with 10,000 instruments and 2,000 sessions. Each of
+// them also has a Note record.
 func BenchmarkLargeReference(b *testing.B) {
 	var m *Market
 	load := func() {

@@ -2,12 +2,12 @@ package book
 
 // This file lists what each cluster version from 14 on has changed (rules_version.go). The earlier
 // versions are in rules_names_to_13.go. Each rule has a method, which returns true from the rule's
-// version on. Other files call these methods instead of comparing versions. A method must stay a
-// single comparison, so that the compiler inlines it.
+// version on. Other files should call these methods instead of comparing versions. A method must
+// stay a single comparison, so that the compiler inlines it.
 
 // -------------------------------------------------------------------------------------------------
-// Version 14: no firm can delay other firms or find their hidden orders. Change records add fees
-// and required buying power.
+// Version 14: no firm can delay other firms or find their hidden orders. This version also has the
+// records that set fees and require buying power.
 
 // hasWorkBudget reports whether matching has a work budget, and continues in later commands when
 // the budget runs out (match_budget.go). In earlier versions, a command does all the work that it
@@ -65,7 +65,7 @@ func (rules rulesVersion) limitsEachFill() bool { return rules >= IsolationBehav
 func (rules rulesVersion) valuesAtLikelyPrice() bool { return rules >= IsolationBehaviour }
 
 // countsOpenValueForDay reports whether a participant's open orders count against its limit on the
-// day's value.
+// value that it trades in a day.
 func (rules rulesVersion) countsOpenValueForDay() bool { return rules >= IsolationBehaviour }
 
 // countsRateFirst reports whether an order counts against the order rate before the other limits
@@ -98,8 +98,8 @@ func (rules rulesVersion) collarsAuctions() bool { return rules >= IsolationBeha
 // moment when its price is fixed.
 func (rules rulesVersion) fixesAuctionTerms() bool { return rules >= IsolationBehaviour }
 
-// reportsNoAuction reports whether orders for an auction that did not take place end with the
-// reason NoAuction. In earlier versions, the reason is AuctionEnded.
+// reportsNoAuction reports whether auction-only orders end with the reason NoAuction if their
+// auction did not take place. In earlier versions, the reason is AuctionEnded.
 func (rules rulesVersion) reportsNoAuction() bool { return rules >= IsolationBehaviour }
 
 // endsOrdersOfOtherCall reports whether the orders for one auction, such as on-open orders, are
@@ -143,8 +143,8 @@ func (rules rulesVersion) anchorsTrailingStops() bool { return rules >= Isolatio
 // next trade.
 func (rules rulesVersion) followsReferencePrice() bool { return rules >= IsolationBehaviour }
 
-// relistsWithoutPast reports whether a removed instrument that has a last price or statistics gets
-// a new instrument number when it is listed again, and so starts without them.
+// relistsWithoutPast reports whether a removed instrument starts without its old last price and
+// statistics when it is listed again. If it has any, it gets a new instrument number.
 func (rules rulesVersion) relistsWithoutPast() bool { return rules >= IsolationBehaviour }
 
 // hasTradeTime reports whether a TradeCancel may give the time of its trade.
@@ -172,23 +172,25 @@ func (rules rulesVersion) keepsHorizons() bool { return rules >= IsolationBehavi
 // CancelledByExchange. In earlier versions, the reason is NotAuthorized.
 func (rules rulesVersion) namesExchangeCancels() bool { return rules >= IsolationBehaviour }
 
-// hasTakeovers reports whether the command that begins a new history after a takeover skips ids,
-// resets sequence numbers and halts the market.
+// hasTakeovers reports whether the market takes precautions after a takeover, in which the
+// surviving members become the voters and may lack the last entries. The market then skips a range
+// of ids, resets sequence numbers and halts.
 func (rules rulesVersion) hasTakeovers() bool { return rules >= IsolationBehaviour }
 
 // -------------------------------------------------------------------------------------------------
-// Version 15: requests wait for their turn, and the work that one firm can cause is limited.
+// Version 15: requests are queued while their instrument has unfinished matching, and the work that
+// one firm can cause is limited.
 
-// takesTurns reports whether a request for a busy instrument waits, unanswered, for its turn
-// (match_turn.go). In earlier versions, an order is accepted at once and then queued.
+// takesTurns reports whether a request is queued, unanswered, while its instrument has unfinished
+// matching (match_turn.go). In earlier versions, an order is accepted at once and then queued.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
 // limitsOpenValueAtNewPrice reports whether max_open_value is checked again before an order enters
 // the book at a limit price that the exchange has set.
 func (rules rulesVersion) limitsOpenValueAtNewPrice() bool { return rules >= TurnsBehaviour }
 
-// reducesAllOrNoneInTurn reports whether the reduction of an open all-or-none order waits for its
-// turn in a busy instrument.
+// reducesAllOrNoneInTurn reports whether a request to reduce an open all-or-none order is queued
+// while the instrument has unfinished matching.
 func (rules rulesVersion) reducesAllOrNoneInTurn() bool { return rules >= TurnsBehaviour }
 
 // sharesWork reports whether the market counts the matching work by which each firm delays waiting
@@ -199,16 +201,16 @@ func (rules rulesVersion) sharesWork() bool { return rules >= TurnsBehaviour }
 // instrument.
 func (rules rulesVersion) sharesStops() bool { return rules >= TurnsBehaviour }
 
-// mergesIcebergParts reports whether one fill may cover several displayed parts of an iceberg, once
-// the incoming order has met many parts of other firms' icebergs.
+// mergesIcebergParts reports whether one fill may cover several displayed parts of an iceberg. That
+// happens once the incoming order has traded with many parts of other firms' icebergs.
 func (rules rulesVersion) mergesIcebergParts() bool { return rules >= TurnsBehaviour }
 
 // sharesPriceNodes reports whether a participant may use only a share of Limits.PriceNodes, which
 // bounds the memory for finding price levels.
 func (rules rulesVersion) sharesPriceNodes() bool { return rules >= TurnsBehaviour }
 
-// sharesIDsByFirm reports whether all sessions of a participant have one common share of the client
-// order ids and order details, once half of a table is used.
+// sharesIDsByFirm reports whether a participant's sessions have one common quota in the tables of
+// client order ids and order details. The quota applies once half of a table is used.
 func (rules rulesVersion) sharesIDsByFirm() bool { return rules >= TurnsBehaviour }
 
 // sharesOUCHNumbers reports whether a participant has only a share of the room for the former
@@ -219,17 +221,17 @@ func (rules rulesVersion) sharesOUCHNumbers() bool { return rules >= TurnsBehavi
 // the books, so that the other scans stay free for other firms.
 func (rules rulesVersion) sharesPasses() bool { return rules >= TurnsBehaviour }
 
-// skipsEmptySweeps reports whether a mass cancel or another sweep skips the instruments in which
-// its firm has no order. It then does not delay their auctions either.
+// skipsEmptySweeps reports whether a mass cancel or a cancel on disconnect skips the instruments in
+// which its firm has no order. It then does not delay their auctions either.
 func (rules rulesVersion) skipsEmptySweeps() bool { return rules >= TurnsBehaviour }
 
 // voidsOnMassCancel reports whether an order stops trading as soon as its owner's mass cancel is
 // accepted. An auction then waits for that mass cancel to finish.
 func (rules rulesVersion) voidsOnMassCancel() bool { return rules >= TurnsBehaviour }
 
-// endsVoidsBeforeRefusing reports whether a dry run that meets too many orders first cancels the
-// void ones (expired, or due to be cancelled), and then runs again. In earlier versions, the
-// incoming order is cancelled with TooManyFills.
+// endsVoidsBeforeRefusing reports whether a trial match gets a second try after it has visited too
+// many resting orders. Before that try, the market ends the orders that are expired or due to be
+// cancelled. In earlier versions, the incoming order is cancelled with TooManyFills.
 func (rules rulesVersion) endsVoidsBeforeRefusing() bool { return rules >= TurnsBehaviour }
 
 // tradesOnPlainTicksOnly reports whether a Tick command must have the Code 0 to continue the
@@ -247,8 +249,9 @@ func (rules rulesVersion) setsTimeBack() bool { return rules >= TurnsBehaviour }
 // of phase that is already due.
 func (rules rulesVersion) operatorPassesPoint() bool { return rules >= TurnsBehaviour }
 
-// treatsHistoriesAlike reports whether every new history skips ids, treats all connections as lost,
-// and gets an entry in the audit log. In earlier versions, only a takeover skips ids.
+// treatsHistoriesAlike reports whether a restore, a forced recovery and a takeover have the same
+// effects. Each of them then skips a range of ids, treats all connections as lost, and gets an
+// entry in the audit log. In earlier versions, only a takeover skips ids.
 func (rules rulesVersion) treatsHistoriesAlike() bool { return rules >= TurnsBehaviour }
 
 // hasFeeDecimals reports whether a listing may give its fees more decimals (Decimals.WithFee).
@@ -274,7 +277,7 @@ func (rules rulesVersion) keepsTransferIDs() bool { return rules >= TurnsBehavio
 func (rules rulesVersion) keepsRoutineApart() bool { return rules >= TurnsBehaviour }
 
 // knowsPersons reports whether a participant that is added under the name of a removed participant
-// counts as a new person.
+// counts as a different customer, unless the change has SameCustomer.
 func (rules rulesVersion) knowsPersons() bool { return rules >= TurnsBehaviour }
 
 // continuesWebSessions reports whether a participant that comes back as the same customer gets its

@@ -10,10 +10,11 @@ import (
 // This file has the sequence numbers and the connections of sessions. A FIX session goes through
 // these steps:
 //
-//  1. A Logon opens a connection, and gives the session a new epoch (takeLogon).
-//  2. Each command must have that epoch and the expected inbound sequence number (accept). So a
-//     command that is repeated, or that comes from an old connection, has no effect.
-//  3. Each message to the client gets the next outbound sequence number (send).
+//  1. A Logon opens a connection, and gives the session a new epoch, which is the number that
+//     identifies this connection (takeLogon).
+//  2. Each command must have that epoch and the expected inbound sequence number (Market.accept).
+//     So a command that is repeated, or that comes from an old connection, has no effect.
+//  3. Each message to the client gets the next outbound sequence number (Market.send).
 //  4. A Disconnect or the exchange ends the connection (sessionClosed). The sequence numbers
 //     continue with the next Logon.
 //
@@ -41,7 +42,8 @@ type Session struct {
 	// LeftAt is the time at which the session's last connection ended, in ns since the Unix epoch.
 	// It is 0 if that time is not known. The market records it from IsolationBehaviour on.
 	LeftAt int64
-	// Waiting is the count of the session's requests that wait for their turn in a busy instrument.
+	// Waiting is the count of the session's requests that are queued until an instrument has
+	// finished its earlier matching.
 	Waiting int
 }
 
@@ -58,19 +60,19 @@ func (m *Market) Session(number uint16) Session {
 // SessionSettings are the Flags that AddSession can change in an existing session.
 const SessionSettings = CancelOnDisconnect | MayReset
 
-// LoggedOut is a bit in Session.Flags, from secondDayBehaviour on. It means that the session's last
-// connection is ending or has ended with a Logout: either the client's own, or the exchange's
-// Logout at a new day.
+// LoggedOut is a bit in the Flags of a FIX session, from cluster version 11 on. It means that the
+// session's last connection is ending or has ended with a Logout. That is either the client's own
+// Logout, or one with which the exchange resets the sequence numbers, as at a new day.
 const LoggedOut uint8 = 1 << 6
 
 // DayOrdersOnly is a Code of CancelSession that keeps good-till orders open. Cluster versions
 // before secondDayBehaviour ignore it, and cancel all orders.
 const DayOrdersOnly = 'D'
 
-// Proof returns the latest value that an accepted Logon of the session has carried in ClientID.
-// With this value, a new leader recognizes a password that has already been checked. The market
-// does not interpret the value. For an OUCH session, it stores the value only from cluster version
-// 9 on.
+// Proof returns the latest value that an accepted Logon of the session has carried in ClientID. The
+// gateway derives that value from the password, so that a new leader can recognize a password that
+// has already been checked. The market does not interpret the value. For an OUCH session, it stores
+// the value only from cluster version 9 on.
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
 // SessionByName returns the number of the session with the given name, and whether it exists.
@@ -96,8 +98,8 @@ func (m *Market) sessionOf() *session.State {
 }
 
 // connection returns the command's session if the command comes from the session's current
-// connection, and nil otherwise. A request that has waited for a busy instrument always passes,
-// because its connection was checked when it arrived.
+// connection, and nil otherwise. A request that was queued until its instrument finished earlier
+// matching always passes, because its connection was checked when it arrived.
 func (m *Market) connection() *session.State {
 	if s := m.sessionOf(); s != nil && (s.Connected && s.Epoch == m.cmd.Epoch || m.turn.request != nil) {
 		return s
@@ -110,9 +112,9 @@ func (m *Market) connection() *session.State {
 // accept consumes the sequence number. Otherwise it answers with CommandDropped, unless the session
 // does not exist or has since logged on at a gateway again (hasMoved).
 //
-// A request that has waited for a busy instrument passes, because it was checked when it arrived. A
-// web session has no connections and no sequence numbers, so only the command's Protocol is
-// checked.
+// A request that was queued until its instrument finished earlier matching passes, because it was
+// checked when it arrived. A REST session has no connections and no sequence numbers, so only the
+// command's Protocol is checked.
 func (m *Market) accept() bool {
 	c, s := m.cmd, m.sessionOf()
 	if s == nil {
@@ -170,9 +172,9 @@ func (m *Market) acceptOUCHLogin(s *session.State) {
 	e.setNextInbound(s.NextIn)
 }
 
-// takeLogon accepts or refuses a Logon. An accepted Logon gives the session a new epoch. If an
-// older connection was still open, no SessionClosed is sent for it: the higher epoch alone shows
-// that it has ended.
+// takeLogon accepts or refuses a Logon. An accepted Logon gives the session a new Epoch, the number
+// that identifies its connection. If an older connection was still open, no SessionClosed is sent
+// for it: the higher Epoch alone shows that it has ended.
 func (m *Market) takeLogon(s *session.State) {
 	c := m.cmd
 	m.keepReports()
@@ -255,13 +257,13 @@ func (m *Market) refuseNumbers(why string, expected, received uint64) {
 	m.refuseLogon(strconv.AppendUint(b, received, 10))
 }
 
-// refuseLogon answers a Logon with a Logout, and leaves the session disconnected. The session keeps
-// its epoch, so a refused Logon does not stop a pending cancel on disconnect.
+// refuseLogon answers a Logon with a Logout, and leaves the session disconnected. The session's
+// Epoch does not change, so a refused Logon does not stop a pending cancel on disconnect.
 //
-// A client that keeps retrying must not use up outbound sequence numbers. So consecutive refusals
-// share one sequence number, and refusals between a reset and the first accepted Logon use none. A
-// Logout that uses no new sequence number has no OutSeq, and the gateway sends it under
-// LastOutbound.
+// A client that keeps retrying must not use up outbound sequence numbers. So refusals between a
+// reset and the first accepted Logon use none. From cluster version 11 on, consecutive refusals
+// also share one sequence number. A Logout that uses no new sequence number has no OutSeq, and the
+// gateway sends it with the sequence number in LastOutbound.
 func (m *Market) refuseLogon(why []byte) {
 	s, p := m.sessionOf(), &m.delivery.periods[m.cmd.Session]
 	if planted.Bug("a refused Logon ends an absence") {
@@ -343,9 +345,9 @@ func (m *Market) disconnect() {
 	}
 }
 
-// cancelSession applies a cancel on disconnect: it starts a sweep (order_sweep.go) that cancels the
-// session's orders. It does nothing if the session has logged on again. A new leader may propose
-// the same command again, and that changes nothing.
+// cancelSession applies a cancel on disconnect: it begins to cancel the session's orders, in
+// batches (order_sweep.go). It does nothing if the session has logged on again. A new leader may
+// propose the same command again, and that changes nothing.
 func (m *Market) cancelSession() {
 	s := m.sessionOf()
 	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || !m.hasOrdersOrRequests(m.cmd.Session) {
@@ -363,8 +365,9 @@ func (m *Market) cancelSession() {
 	m.sweep(w)
 }
 
-// hasOrdersOrRequests reports whether a session has open orders, or requests that wait for a busy
-// instrument. If it has neither, a mass cancel has nothing to do.
+// hasOrdersOrRequests reports whether a session has open orders, or requests that are queued until
+// an instrument has finished its earlier matching. If it has neither, a mass cancel has nothing to
+// do.
 func (m *Market) hasOrdersOrRequests(session uint16) bool {
 	return m.sessions.All[session].OpenOrders+m.waiting.ofSession[session] > 0
 }

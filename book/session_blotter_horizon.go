@@ -2,12 +2,13 @@ package book
 
 import "exchange/book/internal/state"
 
-// The blotters drop old orders and fills, and the trade log has only the current day. A horizon
-// records how far back such a list is complete, so that an answer can tell the client that older
-// entries are missing. The market keeps horizons from IsolationBehaviour on.
+// A blotter lists a REST session's orders and fills, and drops old entries. Likewise, the trade log
+// has only the current day. A horizon records how far back such a list is complete, so that an
+// answer can tell the client that older entries are missing. The market stores horizons from
+// cluster version 14 on.
 
-// WebHorizon describes the newest entries that a blotter has dropped. It is all zero if the blotter
-// has dropped nothing.
+// WebHorizon describes the newest entries that were dropped from a REST session's lists of orders
+// and fills. It is all zero if nothing was dropped.
 type WebHorizon struct {
 	// Order is the highest order id among the dropped orders, and Created is their latest creation
 	// time.
@@ -19,7 +20,8 @@ type WebHorizon struct {
 	FillTime int64
 }
 
-// HorizonOf returns the horizon of a web session's blotter.
+// HorizonOf returns how far back a REST session's lists of orders and fills are complete. Before
+// cluster version 14, the result is an estimate.
 func HorizonOf(m *Market, session uint16) WebHorizon {
 	b := m.blotters.read(session)
 	if !m.rules.keepsHorizons() {
@@ -37,10 +39,11 @@ func (h *WebHorizon) dropFill(f *WebFill) { h.Fill, h.FillTime = f.key(), f.Time
 // logHorizon records which times the day's trade log does not cover. Its fields are in ns since the
 // Unix epoch.
 type logHorizon struct {
-	// earlier is the time of the last trade or trade cancel of the earlier days, or 0 if they had
-	// none.
+	// The field earlier is the time of the last trade or trade cancel of the earlier days, or 0 if
+	// they had none. After a raise to cluster version 14, it may be only an upper bound.
 	earlier int64
-	// cancel is the time of the latest trade cancel.
+	// The field cancel is the time of the latest trade cancel. After a raise to cluster version 14,
+	// it may be only an upper bound.
 	cancel int64
 }
 
@@ -53,9 +56,10 @@ func (m *Market) endLogDay() {
 	}
 }
 
-// beginHorizons initializes the horizons when the cluster version is raised to IsolationBehaviour.
-// Older versions do not store horizons in snapshots, so the values in memory may differ between
-// replicas. It therefore overwrites them with the latest times that are possible.
+// beginHorizons initializes the horizons, which say how far back the lists of orders, fills and
+// trades are complete. It is called when the cluster version is raised to 14. Older versions do not
+// store horizons in snapshots, so the values in memory may differ between replicas. beginHorizons
+// therefore overwrites them with the latest times that are possible.
 func (m *Market) beginHorizons() {
 	for _, b := range m.blotters.of {
 		if b != nil {
@@ -71,8 +75,8 @@ func (m *Market) beginHorizons() {
 	}
 }
 
-// horizonsSection returns the snapshot section with the horizons of the trade log and the blotters.
-// The state hash includes this section.
+// horizonsSection returns the snapshot section that says how far back the trade log, and each REST
+// session's orders and fills, are complete. The state hash includes this section.
 func (m *Market) horizonsSection() state.Section {
 	empty := m.capture.horizon == logHorizon{}
 	for _, b := range m.blotters.of {

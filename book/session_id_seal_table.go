@@ -2,8 +2,8 @@ package book
 
 import "exchange/book/internal/clientid"
 
-// IDTable is a table of client order ids, with the outcomes of their orders. Any goroutine may read
-// a table from Market.Sealed, between Hold and Release.
+// IDTable is a table of client order ids, with the outcomes of their orders. Market.Sealed returns
+// a table that takes no more ids. Any goroutine may read such a table, between Hold and Release.
 type IDTable clientid.Table
 
 func (t *IDTable) table() *clientid.Table { return (*clientid.Table)(t) }
@@ -18,7 +18,8 @@ func (t *IDTable) Hold() { t.table().Hold(1) }
 // Release ends a Hold.
 func (t *IDTable) Release() { t.table().Hold(-1) }
 
-// Mark returns the value that identifies a sealed table. It is the same on every replica.
+// Mark returns the value that identifies a sealed table, which is a table that takes no more ids.
+// The value is the same on every replica.
 func (t *IDTable) Mark() uint64 { return t.table().Mark() }
 
 // Len returns the count of ids in the table.
@@ -42,17 +43,17 @@ func KeyOf(session uint16, id *ClientID) IDKey { return publicKey(clientid.MakeK
 
 func publicKey(k clientid.Key) IDKey { return IDKey{IDFamily{k.Lo, k.Hi}, k.Member} }
 
-// Families returns the count of families in the table. Their indexes begin at 0.
+// Families returns the count of IDFamily groups in the table. Their indexes begin at 0.
 func (t *IDTable) Families() int { return t.table().Families() }
 
-// Family returns the family with the index i.
+// Family returns the table's group of similar ids that has the index i.
 func (t *IDTable) Family(i int) (f IDFamily) {
 	f.Lo, f.Hi = t.table().Family(i)
 	return f
 }
 
-// EachOf calls f for each id in the family with the given index, with the record to store on disk.
-// It skips the ids that were carried over to the next table.
+// EachOf calls f for each id in the IDFamily with the given index, and passes the record to store
+// on disk. It skips the ids that were carried over to the next table.
 func (t *IDTable) EachOf(family int, f func(member uint8, r IDRecord)) {
 	t.table().EachOf(family, func(member uint8, o clientid.Outcome) { f(member, recordOf(o)) })
 }

@@ -27,8 +27,8 @@ import (
 //   - Format 3 has no order details. For a client order id, it says only whether the id belonged to
 //     an order.
 //   - Format 2 also has no OUCH channels other than 0.
-//   - Format 1 also has no groups and no trades, and has only plain orders. For a client order id
-//     that names no open order, it stores only a hash.
+//   - Format 1 also has no groups of participants and no trades, and has only plain orders. For a
+//     client order id that belongs to no open order, it stores only a hash.
 const (
 	snapshotMagic = "EXBOOK09"
 	snapshotFirst = "EXBOOK01"
@@ -65,7 +65,7 @@ func (m *Market) code(c *state.Codec) {
 	}
 	instruments := m.limits.Instruments
 	if m.rules >= ReferenceBehaviour {
-		instruments = refdata.MaxNumbers // retired instrument numbers count too
+		instruments = refdata.MaxNumbers // the numbers of removed and revised instruments count too
 	}
 	m.ref.Code(c, instruments)
 	for i := 0; c.Reading && i < m.NumInstruments(); i++ {
@@ -224,8 +224,8 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	return appendChecksum(m.ledger.lasting.appendSection(m.appendState(dst, nil)), len(dst))
 }
 
-// A StateCopy is an unfinished snapshot, which still lacks the transfer ids and the checksum. Its
-// method Snapshot adds those, and may run while the market applies further commands.
+// A StateCopy is an unfinished snapshot, which still lacks the ids of the money transfers, and the
+// checksum. Its method Snapshot adds those, and may run while the market applies further commands.
 type StateCopy struct {
 	state     []byte
 	transfers idChunks
@@ -249,8 +249,8 @@ func appendChecksum(dst []byte, start int) []byte {
 	return binary.LittleEndian.AppendUint64(dst, state.HashBytes(state.Seed, dst[start:]))
 }
 
-// appendState appends a snapshot without the transfer ids and the checksum. If stop returns true,
-// the result is incomplete and must be discarded.
+// appendState appends a snapshot without the ids of the money transfers, and without the checksum.
+// If stop returns true, the result is incomplete and must be discarded.
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// Reserve most of the space in advance, because growing a large buffer costs as much as writing
 	// it. The estimate leaves out the terms and details of orders.

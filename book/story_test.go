@@ -47,8 +47,9 @@ import (
 //	exchange-cancel [NAME] [SYMBOL] [buy|sell]
 //	operate cancel-participant|cancel-session|cancel-all|block|unblock|disconnect NAME [SYMBOL]
 //
-// These commands are records. OP is put, add, change or remove, and the market's currency is USD.
-// fundsRecord and feesRecord read further records about money.
+// These commands are change records, which set reference data or move money. OP is put, add, change
+// or remove, and the market's currency is USD. The functions fundsRecord and feesRecord parse
+// further records about money.
 //
 //	OP instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [quantity_decimals=N]
 //	                   [reference=N] [base=C] [quote=C] [min_value=N]

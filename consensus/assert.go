@@ -23,12 +23,12 @@ func (n *Node) halt(format string, args ...any) {
 }
 
 // Err returns the reason why the node stopped, or nil. A stopped node does nothing. End the
-// process, and start it again as a learner.
+// process, and start it again with Config.Learner, so that it catches up before it votes.
 func (n *Node) Err() error { return n.err }
 
-// checkInvariants checks the invariants in each Poll, and stops the node if one is violated. It
-// checks that applied <= handed <= FUO <= end, and the rules for the proposal number in this log's
-// header.
+// checkInvariants runs in each Poll, and stops the node if an invariant is violated. It checks that
+// the log positions are in order: applied, returned by Next (n.handed), committed (n.fuo), and the
+// log's end. It also checks the rules for the proposal number in this log's header.
 func (n *Node) checkInvariants() {
 	end := n.fuo.Offset
 	if n.role == Leader {

@@ -11,26 +11,26 @@ import (
 //
 //  1. HandOver chooses a successor among the confirmed voters. From then on, Propose returns
 //     ErrBusy.
-//  2. The leader waits until every entry is committed and is in the successor's log. It steps down
-//     and publishes that. Only then does it write a summons into the successor's memory, so that
-//     the successor cannot READ an older status afterwards.
+//  2. The leader waits until every entry is committed and is in the successor's log. It steps down,
+//     and publishes its new status. Only then does it write a summons, a request to take over, into
+//     the successor's memory. So the successor cannot READ an older status afterwards.
 //  3. The successor becomes a candidate at once. The old leader grants it write permission without
-//     delay, which makes a majority in a cluster of three. Another voter READs the old leader's
-//     record when it is asked, and sees that the old leader has stepped down.
+//     delay, which makes a majority in a cluster of three. When another voter is asked for
+//     permission, it READs the old leader's status, and sees that the old leader has stepped down.
 //
 // If step 2 does not happen in time, the leader continues as before. If the successor dies after
 // step 2, or does not become a candidate in time, an ordinary election follows. The summons gives
 // no rights, so a failed handover costs only time. Each step may take handOverTime, so that a
 // loaded host or a slow network only delays the handover.
 
-// ErrNoSuccessor means that HandOver found no confirmed voter to hand over to, or that the chosen
-// member is not one. Nothing was done.
+// ErrNoSuccessor means that HandOver found no successor. A successor must be a live voter that the
+// leader replicates to. Nothing was done.
 var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed follower that votes")
 
 // HandOver begins to hand the leadership over to the given member. If the id is 0, it chooses the
-// confirmed voter that has the most of the log. The handover is complete when this node is no
-// longer the leader. The event HandOverGivenUp reports a failure. A repeated call for the same
-// member does not extend the timeout.
+// voting follower that has the most of the log. The handover is complete when this node is no
+// longer the leader. If the handover fails after it has begun, the event HandOverGivenUp reports
+// that. A repeated call for the same member does not extend the timeout.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader
@@ -64,7 +64,9 @@ func (n *Node) handOverTime() int64 {
 	return n.silentAfter() + 2*admissionTrips*longest
 }
 
-// handOver performs step 2 of a handover. The leader calls it in each Poll.
+// handOver continues a handover in progress. Once all entries are committed and the successor has
+// them, the leader steps down, and asks the successor to take over. The leader calls handOver in
+// each Poll.
 func (n *Node) handOver() {
 	l := &n.lead
 	p := l.successor
@@ -81,7 +83,7 @@ func (n *Node) handOver() {
 		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
-	case n.now >= l.successorUntil: // checked last, because one turn may exceed the timeout on a loaded host
+	case n.now >= l.successorUntil: // checked last: on a loaded host, one Poll may outlast the timeout
 		n.giveUpHandOver("it did not get all entries in time")
 	}
 }
@@ -91,9 +93,9 @@ func (n *Node) giveUpHandOver(why string) {
 	n.lead.successor = nil
 }
 
-// answerSummons performs step 3 of a handover: it makes this node a candidate if the leader has
-// chosen it as the successor. The summons counts only if it has the proposal number that is in this
-// log's header, which identifies the current holder.
+// answerSummons makes this node a candidate if the leader has written a summons, which asks this
+// node to take over. The summons counts only if it has the proposal number that is in this log's
+// header. That number identifies the replica that may write this log (n.holder).
 func (n *Node) answerSummons() {
 	number := load(n.background, wordSummons)
 	if number == n.summons {
@@ -104,7 +106,7 @@ func (n *Node) answerSummons() {
 	if h == nil || n.role != Follower || !n.votes() || n.empty || number != load(n.log.region, wordMinProposal) {
 		return
 	}
-	// The summons proves that the holder had become the leader, although no READ has shown that
+	// The request to take over proves that h had become the leader, even if no READ has shown that
 	// yet. So count that change of leader first.
 	if n.cause != causeNone {
 		n.countLeaderChange()
@@ -127,8 +129,8 @@ type awaited struct {
 }
 
 // awaitsSuccessor reports whether this node must not become a candidate, because a handover is in
-// progress. If this node has a lower id, its attempt would end the successor's attempt. The wait
-// ends after a timeout, or when a voter that may be the successor has failed.
+// progress. If this node has a lower id than the successor, its candidacy would end that of the
+// successor. The wait ends after a timeout, or when a voter that may be the successor has failed.
 func (n *Node) awaitsSuccessor() bool {
 	a := &n.awaited
 	if n.holder != a.from || n.now >= a.until {

@@ -21,7 +21,7 @@ import (
 type stage struct {
 	t      *testing.T
 	net    *sim.Network
-	step   int64 // virtual time from one turn to the next
+	step   int64 // virtual time between two rounds of Polls
 	size   int
 	config func(id int) Config
 	wrap   func(id int, p rdmaio.Provider) rdmaio.Provider
@@ -30,23 +30,24 @@ type stage struct {
 	last   []*Node // like nodes, but keeps the last node of a dead replica
 	starts []uint64
 	asleep []bool
-	holds  []bool // the replica's application applies no entries
+	holds  []bool // true while the replica's application must apply no entries
 	states []Position
 	seen   []watched
 
 	values  map[uint64]string // payloads by index, as any application got them
 	chains  map[uint64]uint32
-	decided map[uint64]uint32 // chains by index, as any node had them at its FUO
+	decided map[uint64]uint32 // log checksums by index, as any node had them at its commit position
 
 	lines  []string
 	silent bool // applied entries are left out of the transcript
 }
 
-// watched has the values of a node that must never fall.
+// watched has the values of a node that must never fall: its commit offset (fuo), and the proposal
+// number in its log's header.
 type watched struct{ fuo, minProposal uint64 }
 
-// calmFabric configures a network with short latencies, which reports deaths quickly and tears no
-// WRITE.
+// calmFabric configures a simulated network with short latencies. It reports deaths quickly, and
+// makes each WRITE visible in one step.
 func calmFabric() sim.Config {
 	return sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000, LateWrites: true}
 }
@@ -76,7 +77,8 @@ func (s *stage) startAll() {
 	}
 }
 
-// start starts a replica. The first start has an empty log, and each later start is a learner.
+// start starts a replica. The first start has an empty log. After each later start, the replica
+// must catch up before it votes (Config.Learner).
 func (s *stage) start(id int) {
 	s.t.Helper()
 	s.starts[id]++
@@ -117,7 +119,8 @@ func (s *stage) turn() {
 	s.net.RunUntil(s.net.Now() + s.step)
 }
 
-// until runs turns until the condition is true. It returns false if that takes longer than limit.
+// until runs the cluster until the condition is true. It returns false if that takes longer than
+// limit.
 func (s *stage) until(limit time.Duration, so func() bool) bool {
 	s.t.Helper()
 	for end := s.net.Now() + int64(limit); !so(); s.turn() {
@@ -146,8 +149,8 @@ func (s *stage) run(d time.Duration) {
 	}
 }
 
-// leads reports whether the replica is the leader, and has exactly the given number of confirmed
-// voters as followers.
+// leads reports whether the replica is the leader, and replicates to exactly the given number of
+// voting followers.
 func (s *stage) leads(id, followers int) bool {
 	n := s.nodes[id]
 	return n != nil && n.Leading() && len(n.Status().Confirmed) == followers
@@ -228,12 +231,12 @@ func number(p uint64) string { return fmt.Sprintf("%d.%d", p>>8, p&0xff) }
 
 // check fails the test if the replica violates one of these invariants:
 //
-//  1. Only the replica that the owner names as the holder may write a log. A leader or candidate
-//     holds its own log.
+//  1. Only the replica in Node.holder may write the node's log. A leader or candidate is its own
+//     holder.
 //  2. A committed entry never changes, and is the same on all replicas: equal indexes have equal
-//     chains.
-//  3. applied <= handed <= FUO. Neither the FUO nor the proposal number in the log's header ever
-//     falls.
+//     log checksums (Position.Chain).
+//  3. n.applied <= n.handed <= n.fuo, the commit position. Neither that position nor the proposal
+//     number in the log's header ever falls.
 func (s *stage) check(id int) {
 	s.t.Helper()
 	n := s.nodes[id]

@@ -27,12 +27,13 @@ type EncodeContext struct {
 	Application Application
 	// Instruments supplies symbols, tick sizes and lot sizes.
 	Instruments InstrumentTable
-	// Histories supplies the suffixes of ExecIDs. If it is nil, ExecIDs have no suffix.
+	// Histories supplies the suffixes that keep ExecIDs unique after a restore or a takeover. If it
+	// is nil, ExecIDs have no suffix.
 	Histories HistoryTable
 
 	second     secondText
 	details    *reportDetails // allocated on first use; a pointer, so that contexts stay comparable
-	originals  *Originals     // the cache for drop copies; nil if this session does not use it
+	originals  *Originals     // a cache of encoded reports, for their drop copies; nil if not used
 	days       *[]TradingDay  // the price limits for each instrument of the next SecurityList, or nil
 	dictionary ClientDictionary
 	possResend bool // adds PossResend (97=Y) to the next header
@@ -77,8 +78,8 @@ func Resendable(ev *book.Event) bool {
 	return true
 }
 
-// header writes the tags 8, 9 and 35, and then the other header fields in ascending order. extras
-// has the routing fields to include, each as tag=value SOH.
+// header writes the tags 8, 9 and 35, and then the other header fields in ascending order. The
+// argument extras has the routing fields to include, such as SenderSubID, each as tag=value SOH.
 func header(e *encoder, ctx *EncodeContext, msgType string, seq uint64, origTime int64, extras []byte) {
 	e.begin(ctx.Version.BeginString, msgType)
 	b := appendUint(append(e.buf, "34="...), seq)
@@ -194,7 +195,7 @@ func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 
 // marketDataRejectText returns the Text (58) for the MDReqRejReason of a MarketDataRequestReject.
 func marketDataRejectText(ev *book.Event) string {
-	if subscribed(ev) != 0 { // only the reject from endSlowRequest names an instrument
+	if subscribed(ev) != 0 { // only the reject for a slow subscriber (endSlowRequest) has an instrument
 		return "the subscription has ended: trades were lost because it was read too slowly; subscribe again"
 	}
 	switch byte(ev.Reason) {

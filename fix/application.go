@@ -42,7 +42,7 @@ func (a *Acceptor) application(in *inbound) {
 	}
 }
 
-// unsupported rejects a message whose MsgType exists in the FIX version, but is not supported.
+// unsupported rejects a message whose MsgType exists in the FIX version, but has no handler here.
 func (a *Acceptor) unsupported(in *inbound) {
 	a.refuseRequest(in, businessUnsupportedMsgType, "", nil)
 }

@@ -7,8 +7,9 @@ import (
 
 // A session's settings IgnoreTags and EchoTags list tags that the exchange would otherwise reject,
 // including custom tags. Fields with these tags are removed from each message before it is
-// validated. A field with a tag in EchoTags is called "echoed". It is stored with the order like a
-// carried field (details.go), and comes last in the body of the order's reports.
+// validated. A field with a tag in EchoTags is called "echoed". It is stored with the order, like
+// Account and the other fields that reports repeat (details.go). It comes last in the body of the
+// order's reports.
 
 // The limits for IgnoreTags and EchoTags: how many tags they may list together, and the highest
 // tag.
@@ -20,8 +21,8 @@ const (
 var (
 	// actedOn has the tags that the exchange reads in any inbound message.
 	actedOn = setOf(tagsIn(inboundTags)...)
-	// reportsOwn has the tags that the exchange itself writes in the answers to orders (8, 9 and
-	// r).
+	// reportsOwn has the tags that the exchange itself writes in the answers to orders (MsgTypes 8,
+	// 9 and r).
 	reportsOwn = setOf(tagsIn(reportTags)...)
 )
 
@@ -63,8 +64,8 @@ func (v *Version) whyNotListed(tag int, echoed bool) string {
 	return ""
 }
 
-// removeListedTags removes the fields with ignored or echoed tags from the table, and collects the
-// echoed fields in m.echoed.
+// removeListedTags removes from m.fields the fields whose tags are in the session's IgnoreTags or
+// EchoTags. It collects the fields of EchoTags in m.echoed.
 func (m *Message) removeListedTags() {
 	m.echoed = m.echoed[:0]
 	if len(m.ignore)+len(m.echo) == 0 || len(m.fields) < 3 {

@@ -172,7 +172,8 @@ func (w *entryWriter) eachChange(s *subscription, state *marketState, tell func(
 			}
 		}
 	}
-	// Without a TradeView, a change of the last price or size is the only sign of a new trade.
+	// A source of market data that is not a TradeView does not supply single trades. A change of
+	// the last price or size is then the only sign of a new trade.
 	if len(state.trades) == 0 && (state.price != s.sent.price || state.qty != s.sent.qty) {
 		tell(entryNew, entryTrade, book.PriceLevel{Price: state.price, Qty: state.qty})
 	}
@@ -187,8 +188,9 @@ func levelAt(levels []book.PriceLevel, price int64) (book.PriceLevel, bool) {
 	return book.PriceLevel{}, false
 }
 
-// priceAndSizeInUnits writes a price and a size that are given in the units of Decimals. It is for
-// old trades, which may not be multiples of the current tick and lot size.
+// priceAndSizeInUnits writes a price and a size that are given in the instrument's smallest decimal
+// units, and not in ticks and lots. It is for old trades, which may not be multiples of the current
+// tick and lot size.
 func (w *entryWriter) priceAndSizeInUnits(price, qty int64) {
 	w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), price))
 	w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, qty)

@@ -18,8 +18,8 @@ import (
 
 // resendRange is the range of outbound sequence numbers that is being resent.
 type resendRange struct {
-	// active is set from the client's request until ResendDone. asked is set once the caller has
-	// got the range from ResendRequest.
+	// The field active is set from the client's request until ResendDone. The field asked is set
+	// once Acceptor.ResendRequest has returned the range.
 	active, asked bool
 	// The fields from and to are the first and the last sequence number of the range. The field
 	// next is the sequence number that Resend expects next. Invariant: next <= to+1.
@@ -28,8 +28,9 @@ type resendRange struct {
 	// is pending.
 	fillFrom uint64
 	// The field whole is the first sequence number after the last message that the store has lost,
-	// or the start of the range if none is lost so far. The receipt for the resend starts there,
-	// because the client may lack earlier messages.
+	// or the start of the range if none is lost so far. The client may lack earlier messages. So
+	// after the resend, only the messages from this sequence number on may count as delivered
+	// (receipts.go).
 	whole uint64
 }
 
@@ -51,7 +52,7 @@ func (a *Acceptor) resendRequest(in *inbound) {
 		return
 	}
 	a.consume(in, 0)
-	if !in.kept { // a buffered request was answered when it arrived
+	if !in.kept { // a request that was buffered during a sequence gap was answered when it arrived
 		a.startResend(in)
 	}
 }

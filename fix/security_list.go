@@ -8,7 +8,8 @@ import (
 )
 
 // symbolsAtOnce is the largest number of symbols in one SecurityList. A longer answer takes several
-// messages, and all but the last have LastFragment (893) N.
+// messages, and all but the last have LastFragment (893) N. The constant also limits how many
+// messages of a long answer submitPiece submits in one batch.
 const symbolsAtOnce = 100
 
 // The values of SecurityRequestResult (560).
@@ -21,8 +22,8 @@ const (
 // moreFollows is the flag of a SecurityList event that is not the last of its answer.
 //
 // The event has the instrument numbers as fillFragment stores them, the result in Reason, and the
-// request's id in ClientID. The meaning of an instrument number never changes, so a resent message
-// equals the original, except that it has no price limits.
+// request's id in ClientID. An instrument number keeps its tick and lot size, so a resent message
+// repeats those. But it has no price limits, and it has the instrument's current reference price.
 const moreFollows = book.OneSide
 
 // removedText is the Text (58) for an instrument that was removed.

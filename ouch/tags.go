@@ -50,15 +50,16 @@ var tagLen = [tags]uint8{
 	TagSharesLocated: 1, TagLocateBroker: 4, TagSide: 1, TagUserRefIdx: 1,
 }
 
-// MaxAppendage is the length of the longest appendage that AppendTo writes, which has every tag
-// once.
+// MaxAppendage is the greatest length of a message's optional fields (its appendage) that AppendTo
+// writes. Such an appendage has every tag once.
 const MaxAppendage = 2 + 2*26 + 85
 
 // Tags holds the optional fields of a message. Each value is stored as a uint64. Text is stored
 // with its first byte as the most significant one. PegOffset and DiscretionPegOffset are signed,
 // and are stored in two's complement.
 type Tags struct {
-	// set has one bit for each tag that is present. The values of absent tags are meaningless.
+	// The field set has one bit for each tag that is present. The values of absent tags are
+	// meaningless.
 	set    uint32
 	values [tags]uint64
 }
@@ -80,7 +81,8 @@ func (t *Tags) Number(tag Tag) uint64 {
 // Letter returns the value of a one-byte tag, or 0 if the tag is absent.
 func (t *Tags) Letter(tag Tag) byte { return byte(t.Number(tag)) }
 
-// UserRefIdx returns the message's channel, which is 0 if the tag UserRefIdx is absent.
+// UserRefIdx returns the message's channel, which is a separate sequence of UserRefNums within the
+// session. It returns 0 if the tag UserRefIdx is absent.
 func (t *Tags) UserRefIdx() uint8 { return uint8(t.Number(TagUserRefIdx)) }
 
 // Text returns the value of a tag with four characters, or four zero bytes if the tag is absent.

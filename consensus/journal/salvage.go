@@ -14,7 +14,7 @@ import (
 // all of their journals are damaged.
 func Salvage(dir string, o Options, after uint64, each func(Record) bool) error {
 	f := &files{dir: dir, disk: o.withDefaults().Disk}
-	// If a header is damaged, load has still found the newer segments.
+	// Even if a segment's header is damaged, f.load has found the newer segments.
 	if err := f.load(); err != nil && !errors.As(err, new(*Damage)) {
 		return fmt.Errorf("read the journal in %s: %w", dir, err)
 	}

@@ -11,11 +11,11 @@ import (
 	"exchange/internal/planted"
 )
 
-// The log determines which durability policy is in effect. The first byte of each entry names the
+// The log determines which durability policy is in effect. The first byte of each entry records the
 // policy that its leader wants (durability_voters.go). Each replica computes the policy in effect
 // from the entries that it has applied:
 //
-//   - A stronger policy takes effect with the first entry that names it.
+//   - A stronger policy takes effect with the first entry that records it.
 //   - A weaker policy is first announced in an entry of the kind entryLead, and takes effect with
 //     the next entry of another kind. The leader proposes that entry only when the announcement is
 //     stored as the stronger policy requires. So a restart under the stronger policy always finds
@@ -25,7 +25,7 @@ import (
 // ask for that policy have no journals.
 
 // policy is a Config.Durability as a number. A higher value is a stronger policy. Entries from
-// earlier versions of the program name no policy, and have the value 0.
+// earlier versions of the program record no policy, and have the value 0.
 type policy uint8
 
 const (
@@ -46,16 +46,16 @@ func policyNamed(durability string) policy {
 
 func (p policy) String() string { return policyNames[p] }
 
-// policyOfEntry returns the policy that an entry's first byte names. An unknown policy, from a
-// later version of the program, counts as the strongest policy.
+// policyOfEntry returns the durability policy that is recorded in an entry's first byte. An unknown
+// policy, from a later version of the program, counts as the strongest policy.
 func policyOfEntry(first byte) policy { return min(policy(first>>policyShift), policyDisk) }
 
-// firstByte returns the first byte of an entry that has the given kind and names this policy.
+// firstByte returns the first byte of a log entry, which combines the entry's kind and this policy.
 func (p policy) firstByte(kind byte) byte { return byte(p)<<policyShift | kind }
 
 // after returns the policy that is in effect after an entry with the given first byte. p is the
-// policy before the entry. The parameter own is the configured policy, which stands in if the entry
-// names no policy.
+// policy before the entry. The parameter own is the configured policy, which is used if the entry
+// records no policy.
 func (p policy) after(first byte, own policy) policy {
 	named := policyOfEntry(first)
 	if named == 0 || planted.Bug("policy is local") {
@@ -67,16 +67,16 @@ func (p policy) after(first byte, own policy) policy {
 	return named
 }
 
-// loweredShownFor is for how many ns Status.LoweredFrom reports that the policy was lowered.
+// loweredShownFor is how long Status.LoweredFrom reports that the policy was lowered, in ns.
 const loweredShownFor = int64(24 * time.Hour)
 
 // policyState is the durability policy that the applied entries have put into effect.
 type policyState struct {
 	policy policy // the policy in effect
-	// logged is the policy that the log names. It differs from the policy in effect only at the
-	// beginning of an epoch, whose first entry must meet policyDisk.
+	// The field logged is the policy recorded in the log. The policy in effect can be stronger, for
+	// example at the beginning of an epoch, whose first entry must meet policyDisk.
 	logged      policy
-	loweredFrom policy // the policy before the log lowered it; 0 if it was not lowered
+	loweredFrom policy // the policy before it was lowered; 0 if it was not, or is restored
 	loweredAt   int64
 }
 
@@ -109,7 +109,7 @@ func (s *storage) lastPolicy() policy {
 		return p
 	}
 	own := policyNamed(s.r.cfg.Durability)
-	// The journal has only a snapshot, and no entry that names a policy. The epoch record has the
+	// The journal has no entry that records a policy. The member's stored epoch.Record may have the
 	// policy instead.
 	if record := s.record(); record.Logged {
 		return max(own, policyNamed(record.Policy.String()))
@@ -132,8 +132,8 @@ func (p policy) ofEpoch() epoch.Policy {
 	return [...]epoch.Policy{0, epoch.Memory, epoch.Memory, epoch.OneDisk, epoch.Disk}[p]
 }
 
-// namedPolicy holds the policy that the journal's last entry names, and the index since which the
-// entries have named it. Both are packed into one atomic word.
+// namedPolicy holds the policy that is recorded in the journal's last entry, and the index since
+// which the entries have had that policy. Both are packed into one atomic word.
 type namedPolicy struct{ word atomic.Uint64 }
 
 func (n *namedPolicy) get() (p policy, since uint64) {
@@ -175,7 +175,8 @@ func (s *storage) tellEnd() {
 	})
 }
 
-// putInEffect puts a policy into effect, so that the loop releases entries under it.
+// putInEffect puts a durability policy into effect. From then on, that policy decides when the
+// answers to applied entries may be sent.
 func (r *Replica) putInEffect(next policyState) {
 	g, before := &r.gate, r.gate.policy
 	g.first = 0
@@ -183,8 +184,8 @@ func (r *Replica) putInEffect(next policyState) {
 	switch {
 	case g.policy == before || g.relies:
 	case r.waitsForDisks():
-		// The previous policy may have allowed entries to be released before the disks have them.
-		// So reset the limit to what is on the disks.
+		// The previous policy may have allowed answers to be sent before the disks have their
+		// entries. So reset the limit to what is on the disks.
 		g.limit = r.node.Durable()
 	default:
 		g.limit, g.late = math.MaxUint64, false
@@ -192,17 +193,19 @@ func (r *Replica) putInEffect(next policyState) {
 	}
 }
 
-// waitsForDisks reports whether the disks' progress decides when this replica releases entries.
-// That is so if it has a journal. It is also so for a replica without a journal while the policy in
-// effect uses journals, so that its clients get the same guarantees.
+// waitsForDisks reports whether the disks' progress decides when this replica may send the answers
+// to applied entries. That is so if it has a journal. It is also so for a replica without a journal
+// while the policy in effect uses journals, so that its clients get the same guarantees. A replica
+// from Embed is exempt from the second case.
 func (r *Replica) waitsForDisks() bool {
 	g := &r.gate
 	return g.journal != nil ||
 		g.policy > policyNone && !r.embedded && !planted.Bug("a voter without a journal waits for no disk")
 }
 
-// showPolicy calls Config.InForce if the policy has changed. It waits for an entryPayload, so that
-// it does not report the temporary policy at the beginning of an epoch.
+// showPolicy calls Config.InForce if the durability policy has changed. It waits until an ordinary
+// entry (entryPayload) is applied, so that it does not report the temporary policy at the beginning
+// of an epoch.
 func (r *Replica) showPolicy() {
 	g := &r.gate
 	if r.cfg.InForce != nil && g.policy != r.shownPolicy && g.first&kindMask == entryPayload {

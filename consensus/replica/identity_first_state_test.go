@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// newTrioFrom runs a cluster whose first state is not empty, and stops it. It then gives replica 3
-// a configuration with another first state.
+// newTrioFrom runs a cluster of three whose initial state, before the first entry, is not empty. It
+// stops the cluster, and then configures another initial state for replica 3.
 func newTrioFrom(t *testing.T) (c *trio, want string) {
 	c = newTrio(t, nil)
 	c.first = [8]string{1: "7 first", 2: "7 first", 3: "7 first"}

@@ -10,28 +10,30 @@ import (
 )
 
 // The loop runs consensus and the application on one thread. It calls Turn again and again, and the
-// comment of Turn lists the steps of one pass. When a turn finds no work, the loop first polls for
-// a short time (spinTime), and then sleeps (wait). A nap is such a sleep. Naps are short, because
-// most WRITEs of other replicas do not wake the loop.
+// comment of Turn lists the steps of one iteration. When an iteration finds no work, the loop first
+// polls for a short time (spinTime), and then sleeps (Replica.wait). The code calls such a sleep a
+// nap. Naps are short, because most WRITEs of other replicas do not wake the loop.
 
 const (
-	// SpinFor is how long a leader with SpinAdaptive polls without work before it sleeps, in ns.
-	// That covers a few round trips of a client that waits for each answer.
+	// SpinFor is how long a loop with SpinAdaptive polls without work before it sleeps, in ns. It
+	// applies to a leader, and in some cases to other replicas (see spinTime). It covers a few
+	// round trips of a client that waits for each answer.
 	SpinFor = 200_000
 	// syncSpin replaces SpinFor while the leader's answers wait for disks. It is about the time in
 	// which a fast disk syncs, in ns.
 	syncSpin  = 1_000_000
-	leaderNap = 500 * time.Microsecond // the longest sleep of a leader
+	leaderNap = 500 * time.Microsecond // a leader's longest sleep, unless the host is busy (crowdedNap)
 	// crowdedNap is the sleep of a loop on a busy host. If the loop's sleeps overrun because it
 	// gets a processor late, it lengthens its sleeps to the overrun, up to crowdedNap. Otherwise it
 	// would take processor time from the processes that it waits for.
 	crowdedNap = 2 * time.Millisecond
-	// crowdedFor is for how many ns after a new leader's first entry followers sleep for
-	// crowdedNap. Without streams, all clients connect to the new leader at once, and no client
-	// waits for a follower.
+	// crowdedFor is how long after a new leader's first entry the followers may sleep for
+	// crowdedNap, in ns. It applies only if followers do not forward clients' commands. All clients
+	// then connect to the new leader at once, and no client waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
 	// unattendedNap limits the longer sleep of a follower that no client waits for. Such a follower
-	// sleeps 2.5 times as long as Config.FollowerNap.
+	// sleeps 2.5 times as long as Config.FollowerNap, up to this limit. The limit never makes the
+	// sleep shorter than Config.FollowerNap.
 	unattendedNap = time.Millisecond
 	// The WRITEs of an election do not wake the loop, so the loop sleeps for only electionNap at a
 	// time, during electionFor ns. It must not poll instead. The Go scheduler interrupts the loop
@@ -39,18 +41,20 @@ const (
 	// while a loop with real-time priority polls.
 	electionNap = 50 * time.Microsecond
 	electionFor = int64(5 * time.Millisecond)
-	// yieldEvery is after how many ns without work a polling loop yields its processor. An answer
-	// may have woken a client on the same processor, and that client cannot run until then.
+	// yieldEvery is how long a polling loop may find no work before it yields its processor, in ns.
+	// An answer may have woken a client on the same processor, and that client cannot run until
+	// then.
 	yieldEvery    = 3_000
 	publishEvery  = int64(5 * time.Millisecond)
 	handoverEvery = int64(100 * time.Millisecond)
-	// applyFor limits how long a turn applies entries. The loop reads the clock only once in
-	// clockEntries entries.
+	// applyFor limits how long one call of Replica.apply applies entries, in ns. The clock is read
+	// only once in clockEntries entries. A replica from Embed has no such limit.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
 )
 
-// loop runs turns on a thread of its own, until the replica stops or leaves its epoch.
+// loop calls Turn again and again on a thread of its own, until the replica stops or leaves its
+// epoch.
 func (r *Replica) loop() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -88,9 +92,9 @@ func (r *Replica) loop() {
 //
 // Usually no client waits for a follower, so a follower sleeps at once. It then has unused
 // processor time when it becomes the leader, and the scheduler runs it as soon as it wakes. A
-// follower does poll in two cases. With DurabilityDisk, answers wait for the followers' disks, and
-// the news that a disk has synced wakes no other replica. And a follower whose own clients are
-// sending polls like a leader.
+// follower does poll with DurabilityDisk, because answers then wait for the followers' disks, and
+// the news that a disk has synced wakes no other replica. A candidate, and a follower whose own
+// clients are sending, also poll like a leader.
 func (r *Replica) spinTime() int64 {
 	disks := r.gate.policy == policyDisk && r.waitsForDisks()
 	switch {
@@ -102,7 +106,8 @@ func (r *Replica) spinTime() int64 {
 	return 0
 }
 
-// wait sleeps until Wake is called, or for at most one nap.
+// wait sleeps until Wake is called, or for a short time that depends on the replica's role and the
+// host's load.
 func (r *Replica) wait() {
 	r.park.Prepare()
 	if !r.app.Rest() || len(r.requests) > 0 || r.stopping.Load() || r.leaving.Load() {
@@ -132,17 +137,18 @@ func (r *Replica) longestNap() time.Duration {
 	return r.cfg.FollowerNap
 }
 
-// unattended reports whether nothing waits for this follower: it has its state and no clients, no
-// answer waits for its disk, and it has seen no election or stream activity for a second. It
-// returns false if the application does not implement Occupied.
+// unattended reports whether nothing waits for this follower. That is so if it has loaded the
+// replicated state and has no clients, and no answer waits for its disk. It must also have seen no
+// election and no forwarded command for a second. unattended returns false if the application does
+// not implement Occupied.
 func (r *Replica) unattended() bool {
 	app, knows := r.app.(Occupied)
 	return knows && r.haveState && r.gate.policy <= policyMemory && !r.node.Standing() &&
 		r.now-r.streams.activeAt > streamNapsFor && r.now-r.electionUntil > streamNapsFor && !app.HasClients()
 }
 
-// The low bits of an entry's first byte are the kind of the entry. The high bits name a durability
-// policy (durability_policy.go).
+// The low bits of an entry's first byte are the kind of the entry. The high bits record a
+// durability policy (durability_policy.go).
 const (
 	// entryLead is a new leader's first entry, which has no payload. When it is applied, everything
 	// that earlier leaders committed has been applied too. A leader that is lowering the durability
@@ -157,14 +163,14 @@ const (
 // lead is the state of this replica's own leadership.
 type lead struct {
 	active bool // the consensus node is the leader
-	// current is set when the leader's first entry is released, and Application.Lead has been
-	// called.
+	// The field current is set when the leader's first entry is applied and meets the durability
+	// policy. Application.Lead is called at that moment.
 	current bool
 	own     consensus.Position // the position after the first entry; zero until it is proposed
 	applied bool               // the first entry is applied
 	change  policyChange
-	// lowers is set if the leader needs a second entry to lower the durability policy. The field
-	// own is then the position after that second entry.
+	// The field lowers is set if the leader needs a second entry to lower the durability policy.
+	// The field own is then the position after that second entry.
 	lowers   bool
 	proposed uint64 // the index of this leader's last entry with a payload
 	since    int64  // when the node became the leader
@@ -172,16 +178,16 @@ type lead struct {
 	handover int64  // when giveUpLead last began a handover
 }
 
-// Turn runs one pass of the loop, and reports whether there was any work.
+// Turn runs one iteration of the loop, and reports whether there was any work.
 //
-//  1. If the application is Prompt, the leader first serves the commands that have arrived
-//     (loop_prompt.go). The other steps, called the chores, may then wait for a later turn.
+//  1. If the application implements Prompt, the leader first serves the commands that have arrived
+//     (loop_prompt.go). The other steps, called the chores, may then wait for a later iteration.
 //  2. Consensus handles completed WRITEs, elections, and what the leader wrote into this log.
 //  3. Committed entries go to the journal and to the application. Entries that meet the durability
 //     policy are released, so that their answers may be sent.
 //  4. A leader asks the application for the next payload, and proposes it.
 //  5. The loop runs one function that was passed to Do, and then the application's Turn.
-//  6. The new records in this replica's stream are written to the leader.
+//  6. The commands that this replica's clients have sent are written to the leader (stream.go).
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.now = now
 	served := r.serveFirst(now)
@@ -193,7 +199,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	r.poll(now)
 	worked = r.apply(now) || served
 	if r.lead.active && !served && r.propose(now) {
-		r.apply(now) // over shared memory, the entry is already committed
+		r.apply(now) // over shared memory, the entry may already be committed
 		r.poll(now)
 		r.apply(now)
 		worked = true
@@ -271,8 +277,8 @@ func (r *Replica) endLead() {
 	}
 }
 
-// apply passes committed entries to the application, and releases those that meet the durability
-// policy.
+// apply passes committed entries to the application. It lets the application send the answers of
+// those entries that meet the durability policy.
 func (r *Replica) apply(now int64) (worked bool) {
 	r.streams.push()
 	r.updateReleaseLimit(now)
@@ -319,7 +325,7 @@ func (r *Replica) propose(now int64) bool {
 	}
 	if !r.lead.current {
 		if r.lead.own.Index != 0 {
-			return false // the first entry is proposed, but not yet applied and released
+			return false // the first entry is proposed, but is not yet applied and durable
 		}
 		kind := byte(entryLead)
 		if r.lead.lowers {
@@ -344,7 +350,7 @@ func (r *Replica) propose(now int64) bool {
 	r.batch[0] = r.gate.own.firstByte(kind)
 	after, err := r.node.Propose(r.batch)
 	if err == consensus.ErrBusy {
-		return false // the log is full of uncommitted or unread entries
+		return false // for example, the log is full, or a handover is in progress
 	}
 	if err == nil {
 		r.lead.proposed = after.Index
@@ -358,10 +364,10 @@ func (r *Replica) propose(now int64) bool {
 }
 
 // giveUpLead begins a handover, and repeats it at intervals until another replica leads. A leader
-// cannot answer clients if it has no state, or if its disk has stalled.
+// cannot answer clients if it has not loaded the replicated state, or if its disk has stalled.
 func (r *Replica) giveUpLead(now int64) {
 	if now-r.lead.handover >= handoverEvery {
 		r.lead.handover = now
-		_ = r.node.HandOver(0) // a failure is reported as an event
+		_ = r.node.HandOver(0) // if this fails, a later call tries again
 	}
 }

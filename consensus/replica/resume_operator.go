@@ -41,26 +41,27 @@ type Standing struct {
 	Waits     string `json:"waits,omitempty"`
 	Directory uint64 `json:"directory"`
 	// History is when the cluster last continued from a backup or at an operator's request, as far
-	// as the member knows, in ns since the Unix epoch. Values of Epoch can be compared only within
-	// one history.
+	// as the member knows, in ns since the Unix epoch. Two values of Epoch can be compared only if
+	// their History is equal.
 	History uint64 `json:"history,omitempty"`
 	// Stale is true if the journal is an old copy, or the member has used another directory since.
 	Stale bool `json:"stale,omitempty"`
 	// Ordered is true while the member has an operator's request to continue or to take over, and
 	// has not carried it out yet.
 	Ordered bool `json:"ordered,omitempty"`
-	// Poison is the command that has crashed the member twice, and that it does not execute. It is
-	// nil if there is none.
+	// Poison is the command that has crashed the member twice. The member does not execute it.
+	// Poison is nil if there is no such command.
 	Poison *Poison `json:"poison,omitempty"`
 	// ClusterID is the id of the member's cluster, or empty if that is not known.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Voters are the voters at the end of the journal, or 0 if the member's release does not know
-	// takeovers. TookOver is the History that the last takeover began, or 0 if there was none.
+	// Voters are the voters at the end of the journal, or 0 if the member's release does not
+	// support takeovers. TookOver is the value that the last takeover gave History, or 0 if there
+	// was none.
 	Voters   consensus.Seats `json:"voters,omitempty"`
 	TookOver uint64          `json:"took_over,omitempty"`
 	// Members are the voters and non-voters at the end of the journal.
 	Members consensus.Seats `json:"members,omitempty"`
-	// NonVoter is true if the member is a non-voter in the newest list.
+	// NonVoter is true if the member is a non-voter in the newest list of members.
 	NonVoter bool `json:"non_voter,omitempty"`
 	// Time is the Config.EntryTime of the last entry, in ns since the Unix epoch, or 0 if it is not
 	// known.
@@ -74,7 +75,7 @@ type Standing struct {
 func (s Standing) HasJournal() bool { return s.Epoch > 0 || s.Last.Index > 0 }
 
 // ahead reports whether this member's journal goes further than another member's. It compares the
-// history, then the epoch, and then the last entry.
+// field History, then Epoch, and then the index of the last entry.
 func (s Standing) ahead(of Standing) bool {
 	byEpoch := cmp.Or(cmp.Compare(s.History, of.History), cmp.Compare(s.Epoch, of.Epoch))
 	goesFurther := cmp.Or(byEpoch, cmp.Compare(s.Last.Index, of.Last.Index)) > 0
@@ -110,7 +111,8 @@ func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 	return f(s.member)
 }
 
-// standing answers queryStanding.
+// standing returns this replica's Standing as JSON. It answers an operator's request with
+// queryStanding.
 func (r *Replica) standing() (io.WriterTo, error) {
 	var s Standing
 	if held := r.heldEntry(); held != nil {
@@ -136,8 +138,8 @@ func (r *Replica) standing() (io.WriterTo, error) {
 // timedWithin is how many entries at the end of a journal lastTime reads.
 const timedWithin = 8
 
-// lastTime returns the time of the last entry in a journal that has a time. It returns 0 if it
-// finds none.
+// lastTime returns the timestamp of the newest journal entry that has one. It reads only the last
+// few entries up to the index last, and returns 0 if it finds no timestamp.
 func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 	if c.EntryTime == nil {
 		return 0
@@ -153,7 +155,8 @@ func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
 	return at
 }
 
-// Survey asks each voter for its Standing. It uses cfg as CurrentMembers does.
+// Survey asks each voter for the status of its journal (Standing). It uses cfg as CurrentMembers
+// does.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -236,8 +239,9 @@ func stoppedStanding(f epochFile, view *journal.View) Standing {
 }
 
 // ContinueFrom tells the cluster to continue from a member's journal. Entries that only other
-// members have are set aside. s must be what Survey returned: the member refuses the request if its
-// journal has changed since. epoch.Member.Continue says when the request expires.
+// members have are moved out of their journals. s must be what Survey returned: the member refuses
+// the request if its journal has changed since. epoch.Member.Continue says when the request
+// expires.
 func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 	for _, m := range CurrentMembers(ctx, cfg).Members {
 		if m.ID != s.ID {
@@ -254,7 +258,8 @@ func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 	return fmt.Errorf("continue from replica %d: it is not a member", s.ID)
 }
 
-// order returns a text that identifies the journal which the operator has seen.
+// order returns a text that identifies the journal that s describes. With it, a member can check
+// that its journal is still the one that the operator has seen.
 func order(s Standing) string {
 	return fmt.Sprintf("%d-%d-%d", s.Directory, s.Epoch, s.Last.Index)
 }

@@ -16,14 +16,14 @@ import (
 // long as it leads.
 
 const (
-	copyEvery = time.Second           // how often the leader asks for a snapshot that is due
+	copyEvery = time.Second           // the least time between two attempts of a leader to copy a snapshot
 	copyPart  = 1 << 20               // how many bytes are copied between two pauses
 	copyPause = 10 * time.Millisecond // the pause, which leaves the network free for the log
 )
 
 // copySnapshot fetches and saves another member's snapshot that is newer than the given position.
-// If it gets none, it returns ErrGone when some member may have one later, or there is no other
-// member. Otherwise it returns the members' errors.
+// If it gets none, the error is ErrGone in two cases: some member may have such a snapshot later,
+// or there is no other member. Otherwise it returns the members' errors.
 func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, err error) {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()

@@ -30,9 +30,10 @@ import (
 // stream. A member may close its stream while it has unapplied records. Some of these records may
 // still be applied, in order, before the stream ends in the log. None is applied after that.
 
-// Streamer is implemented by an application that accepts commands at every member. Its replicated
-// state must hold a Stream for each member. The loop calls the methods, and may call the first two
-// in every turn.
+// Streamer is implemented by an application that accepts commands at every member. Each member
+// passes its commands to the leader in a stream of records. The application's replicated state must
+// hold a Stream for each member. The loop calls the methods, and may call Streaming and Stream in
+// every iteration.
 type Streamer interface {
 	// Streaming returns two flags. The first is true if the replicated state allows streams. It
 	// must be false until all members run a program that supports them. The second is true if this
@@ -50,7 +51,8 @@ type Streamer interface {
 	StreamClosed(reason string)
 }
 
-// Stream describes a member's newest stream, and how much of it is in the log.
+// Stream describes a member's newest stream of commands to the leader, and how much of it is in the
+// log.
 type Stream struct {
 	Number uint64 // rises with each stream of the member; 0 before its first stream
 	Offset uint64 // the offset of the stream's next record, in bytes
@@ -70,8 +72,8 @@ const (
 	RecordEnd
 )
 
-// Record is what the leader proposes next for a member's stream: its beginning, a piece of data, or
-// its end.
+// Record is what the leader proposes next for a member's stream of commands: the stream's
+// beginning, some of its data, or its end.
 type Record struct {
 	Kind   RecordKind
 	Member int
@@ -81,21 +83,23 @@ type Record struct {
 }
 
 const (
-	// MaxRecord is the largest size of a record's data, in bytes. The data is also limited to half
-	// of Config.MaxPayload.
+	// MaxRecord is the largest number of bytes that one call of Streams.Send accepts. That size is
+	// also limited to half of Config.MaxPayload.
 	MaxRecord = 16 << 10
 
 	defaultStreamSilence = 3 * time.Second
 	defaultLeaderless    = 5 * time.Second
-	// watchEvery is how often the loop checks the members and the connections to them, in ns.
+	// watchEvery is how often the loop checks the members and the connections to them, in ns. With
+	// a very short Config.StreamSilence, it checks more often.
 	watchEvery = int64(time.Millisecond)
 	// The time between two checks counts for at most 1/timeoutParts of a timeout. A loop that was
 	// paused could not observe the other members, so its own pause must not make them time out.
 	timeoutParts = 8
 )
 
-// Streams gives access to a replica's own stream and, on the leader, to the streams of all members.
-// Only the application's methods, and functions that Do runs, may use it.
+// Streams gives access to the streams in which members pass their clients' commands to the leader.
+// A follower has only its own stream, and the leader reads those of all members. Only the
+// application's methods, and functions that Replica.Do runs, may use it.
 type Streams struct {
 	r     *Replica
 	app   Streamer // nil if the application is no Streamer
@@ -105,15 +109,15 @@ type Streams struct {
 
 	watched  int64  // when the members were last checked
 	activeAt int64  // when a record was last sent or freed, or a member's WRITE was seen
-	seen     uint64 // rings.sum at the beginning of the turn
-	worked   bool   // set if the next turn may have work, so that the loop does not sleep
+	seen     uint64 // the value of rings.sum when this iteration of the loop began
+	worked   bool   // set if the loop's next iteration may have work, so that it does not sleep
 }
 
 // Streams returns the replica's streams. The pointer stays valid as long as the replica exists.
 func (r *Replica) Streams() *Streams { return &r.streams }
 
-// follow opens or closes this replica's stream as the applied state requires, and frees the applied
-// records. It runs before the application's Turn.
+// follow opens or closes this replica's stream of commands to the leader, as the applied state
+// requires. It also frees the stream's records that are applied. It runs before Application.Turn.
 func (s *Streams) follow(now int64) (worked bool) {
 	r := s.r
 	if s.app == nil {
@@ -141,8 +145,8 @@ func (s *Streams) follow(now int64) (worked bool) {
 	return s.followOwn(inForce && own)
 }
 
-// flush writes this replica's new records to the leader, and checks the timeouts. It runs after the
-// application's Turn.
+// flush writes the new records of this replica's command stream to the leader, and checks the
+// timeouts. It runs after Application.Turn.
 func (s *Streams) flush(now int64) (worked bool) {
 	if s.rings == nil {
 		return false
@@ -176,6 +180,6 @@ func (s *Streams) silence() int64 { return int64(cmp.Or(s.r.cfg.StreamSilence, d
 func (s *Streams) local() rdmaio.NodeID { return rdmaio.NodeID(s.r.cfg.ID) }
 
 // A member's stream numbers start at its incarnation, shifted left by incarnationShift. So a
-// restarted member does not ask for a stream number that its previous process has asked for, and
-// that the log may be about to assign.
+// restarted member does not repeat a stream number that its previous process has asked for. The log
+// may be about to assign that number.
 const incarnationShift = 16

@@ -8,15 +8,16 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file is the sending end of a stream (see stream.go):
+// This file is the sending end of a stream, in which a member passes commands to the leader as
+// records (see stream.go):
 //
 //  1. followOwn asks the leader for a stream, and opens it when its beginning is applied.
-//  2. Send appends a record to the local ring.
-//  3. write copies the new records into the leader's memory.
-//  4. free drops the records that are applied.
+//  2. Send appends a record to the local ring buffer.
+//  3. Streams.write copies the new records into the leader's memory.
+//  4. Streams.free drops the records that are applied.
 //  5. watchOwn closes the stream if this replica cannot serve its clients for too long.
 
-// sender is the state of this member's own stream.
+// sender is the state of the stream in which this member passes commands to the leader.
 //
 // Invariant: the unapplied records lie between the offsets sender.kept and sender.end, and fit into
 // the ring. Both offsets are 0 unless the stream is open.
@@ -31,12 +32,12 @@ type sender struct {
 	unserved    int64  // for how long this replica has lacked a leader or journal space
 	uncommitted int64  // for how long the oldest record has waited to be committed
 	committed   uint64 // the commit index at the last check
-	sinceBeat   int64  // the time since the counter beats was last raised
+	sinceBeat   int64  // the time since the field beats, a heartbeat counter, was last raised
 	beats       uint32
 }
 
-// Open reports whether this replica has an open stream. That is so between StreamOpened and
-// StreamClosed.
+// Open reports whether this replica has an open stream for passing commands to the leader. That is
+// so between Streamer.StreamOpened and Streamer.StreamClosed.
 func (s *Streams) Open() bool { return s.own.open }
 
 // Room returns the length of the longest record that Send would accept. It is 0 if the stream is
@@ -50,8 +51,9 @@ func (s *Streams) Room() int {
 	return max(min(free, MaxRecord, s.r.node.MaxPayload()/2), 0)
 }
 
-// Untaken returns how many bytes of this replica's stream the leader has not taken yet, as far as
-// this replica knows. A follower learns that a record was taken only when it applies the record.
+// Untaken returns how many bytes of this replica's command stream the leader has not read yet, as
+// far as this replica knows. A follower learns that the leader has read a record only when the
+// follower applies that record.
 func (s *Streams) Untaken() int {
 	o, taken := &s.own, s.own.kept
 	for i := 0; taken < o.end && s.all.proposing && i < len(s.all.sources); i++ {
@@ -75,8 +77,9 @@ func (s *Streams) Send(record []byte) bool {
 	return true
 }
 
-// followOwn compares this replica's stream with the applied state. It asks the leader to begin or
-// end the stream, opens the stream once it has begun, and frees the applied records.
+// followOwn compares this replica's command stream with the applied state. It asks the leader to
+// begin or end the stream, as the argument wanted says. It opens the stream once its beginning is
+// applied, and frees the applied records.
 func (s *Streams) followOwn(wanted bool) (worked bool) {
 	o, at := &s.own, s.app.Stream(s.r.cfg.ID)
 	number := o.wish.number()
@@ -137,8 +140,8 @@ func (s *Streams) close(reason string) bool {
 // to another replica. That happens when one of these lasts for Config.Leaderless:
 //
 //   - The replica has no leader, or the leader's commits do not arrive.
-//   - The replica's records are not committed. Other commits prove nothing here, because they also
-//     arrive when only the direction to the leader is blocked.
+//   - The replica's own commands are not committed. Other commits prove nothing here, because they
+//     also arrive when only the direction to the leader is blocked.
 //   - The replica's journal has no room.
 func (s *Streams) watchOwn(passed int64) {
 	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
@@ -151,8 +154,8 @@ func (s *Streams) watchOwn(passed int64) {
 	}
 	if o.kept == o.end {
 		o.uncommitted = 0
-		// The time counts only while all committed entries are applied. Otherwise the record may
-		// already be committed.
+		// The time counts only while all committed entries are applied. Otherwise this replica's
+		// oldest command may already be committed.
 	} else if s.r.applied.Index >= decided {
 		o.uncommitted += passed
 	}
@@ -171,8 +174,8 @@ func (s *Streams) watchOwn(passed int64) {
 	}
 }
 
-// write sends the new part of this replica's stream to a member: first the records, and then the
-// control words.
+// write sends the new part of this replica's command stream to a member. It first writes the
+// records, and then the words with the stream's number and its end offset.
 //
 // A freed record may be overwritten in the local ring while its WRITE is still in flight. That does
 // no harm. Either a later WRITE overwrites those bytes at the member, or nobody reads them.

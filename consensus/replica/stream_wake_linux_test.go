@@ -50,13 +50,13 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 				defer close(done)
 				runtime.LockOSThread() // the thread ends with the goroutine
 				_ = unix.PthreadSigmask(unix.SIG_BLOCK, &noPreemption, nil)
-				// A nonzero own.end makes the follower expect a WRITE, as if it had a record in
-				// flight.
+				// A nonzero own.end makes the follower expect a WRITE, as if it had sent the leader
+				// a command that is not committed yet.
 				for sleeper.own.end = 8; ; {
 					sleeper.beginTurn()
 					seen.Store(sleeper.rings.control(2, wordPushed))
 					if seen.Load()%2 == 0 {
-						time.Sleep(100 * time.Microsecond) // lets the next WRITE arrive during the turn
+						time.Sleep(100 * time.Microsecond) // lets the next WRITE arrive before the sleep begins
 					}
 					sleeper.r.park.Prepare()
 					if sleeper.r.Stopping() {
@@ -87,7 +87,8 @@ var noPreemption = func() (set unix.Sigset_t) {
 	return set
 }()
 
-// ringsAlone opens the memory for streams of a replica that runs no consensus.
+// ringsAlone creates a replica that runs no consensus, and opens the ring buffers through which
+// members pass commands to the leader.
 func ringsAlone(t *testing.T, cfg Config, id int) *Streams {
 	cfg.ID = id
 	r := newReplica(cfg, new(relay))

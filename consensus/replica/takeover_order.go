@@ -24,16 +24,17 @@ import (
 //     new voters have a leader.
 //  4. If that fails, TakeOver withdraws the request.
 
-// Survivors describes the journals of all members, voters and non-voters. An operator looks at it,
-// and may then request a takeover.
+// Survivors describes the journals of all members, both voters and non-voters. An operator looks at
+// it after a site is lost. The operator may then request a takeover, which makes surviving members
+// the voters.
 type Survivors struct {
 	List Membership
 	// Standings are in the order of List.Members.
 	Standings []Standing
 }
 
-// FindSurvivors asks all members for their Standing, in parallel. It uses cfg as FindCluster does,
-// and returns FindCluster's error.
+// FindSurvivors asks all members in parallel for their Standing, which describes a member's journal
+// and status. It uses cfg as FindCluster does, and returns FindCluster's error.
 func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 	// FindCluster and askStandings both wait for the lost members until they time out, so they run
 	// in parallel.
@@ -55,7 +56,8 @@ func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 	return s, err
 }
 
-// whyRival is the Standing.Error of a member that follows a takeover which this cluster ignores.
+// whyRival is the Standing.Error of a member in a rival group. Such a member has joined a takeover
+// that this cluster does not accept.
 const whyRival = "it belongs to a takeover that has no say here"
 
 func (c *Config) askStandings(ctx context.Context, members []Member) []Standing {
@@ -70,8 +72,8 @@ func (c *Config) askStandings(ctx context.Context, members []Member) []Standing 
 	return all
 }
 
-// SetAside asks a member which folders and which commands it has set aside. A result is empty if
-// the member does not answer that request.
+// SetAside asks a member what it has set aside: the folders with files that it no longer uses, and
+// the commands that crashed it. A result is empty if the member does not answer that request.
 func (s Survivors) SetAside(ctx context.Context, cfg *Config, id int) ([]journal.Aside, []Poison) {
 	m, _ := s.List.Member(id)
 	folders, _ := cfg.askAside(ctx, m)
@@ -85,7 +87,8 @@ func (s Standing) takesPart() bool {
 }
 
 // Longest returns the member whose journal a takeover would continue, or the zero value if there is
-// none. It chooses a stale journal only if there is no other.
+// none. It chooses an outdated copy of a journal (Standing.Stale) only if there is no other
+// journal.
 func (s Survivors) Longest() (best Standing) {
 	for _, m := range s.Standings {
 		isBetter := best.ID == 0 || best.Stale && !m.Stale || best.Stale == m.Stale && m.ahead(best)
@@ -144,13 +147,13 @@ func (s Survivors) Check(voters consensus.Seats) error {
 // takeOverPollEvery is how often TakeOver asks whether the cluster runs.
 const takeOverPollEvery = 20 * time.Millisecond
 
-// TakeOver begins a new history with the given voters. The history continues the longest journal
-// among the members that answer. TakeOver returns the Standing of a new voter that has a leader.
-// Entries that only absent members have are given up, and those members set them aside when they
-// return.
+// TakeOver makes the given members the voters. The cluster continues from the longest journal among
+// the members that answer. TakeOver returns the Standing of a new voter that has a leader. Entries
+// that only absent members have are given up. Those members move them out of their journals when
+// they return.
 //
-// If the takeover fails, or ctx ends, TakeOver withdraws the request. The error then says whether
-// the takeover may still take place.
+// If the takeover fails or ctx ends, TakeOver withdraws its request, unless another operator's
+// takeover has won. The error then says whether the takeover may still take place.
 func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.Seats) (Standing, error) {
 	if err := s.Check(voters); err != nil {
 		return Standing{}, err
@@ -244,9 +247,9 @@ func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters con
 	}
 }
 
-// withdrawTakeOver withdraws the request from the members, and returns a text that tells the
-// operator the result. The parameter unsure has the members at which the request may still arrive.
-// They may carry out the takeover whatever they answer now.
+// withdrawTakeOver withdraws the takeover request from the members, and returns a text that gives
+// the operator the result. The parameter unsure has the members at which the request may still
+// arrive. They may carry out the takeover even if they confirm the withdrawal.
 func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member, unsure consensus.Seats,
 	before uint64) string {
 	answers, errs := make([]Standing, len(members)), make([]error, len(members))

@@ -35,10 +35,10 @@ func (r *Replica) forLeader() leader.Replica {
 	}
 }
 
-// appendChores appends the commands that other parts of the replica need the leader to propose: the
-// commands for disconnected sessions, and the commands that move client order ids to disk. A
-// replica with a command stream sends the commands for disconnected sessions through its stream
-// instead (tendGateway).
+// appendChores appends the commands that other parts of the replica need the leader to propose.
+// They handle disconnected sessions, and move client order ids to disk. If the replica passes its
+// clients' commands to the leader in a command stream, the commands for disconnected sessions go
+// that way instead (tendGateway).
 func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 	if !r.wantsStream() {
 		queue = r.entry.Absences(now, queue)
@@ -59,11 +59,12 @@ func (r *Replica) Lead() {
 
 // awaitedLead describes a leadership that has begun, but may not propose anything yet.
 type awaitedLead struct {
-	// due is true from Lead until beginToLead has started the leader.
+	// The field due is true from the call of Replica.Lead until beginToLead lets the leader
+	// propose.
 	due   bool
 	since int64 // when Lead was called, in monotonic ns
 	// rulesKnown becomes true when the other replicas have reported their cluster versions, or the
-	// question has timed out. It is nil if they were not asked.
+	// request for those has timed out. It is nil if the replicas were not asked.
 	rulesKnown *atomic.Bool
 }
 
@@ -115,8 +116,9 @@ func (r *Replica) timeOfLog() int64 {
 	return r.market.Time()
 }
 
-// Follow is called by the loop when this replica stops leading. It always returns true, which keeps
-// the state: the market executes only committed commands.
+// Follow is called by the loop when this replica stops leading. It always returns true, so that the
+// loop does not fetch the state again. The state stays valid, because the market executes only
+// committed commands.
 func (r *Replica) Follow(string) (keep bool) {
 	r.leader.End()
 	r.lead = awaitedLead{}
@@ -148,7 +150,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			r.outbox.Full() || !r.takeClients(end-len(dst)-r.intake.reserved(), &q) {
 			break
 		}
-		if n == 0 { // all commands of an entry get the same timestamp
+		if n == 0 { // an entry's commands share one timestamp, unless one of them sets the market's time
 			r.lastTime = max(r.lastTime, wall)
 		}
 		dst = r.appendRequest(dst, &q)
@@ -184,9 +186,10 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 	return dst
 }
 
-// endsTurn reports whether c is a long command (see isLong), which must be the last one in its
-// entry. Firms take turns in the inbox, and a long command counts as a whole entry. So endsTurn
-// also makes the sender's firm skip as many turns as a full entry has commands.
+// endsTurn reports whether c must be the last command in its entry, because it may take long to
+// execute (see isLong). The leader takes the firms' commands in rotation, and such a request of a
+// client counts as a whole entry. So endsTurn also makes the client's firm skip as many rounds as a
+// full entry has commands.
 func (r *Replica) endsTurn(c *book.Command) bool {
 	if !r.isLong(c) {
 		return false
@@ -197,9 +200,9 @@ func (r *Replica) endsTurn(c *book.Command) bool {
 	return true
 }
 
-// isLong reports whether a command may have to visit many orders. Such a command ends its entry,
-// which keeps the loop's turns short. A mass request is not long if the gateway has already
-// rejected it, or if it can find no orders.
+// isLong reports whether a command may have to visit many orders. Such a command is the last one in
+// its log entry, so that no entry takes long to apply. A mass request is not long if the gateway
+// has already rejected it, or if it can find no orders.
 func (r *Replica) isLong(c *book.Command) bool {
 	switch c.Kind {
 	case book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:

@@ -35,7 +35,8 @@ import (
 //     request.
 
 const (
-	// leftForJournal is how many bytes of the disk must stay free after ids are written to it.
+	// leftForJournal is how many bytes of the disk must stay free after client order ids are
+	// written to it.
 	leftForJournal = 1 << 30
 	// waitingInboxes limits the commands that wait for a lookup on disk, as a multiple of the
 	// inbox's capacity.
@@ -45,18 +46,19 @@ const (
 // olderIDs has the replica's state for the client order ids on disk (package oldids).
 type olderIDs struct {
 	store *oldids.Store
-	// The field queue has the commands of this replica's clients that wait for a lookup on disk.
-	// The field again has the one command for which the leader repeats a lookup
-	// (Replica.repeatLookup). Only the loop uses these two queues.
+	// The field queue has the commands of this replica's clients that wait until their ids have
+	// been looked up on disk. The field "again" has the one command for which the leader repeats a
+	// lookup (Replica.repeatLookup). Only the loop uses these two queues.
 	queue, again *oldids.Queue
-	// free is the free space on the journal's disk in bytes. It is updated once a second.
+	// The field free is the free space on the journal's disk in bytes. watchIDFiles updates it once
+	// a second.
 	free atomic.Int64
-	// spares has empty id tables for the market. The flag making is true while one more table is
-	// being created.
+	// The field spares has empty id tables for the market. The field making is true while one more
+	// table is being created.
 	spares chan *book.IDTable
 	making atomic.Bool
-	// The field before counts the replicas that write a sealed table to disk earlier than this
-	// replica.
+	// The field "before" counts the replicas that write a full table of ids to disk earlier than
+	// this replica.
 	before atomic.Int32
 	// warned is true if the current leadership has already logged that ids cannot be moved to disk.
 	warned bool
@@ -83,8 +85,8 @@ func (r *Replica) openOlderIDs() {
 	})
 }
 
-// follow updates the queues from the market's id tables. It is called after each applied entry, and
-// when the market is replaced.
+// follow lets both lookup queues see the market's current tables of client order ids. It is called
+// after each applied entry, and when the market is replaced.
 func (o *olderIDs) follow(m *book.Market) {
 	o.queue.Follow(m)
 	o.again.Follow(m)
@@ -141,23 +143,24 @@ func (r *Replica) watchIDFiles() {
 		} else {
 			r.ids.free.Store(1 << 62) // the free space is unknown, so assume that it is enough
 		}
-		if r.loop.Status().State { // without a state, it is unknown which files are needed
+		if r.loop.Status().State { // only the replicated state shows which files are needed
 			r.ids.store.Prune(time.Now())
 		}
 	}
 }
 
-// idsDue returns the number of new ids at which the market's table should be sealed, or 0 if it
-// never should.
+// idsDue returns the number of new client order ids at which the market's table of ids should be
+// closed and moved to disk. It returns 0 if that should never happen.
 func (r *Replica) idsDue() int {
 	bounds, _ := r.market.Bounds()
 	return r.cfg.IDsDue(r.market.Resting(), bounds.ClientIDs)
 }
 
-// takeRequest returns the next command of a client, preceded by the Recalls that it needs. It
-// returns nil if no command is ready. The parameter room is the space that is left in the entry, in
-// bytes, and must be enough for one command. A command that has waited for a lookup is returned
-// only if its Recalls are sure to fit too.
+// takeRequest returns the next command of a client, or nil if no command is ready. If the command
+// uses client order ids that were found on disk, Recall commands for those ids come first. The
+// parameter room is the space that is left in the entry, in bytes, and must be enough for one
+// command. A command that has waited for a lookup on disk is returned only if its Recalls are sure
+// to fit too.
 func (r *Replica) takeRequest(room int) []book.Command {
 	q := r.ids.queue
 	if room >= book.MaxRecalledLen+book.MaxAddedLen() {
@@ -210,10 +213,10 @@ func (r *Replica) prepareTable() {
 	}
 }
 
-// orderSealedTableWrites computes how many replicas write a sealed table to disk before this one.
-// The leader writes first, because it cannot propose ForgetIDs until it is done. The others follow
-// in the order of their ids. Once the next table is half full, no replica waits for its turn any
-// more.
+// orderSealedTableWrites computes how many replicas write a full table of client order ids to disk
+// before this replica does. The leader writes first, because it cannot propose ForgetIDs until it
+// is done. The others follow in the order of their replica ids. Once the next table is half full,
+// no replica waits for the others any more.
 func (r *Replica) orderSealedTableWrites() {
 	if r.market.NewIDs() > r.idsDue()/2 {
 		r.ids.store.Hurry()

@@ -97,9 +97,10 @@ func carry(t *testing.T, w io.WriterTo) io.Reader {
 	return &b
 }
 
-// take copies the source's state into the given staged state, in the same steps as
-// consensus/replica: the pieces of the stores, the state, and the entries since then. It calls the
-// given function between the steps. It returns the number of pieces and the number of bytes copied.
+// take copies the source's state into the argument in, in the same steps as package
+// consensus/replica. First come the stored reports and feed messages, in chunks (Replica.Piece).
+// Then come the state, and the entries since that state. take calls the given function between the
+// steps. It returns the number of chunks and the number of bytes copied.
 func (s *source) take(t *testing.T, in *staged, meanwhile func()) (pieces, carried int) {
 	t.Helper()
 	for more := true; more; pieces++ {
@@ -230,8 +231,8 @@ func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 	}
 }
 
-// If a source dies during a transfer, the receiver keeps the pieces that it has, and the next
-// source sends only the rest.
+// If a source dies during a state transfer, the receiver keeps the chunks of stored messages that
+// it has. The next source sends only the rest.
 func TestStateGoesOnAtAnotherSource(t *testing.T) {
 	all, decide := openSources(t, 2)
 	decide(2500)
@@ -252,8 +253,8 @@ func TestStateGoesOnAtAnotherSource(t *testing.T) {
 	}
 }
 
-// A source that is behind the staged state must return an error. The staged state must refuse data
-// that does not continue it.
+// A source must return an error if it has fewer entries than the state that the receiver has
+// already copied. The receiver must refuse data that does not continue that state.
 func TestSourceThatIsBehind(t *testing.T) {
 	all, decide := openSources(t, 1)
 	decide(100)

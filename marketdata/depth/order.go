@@ -23,7 +23,7 @@ type node struct {
 }
 
 // orders stores the resting orders of all books. Each order has an index, which is reused after the
-// order is removed. The field at is a hash table from order references to indexes.
+// order is removed. The field "at" is a hash table from order references to indexes.
 type orders struct {
 	blocks []*[blockNodes]node // separate blocks, so that nodes never move when the storage grows
 	used   uint32              // number of indexes that have ever been used

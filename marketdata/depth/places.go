@@ -10,8 +10,8 @@ type places struct {
 	shift uint // 64 - log2(len(slots)), which turns a hash into a slot index
 }
 
-// placed is one slot of the table. Its field at holds the order's index plus 1, or 0 if the slot is
-// free.
+// placed is one slot of the table. Its field "at" holds the order's index plus 1, or 0 if the slot
+// is free.
 type placed struct {
 	ref uint64
 	at  uint32

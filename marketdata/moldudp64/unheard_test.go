@@ -37,7 +37,7 @@ func continuous(t *testing.T, conn *net.UDPConn, from, until uint64) {
 	}
 }
 
-// unheardLine returns a line and its destination, which is a closed port.
+// unheardLine returns a Publisher and its destination, which is a closed port.
 func unheardLine(t *testing.T, store *feed.Store) (*Publisher, netip.AddrPort) {
 	t.Helper()
 	conn, address := listen(t)
@@ -50,9 +50,9 @@ func unheardLine(t *testing.T, store *feed.Store) (*Publisher, netip.AddrPort) {
 	return line, address
 }
 
-// TestALineThatNobodyHearsIsPassedOver checks that a line to a closed port sends few packets and
-// causes few wake-ups. Each time that a receiver opens the port, it must get all messages that are
-// published from then on.
+// TestALineThatNobodyHearsIsPassedOver checks that a Publisher whose destination is a closed port
+// sends few packets and causes few wake-ups. Each time that a receiver opens the port, the receiver
+// must get all messages that are published from then on.
 func TestALineThatNobodyHearsIsPassedOver(t *testing.T) {
 	store := feed.NewStore(1 << 30)
 	raised := 0
@@ -109,9 +109,9 @@ func TestALineThatNobodyHearsIsPassedOver(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedWhileNobodyHearsWaits opens the port while the line may be pausing for lack of
-// a receiver. A message that is published then must be sent after the pause, even if no further
-// message follows.
+// TestWhatIsPublishedWhileNobodyHearsWaits opens the port while the Publisher may be pausing for
+// lack of a receiver. A message that is published then must be sent after the pause, even if no
+// further message follows.
 func TestWhatIsPublishedWhileNobodyHearsWaits(t *testing.T) {
 	store := feed.NewStore(1 << 20)
 	_, address := unheardLine(t, store)
@@ -135,7 +135,7 @@ func TestWhatIsPublishedWhileNobodyHearsWaits(t *testing.T) {
 }
 
 // TestAReceiverThatComesBack closes and reopens the receiver's port. The kernel reports the closed
-// port as an error of the next send, so the line must send that next packet again.
+// port as an error of the next send, so the Publisher must send that next packet again.
 func TestAReceiverThatComesBack(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	conn, address := listen(t)
@@ -169,8 +169,8 @@ func TestAReceiverThatComesBack(t *testing.T) {
 	conn.Close()
 }
 
-// TestOneReceiverIsEnough checks that a line with several destinations skips no message as long as
-// one destination has its port open.
+// TestOneReceiverIsEnough checks that a Publisher with several destinations skips no message as
+// long as one destination has its port open.
 func TestOneReceiverIsEnough(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
 	gone, closed := listen(t)
@@ -191,9 +191,9 @@ func TestOneReceiverIsEnough(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedDuringAnAttemptIsKept checks that a line without a receiver skips only the
-// messages that were published before its last packet was sent. A receiver may have opened the port
-// since then, and must get the later messages.
+// TestWhatIsPublishedDuringAnAttemptIsKept checks that a Publisher without a receiver skips only
+// the messages that were published before its last packet was sent. A receiver may have opened the
+// port since then, and must get the later messages.
 func TestWhatIsPublishedDuringAnAttemptIsKept(t *testing.T) {
 	store := storeOf(10)
 	conn, address := listen(t)

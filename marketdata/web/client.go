@@ -45,12 +45,12 @@ type client struct {
 	mu     sync.Mutex
 	queue  [][]byte
 	queued int // bytes in queue, plus those that the writer has taken but not yet written
-	// given counts those of the queued bytes that belong to a snapshot or a replay. They do not
+	// The field given counts the queued bytes that belong to a snapshot or a replay. They do not
 	// count towards the queue's limit, because they do not show that the client is slow.
 	given   int
 	missing bool // true if the writer must ask the market for a snapshot or a replay
 	closing bool // true once the last frame is queued or a write has failed
-	dropped bool // true if the writer must drop the frames that it has taken, because of an error
+	dropped bool // true if a final error was queued, so that the writer must drop the frames it has taken
 	closed  bool // true once the reader has ended; nothing more is written
 	wake    chan struct{}
 	written chan struct{} // closed when the writer has ended
@@ -61,9 +61,9 @@ type client struct {
 	// hasPrivate is true while the client is subscribed to the private channel.
 	hasPrivate atomic.Bool
 
-	// Only the reader uses these fields. The field full is nil once the client is admitted. Before
-	// that, the client is on standby because a connection limit was reached, and the error names
-	// that limit (see places.go).
+	// Only the reader goroutine uses these fields. If the client arrived at a connection limit, the
+	// field full is an error that names the limit. Such a client waits to be admitted (places.go).
+	// Once a client is admitted, full is nil.
 	slot *connlimit.Slot
 	full error
 }
@@ -118,7 +118,7 @@ func (c *client) read() {
 	alive := func(string) error {
 		if !c.allowMessage(time.Now()) {
 			return errRate
-		} else if c.full != nil { // pings do not extend the time on standby
+		} else if c.full != nil { // a client that waits for admission cannot extend its time with pings
 			return nil
 		}
 		return c.conn.SetReadDeadline(time.Now().Add(clientSilence))
@@ -212,8 +212,8 @@ func (c *client) message() (kind int, message []byte, err error) {
 	return kind, message, err
 }
 
-// ended queues the last frames after an error has stopped the reader. If the client broke a rule or
-// was not admitted, the frames tell it the reason.
+// ended queues the connection's last frames after an error has stopped the reader. If the client
+// broke a rule or was not admitted, the frames give the reason.
 func (c *client) ended(err error, subscribed bool) {
 	var timeout net.Error
 	switch {
@@ -398,9 +398,10 @@ func (c *client) take(before [][]byte) (taken [][]byte, state queueState) {
 	return taken, state
 }
 
-// gather returns the bytes for the next write. It copies as many leading pieces into buffer as fit
-// into writeBuffer. If the first piece cannot be merged with the second, it returns that piece
-// without copying. It also returns the buffer for reuse, and the remaining pieces.
+// gather returns the bytes for the next write. It copies the leading elements of the argument
+// pieces into buffer, up to writeBuffer bytes. If the first element cannot be merged with the
+// second, gather returns it without copying. It also returns the buffer for reuse, and the
+// remaining elements.
 func gather(buffer []byte, pieces [][]byte) (piece, room []byte, rest [][]byte) {
 	if len(pieces) == 1 || len(pieces[0])+len(pieces[1]) > writeBuffer {
 		return pieces[0], buffer, pieces[1:]
@@ -422,9 +423,10 @@ const (
 	putCut
 )
 
-// put writes a piece to the socket. It returns putCut if the connection has ended. It returns
-// putFinalError if a final error was queued meanwhile, and the writer must then drop the frames
-// that it has taken. Once the connection is closing, put does not extend the write deadline.
+// put writes bytes to the socket. It returns putCut if the connection has ended. It returns
+// putFinalError if a final error message was queued meanwhile. The writer must then drop the frames
+// that it has taken from the queue. Once the connection is closing, put does not extend the write
+// deadline.
 func (c *client) put(piece []byte) putResult {
 	c.mu.Lock()
 	switch {

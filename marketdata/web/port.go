@@ -63,8 +63,8 @@ const (
 	httpReadBuffer     = 256 << 10 // large, because the query of a state transfer names every session
 	httpReadTimeout    = 5 * time.Second
 	httpIdleTimeout    = 30 * time.Second
-	// portHead is the maximum number of bytes that are read to choose a side. It covers the method
-	// and the start of the path.
+	// portHead is the maximum number of bytes that are read to tell a public request from an
+	// internal one. It covers the method and the start of the path.
 	portHead  = 16
 	innerPath = "/v1/"
 	// MetricsPath is the path of the metrics for monitoring.
@@ -74,7 +74,8 @@ const (
 	HealthPath = "/healthz"
 	ReadyPath  = "/readyz"
 	// portWriteTimeout is how long a client may take to read each portPiece bytes of an answer. So
-	// a long answer may take longer in total.
+	// a long answer may take longer in total. A large answer also has an overall deadline
+	// (portConn.until).
 	portWriteTimeout = 10 * time.Second
 	portPiece        = 64 << 10
 	// lingerBytes is the maximum number of bytes of a refused request that are read and discarded
@@ -82,8 +83,8 @@ const (
 	lingerBytes = 16 << 20
 )
 
-// OpenPort returns a port whose two sides both call handle. A panic in the handler ends only that
-// request.
+// OpenPort returns a Port that calls handle for all requests, both public and internal. A panic in
+// the handler ends only that request.
 //
 // The third parameter is unused, because the Server limits WebSocket connections itself.
 func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog.Logger) *Port {
@@ -112,7 +113,7 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 	// Stream the body of an inner request, so that the handler reads it only after it has checked
 	// the client.
 	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
-	p.health = side(readBuffer) // p.silent limits these connections; see Port.begin
+	p.health = side(readBuffer) // the table p.silent limits these connections; see Port.begin
 	p.health.DisableKeepalive = true
 	return p
 }
@@ -142,27 +143,28 @@ func closeGently(c *fasthttp.RequestCtx) {
 	c.SetConnectionClose()
 }
 
-// TakeBodies lets requests on the public side have long bodies too, which the handler must read. It
-// is for a port that needs a login, where a browser sends requests for both sides over one
-// connection. Call it before Serve.
+// TakeBodies lets public requests have long bodies too, like those to /v1/. The handler must read
+// such bodies. TakeBodies is for a port that needs a login, where a browser sends both kinds of
+// request over one connection. Call it before Serve.
 func (p *Port) TakeBodies() {
 	p.public.StreamRequestBody, p.public.DisablePreParseMultipartForm = true, true
 }
 
-// BoundSilent limits the number of connections whose side is not known yet. Call it before Serve.
+// BoundSilent limits the number of connections that have not yet shown whether their first request
+// is public or internal. Call it before Serve.
 func (p *Port) BoundSilent(most int) { p.silent.Most = most }
 
-// Bound sets the connection limits of the public and the inner side. The value 0 selects the
-// defaults of 1,024 and 256. The public limit also applies, separately, to connections whose side
-// is not known yet. Call Bound before Serve.
+// Bound sets the limits for public connections, and for internal connections (/v1/ and /metrics).
+// The value 0 selects the defaults of 1,024 and 256. The public limit also applies, separately, to
+// connections that are not classified yet. Call Bound before Serve.
 func (p *Port) Bound(public, inner int) {
 	p.asking.Most, p.inside.Most = cmp.Or(public, httpMaxPublic), cmp.Or(inner, httpMaxConnections)
 	p.silent.Most = p.asking.Most
 }
 
-// Identify records that a request has authenticated. The parameter holder says as whom. When a side
-// of the port is full, it prefers to close anonymous connections, by the rules in package
-// connlimit.
+// Identify records that a request has authenticated. The parameter holder says as whom. When the
+// port must close a connection to admit a new one, it prefers anonymous connections, by the rules
+// in package connlimit.
 func Identify(c *fasthttp.RequestCtx, holder string) {
 	if conn, ok := c.Conn().(*portConn); ok {
 		conn.slot.Identify(holder)
@@ -196,8 +198,8 @@ func RefuseMethod(c *fasthttp.RequestCtx, allow, message string) {
 	c.Response.Header.Set(fasthttp.HeaderAllow, allow)
 }
 
-// IsInner reports whether a path belongs to the inner side. It needs only the first
-// len(MetricsPath) bytes of the path.
+// IsInner reports whether a path is internal, which means that it begins with /v1/ or /metrics. It
+// needs only the first len(MetricsPath) bytes of the path.
 func IsInner(path []byte) bool {
 	return bytes.HasPrefix(path, []byte(innerPath)) || bytes.HasPrefix(path, []byte(MetricsPath))
 }
@@ -228,16 +230,17 @@ func (p *Port) Close() { _ = p.listener.Close() }
 // Addr returns the address on which the port listens.
 func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 
-// begin reads the start of a connection's first request, chooses the side, and serves the
-// connection until it ends.
+// begin reads the start of a connection's first request. By its path, it passes the connection to
+// the public, the inner or the health server. It returns when the connection ends.
 func (p *Port) begin(c *portConn) {
 	from, cut := addressOf(c.RemoteAddr()), func() { _ = c.cut() }
 	c.slot = p.silent.Enter(from, cut)
 	head, err := c.begin()
 	_, path, _ := bytes.Cut(head, []byte{' '})
 	if isHealthCheck(path) {
-		// A health check gets one answer, and stays in p.silent until then. So a check that stalls
-		// can be closed to make room for a new connection.
+		// A health check gets one answer. Until then, it stays in the table p.silent, with the
+		// connections that are not classified yet. So a check that stalls can be closed to make
+		// room for a new connection.
 		defer c.slot.Leave()
 		_ = p.health.ServeConn(c)
 		return
@@ -260,7 +263,8 @@ func (p *Port) begin(c *portConn) {
 	_ = side.ServeConn(c)
 }
 
-// begin reads enough of the first request to choose a side. Read returns these bytes again later.
+// begin reads enough of the first request to see which of the port's servers must handle it. Read
+// returns these bytes again later.
 func (c *portConn) begin() (head []byte, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(httpReadTimeout))
 	head = make([]byte, 0, portHead)
@@ -296,23 +300,25 @@ func (c *portConn) Close() error {
 	return c.Conn.Close()
 }
 
-// showsSide reports whether head has enough of the request line to choose a side.
+// showsSide reports whether head has enough of the request line to tell a public request from an
+// internal one.
 func showsSide(head []byte) bool {
 	at := bytes.IndexByte(head, ' ')
 	return len(head) == portHead || at >= 0 && len(head)-at-1 >= len(MetricsPath) || bytes.IndexByte(head, '\n') >= 0
 }
 
-// portConn is a connection of a Port. head has the bytes that were read to choose its side, which
-// Read returns first.
+// portConn is a connection of a Port. The field head has the start of the first request, which was
+// read to classify the connection. Read returns those bytes first.
 type portConn struct {
 	net.Conn
 	head []byte
 	slot *connlimit.Slot
-	// timed is true once the caller sets its own write deadlines, as a WebSocket connection does.
+	// The field timed is true once the caller sets its own write deadlines, as a WebSocket
+	// connection does.
 	timed   atomic.Bool
 	lingers atomic.Bool // see Close
-	// until is the deadline for writing the current large answer, in nanoseconds since the Unix
-	// epoch. It is 0 if no large answer is being written.
+	// The field until is the deadline for writing the current large answer, in nanoseconds since
+	// the Unix epoch. It is 0 if no large answer is being written.
 	until atomic.Int64
 }
 

@@ -17,28 +17,31 @@ import (
 type rewind struct {
 	market *ws.Market
 	reader feed.Reader
-	unsent bool // true if events remain to be sent; the rewind applies no further message until then
+	unsent bool // true if events remain to be sent; until they are, no further feed message is applied
 	err    error
 }
 
 const (
-	// maxRewinds limits the number of clients that rewind at once, because each needs a copy of all
-	// order books.
+	// maxRewinds limits the number of clients for which old events are computed again at the same
+	// time, because each needs a copy of all order books.
 	maxRewinds = 4
 	// rewindMessages is the number of feed messages that a rewind reads in one step. rewindRecords
-	// is the number of events that its private market holds. That is enough for the messages of one
-	// step and of a command that began before them, because a message causes at most four events.
+	// is the number of events that its private market holds. A message causes at most four events.
+	// So that is enough for the messages of one step, and for those of a command that began
+	// earlier.
 	rewindMessages = 4096
 	rewindRecords  = 4 * (rewindMessages + ws.CommandMessages)
 )
 
-// rewinds reports whether the client has a rewind in progress. The caller holds the market's mutex.
+// rewinds reports whether old events are being computed again for the client (see the type rewind).
+// The caller holds the market's mutex.
 func (c *client) rewinds() bool {
 	return slices.ContainsFunc(c.entering, func(e entry) bool { return e.rewind != nil })
 }
 
-// newRewind creates a rewind for the client. It fails if the feed's beginning is missing, or if a
-// limit on rewinds is reached. The caller holds mu.
+// newRewind prepares to compute old events again for the client, from the start of the feed. It
+// fails if the feed's beginning is missing, or if too many clients do this already. The caller
+// holds mu.
 func (w *market) newRewind(c *client) (*rewind, error) {
 	w.rewinding = slices.DeleteFunc(w.rewinding, func(other *client) bool { return other == c || !other.rewinds() })
 	sameAddress := func(other *client) bool { return addressOf(other.raw.RemoteAddr()) == addressOf(c.raw.RemoteAddr()) }
@@ -54,10 +57,10 @@ func (w *market) newRewind(c *client) (*rewind, error) {
 	return &rewind{market: ws.NewMarket(cfg), reader: w.Feed.NewArchiveReader(1)}, nil
 }
 
-// advanceRewind reads the next feed messages for the client's first pending subscription, if that
-// has a rewind whose events have all been sent. It reads without holding mu. Unless the rewind has
-// caught up, it then sleeps for as long as the reading took. So all rewinds together use at most
-// half a processor.
+// advanceRewind applies the next feed messages to the private market of the client's first pending
+// subscription (see the type rewind). It does nothing if there is no such market, or if that still
+// has unsent events. It reads without holding mu. Unless the private market has caught up, it then
+// sleeps for as long as the reading took. So all calls together use about half a processor.
 func (w *market) advanceRewind(c *client) {
 	w.mu.Lock()
 	if len(c.entering) == 0 || c.entering[0].rewind == nil || c.entering[0].rewind.unsent {
@@ -76,8 +79,8 @@ func (w *market) advanceRewind(c *client) {
 	}
 }
 
-// read applies up to rewindMessages messages, and stops before the given feed number. That feed
-// number must be the first of a command.
+// read applies up to rewindMessages feed messages, and stops before the sequence number until. That
+// must be the number of a command's first message.
 func (r *rewind) read(store *feed.Store, until uint64) {
 	for end := min(until, r.market.Next()+rewindMessages); r.err == nil && r.market.Next() < end; {
 		r.err = applyNext(r.market, store, &r.reader)
@@ -87,8 +90,9 @@ func (r *rewind) read(store *feed.Store, until uint64) {
 	}
 }
 
-// rewound returns the next part of the replay for an entry with a rewind. done is true if the
-// rewind has caught up with the shared market. The caller holds mu.
+// rewound returns the next frames for a pending subscription whose old events are computed again in
+// a private market (see the type rewind). done is true if the private market has caught up with the
+// shared market. The caller holds mu.
 func (w *market) rewound(e *entry) (frames []byte, done bool, err error) {
 	r, until := e.rewind, w.market.Done()
 	frames, err = r.appendEvents(nil, e)
@@ -99,8 +103,9 @@ func (w *market) rewound(e *entry) (frames []byte, done bool, err error) {
 	return frames, !r.unsent && r.market.Done() == until, err
 }
 
-// appendEvents appends the next frames after the entry's sequence number. It appends nothing until
-// the private market has reached that sequence number.
+// appendEvents appends the next frames for the subscription e, which resumes after the sequence
+// number e.after. It appends nothing until the private market r.market has reached that sequence
+// number.
 func (r *rewind) appendEvents(frames []byte, e *entry) ([]byte, error) {
 	if r.err != nil {
 		return nil, fmt.Errorf("message %d of the feed: %w", r.market.Next(), r.err)

@@ -10,7 +10,8 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// reloaded writes the figures and reads them back, as a replica does across a restart.
+// reloaded writes the trades and candles in f and reads them back, as a replica does across a
+// restart.
 func reloaded(t *testing.T, f *Figures) *Figures {
 	t.Helper()
 	copied := f.Clone()
@@ -138,8 +139,8 @@ func wantCandles(t *testing.T, h *history, trades []Trade) {
 	}
 }
 
-// If the log has already dropped a cancelled trade, the candle's volume is corrected, but its
-// prices stay.
+// Figures remembers only about TradesLogged trades. If an older trade is cancelled, the candle's
+// volume is corrected, but its prices stay.
 func TestACancelBeyondTheLog(t *testing.T) {
 	f, start := new(Figures), opening.UnixNano()
 	f.LogTrades()

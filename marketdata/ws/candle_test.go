@@ -39,8 +39,9 @@ func TestEveryCandleIsWhole(t *testing.T) {
 }
 
 // TestAQuietWeek lets two replicas read a feed with a trade on Monday and an order on Friday. One
-// replica reads it as it grows, and the other reads it at the end. Both must give the messages the
-// same dates. The log's time alone must make the trade leave the 24-hour statistics.
+// replica reads the feed as it grows, and the other reads it at the end. Both must give the
+// messages the same dates. The trade must leave the 24-hour statistics as the timestamps advance,
+// without a further trade.
 func TestAQuietWeek(t *testing.T) {
 	v := openVenue()
 	for side, price := range map[book.Side]int64{book.Buy: 1000, book.Sell: 1000} {

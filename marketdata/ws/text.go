@@ -38,8 +38,8 @@ func (f format) appendPrice(dst []byte, price uint32) []byte {
 	return fixedpoint.AppendUnsigned(dst, uint64(price), f.pricePlaces, f.priceDigits)
 }
 
-// appendSize appends a size with all its decimals, so that its digits equal those of the feed's
-// integer, which the checksum uses. Zero is always written as "0".
+// appendSize appends a size with all its decimals. The text then has the same digits as the feed's
+// integer, from which the book's checksum is computed. Zero is always written as "0".
 func (f format) appendSize(dst []byte, size uint64) []byte {
 	if f.sizePlaces == 0 || size == 0 {
 		return fixedpoint.AppendWhole(dst, size)
@@ -56,7 +56,8 @@ const (
 	// byMatch ids contain the match number of the order's first trade. They are for incoming orders
 	// that did not rest, and so never had an order reference.
 	byMatch
-	// hidden ids contain the match number of the trade. They are for hidden resting orders.
+	// Ids of the kind "hidden" are for hidden resting orders. They contain the match number of the
+	// trade.
 	hidden
 	// noOrder ids contain a match number. They are for auctions and corrections, whose trades name
 	// no single order.

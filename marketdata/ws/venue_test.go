@@ -13,7 +13,8 @@ import (
 	"exchange/marketdata/itch"
 )
 
-// venue is a minimal replica: a market whose events go into a feed store and a Figures.
+// venue is a minimal replica. Its market's events go into a feed store, and into a Figures, which
+// collects trades and candles.
 type venue struct {
 	market  *book.Market
 	store   *feed.Store
@@ -43,7 +44,7 @@ func (v *venue) apply(c book.Command) {
 	v.store.Publish()
 }
 
-// record applies the commands of a change record of reference data.
+// record applies a change of reference data to the market.
 func (v *venue) record(t testing.TB, r book.Record) {
 	t.Helper()
 	commands, err := v.market.AppendRecord(nil, r, 1)

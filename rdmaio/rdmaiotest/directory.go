@@ -6,8 +6,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// removedPeer checks that a removed peer cannot connect until it is added again. For a transport
-// that is not an rdmaio.Directory, it checks only that the peer connects.
+// removedPeer checks that a removed peer cannot connect until it is added again. If the transport
+// cannot add and remove peers (rdmaio.Directory), it checks only that the peer connects.
 func removedPeer(t *testing.T, f *Fabric) {
 	first := startHost(t, f, 1, 1, 2)
 	hosts := []*host{first}

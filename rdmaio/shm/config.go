@@ -21,8 +21,8 @@ type Config struct {
 	// Window is 0, regions longer than WholeRegion get a window of DefaultWindow bytes, and shorter
 	// regions get none.
 	Window int
-	// Watch, if not nil, is notified as soon as a peer dies, without waiting for the owner loop to
-	// poll.
+	// Watch, if not nil, is notified as soon as a peer dies, without waiting until the Provider is
+	// polled.
 	Watch Watch
 	// Notice, if not nil, receives the reason why a running peer cannot be reached. It is not
 	// called again while the reason stays the same. Background goroutines call it.
@@ -34,8 +34,8 @@ type Config struct {
 type Watch interface {
 	// Begin is called when the thread starts. It may raise the thread's priority.
 	Begin()
-	// Died is called when the peer's life page shows that the peer is dead. PeerDown follows when
-	// the owner loop polls.
+	// Died is called when the peer's shared status page shows that the peer is dead. The event
+	// PeerDown follows when the Provider is polled.
 	Died(peer rdmaio.NodeID)
 }
 
@@ -48,10 +48,12 @@ const (
 	MaxLocalAllocs = contract.MaxLocalAllocs
 	// MaxRegion is the maximum size of a region, in bytes.
 	MaxRegion = 64 << 30
-	// WholeRegion is the size in bytes up to which a region gets no window by default.
+	// WholeRegion is the size in bytes up to which a region is, by default, writable as a whole.
+	// See Config.Window.
 	WholeRegion = 5 << 20
-	// DefaultWindow is the default size of the window in bytes, for a region that is longer than
-	// WholeRegion and has no huge pages.
+	// DefaultWindow is the default of Config.Window: how many bytes of a region are writable for a
+	// peer at one time. It applies to a region that is longer than WholeRegion and has no huge
+	// pages.
 	DefaultWindow = 1 << 20
 
 	maxInbound = 2 * rdmaio.MaxNodes // the most connections that the listener serves at once

@@ -24,8 +24,8 @@ import (
 // So a permitted store costs only the copy. A defer and a recover would cost more than all the rest
 // of a short WRITE.
 
-// wide is true if aligned 16-byte stores are never torn. Processors with AVX guarantee that (Intel
-// SDM volume 3, "Guaranteed Atomic Operations").
+// The variable wide is true if aligned 16-byte stores are never torn. Processors with AVX guarantee
+// that (Intel SDM volume 3, "Guaranteed Atomic Operations").
 //
 //lint:ignore U1000 read by fault_amd64.s
 var wide = cpu.X86.HasAVX

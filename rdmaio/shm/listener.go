@@ -15,20 +15,24 @@ import (
 
 // The listener is one goroutine that serves the connections from all peers:
 //
-//  1. It checks the peer's hello, and answers with this process's life page.
-//  2. When the peer asks for a region, it sends the region's memfd.
-//  3. It receives the userfaultfd for the peer's mapping, and leaves it for the owner loop as a
-//     fence. When the loop has taken the fence, the listener sends msgReady.
-//  4. It moves a window when the peer asks, so that a writer need not wait for the owner loop.
+//  1. It checks the peer's hello, and answers with this process's life page. That is a shared page
+//     which shows whether the process is alive.
+//  2. When the peer asks for a region, the listener sends the region's memfd.
+//  3. It receives the userfaultfd that write-protects the peer's mapping, and wraps it in the type
+//     fence. When the goroutine that owns the Provider has taken the fence, the listener sends
+//     msgReady.
+//  4. When the peer asks, the listener makes another part of the region writable. So a writer need
+//     not wait for the Provider's owner.
 
-// inbound is a connection from a peer to this process's listener. Provider.mu guards ready, which
-// the owner loop sets. Only the listener uses the other fields.
+// inbound is a connection from a peer to this process's listener goroutine. The goroutine that owns
+// the Provider sets the field ready, and Provider.mu guards that field. Only the listener uses the
+// other fields.
 type inbound struct {
 	socket      int
 	id          rdmaio.NodeID // 0 until the peer's hello has been accepted
 	incarnation uint64
 	asked       [rdmaio.MaxPDs]bool
-	ready       [rdmaio.MaxPDs]bool // the owner loop has taken the fence, so msgReady must be sent
+	ready       [rdmaio.MaxPDs]bool // true if msgReady is due: the Provider's owner has taken the peer's userfaultfd
 	fences      [rdmaio.MaxPDs]*fence
 }
 
@@ -142,8 +146,8 @@ func (p *Provider) refuse(v *inbound, why refusal) bool {
 	return false
 }
 
-// greet checks a peer's hello, and answers with a refusal or with this process's life page. It
-// returns false if the connection must be closed.
+// greet checks a peer's hello. It answers with a refusal, or with the shared page that shows
+// whether this process is alive (lifePage). It returns false if the connection must be closed.
 func (p *Provider) greet(v *inbound, m *message) bool {
 	cred, err := unix.GetsockoptUcred(v.socket, unix.SOL_SOCKET, unix.SO_PEERCRED)
 	switch {
@@ -162,8 +166,9 @@ func (p *Provider) greet(v *inbound, m *message) bool {
 	return send(v.socket, welcome, p.lifeFD) == nil
 }
 
-// offerFence wraps the userfaultfd that a peer has sent in a fence, and leaves the fence for the
-// owner loop.
+// offerFence takes the userfaultfd that a peer has sent, which controls the write protection of the
+// peer's mapping. It wraps the descriptor in the type fence, and leaves it in p.fences for the
+// goroutine that owns the Provider.
 func (p *Provider) offerFence(v *inbound, m *message, uffd int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -177,13 +182,14 @@ func (p *Provider) offerFence(v *inbound, m *message, uffd int) {
 		f.open = make([]uint32, 0, windowParts)
 	}
 	v.fences[m.pd] = f
-	p.fences[v.id][m.pd].close() // close a previous fence that the owner loop has not taken
+	p.fences[v.id][m.pd].close() // close a previous fence that the Provider's owner has not taken
 	p.fences[v.id][m.pd] = f
 	p.news.Store(1)
 }
 
-// sendReplies sends the replies that are due: each requested region that has been registered, and
-// msgReady for each fence that the owner loop has taken. It returns false if sending fails.
+// sendReplies sends a peer the replies that are due. It sends each requested region that has been
+// registered. It also sends msgReady for each of the peer's userfaultfds that the Provider's owner
+// has taken. It returns false if sending fails.
 func (p *Provider) sendReplies(v *inbound) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,14 +9,16 @@ import (
 )
 
 // This file handles WRITEs that have the permission, but whose pages are still write-protected.
-// That happens in two cases: the pages are outside the owner's window, or the owner has not yet
-// seen that the writer acknowledged the last revocation.
+// That happens in two cases. The pages may be outside the window, which is the part of the region
+// that its owner keeps writable. Or the owner has not yet seen that the writer acknowledged the
+// last revocation.
 //
 //  1. A WRITE whose store is denied although it has the permission enters the pair's wait queue.
 //     All later requests of the pair enter the queue too, so that they stay in order.
-//  2. The writer publishes a window request (a "want") in its life page, with the part of the
-//     region that it needs. Its caller goroutine also sends the request to the owner's listener.
-//  3. The owner unprotects that part, and publishes the request in its own life page as served.
+//  2. The writer publishes a window request (a "want") in its shared status page (lifePage). The
+//     request names the part of the region that the writer needs. A goroutine also sends the
+//     request to the owner over a socket.
+//  3. The owner unprotects that part, and marks the request as served in its own status page.
 //  4. The writer's next Poll or PostSend retries the queued requests.
 
 // waitingRequest is a request in the wait queue.
@@ -30,25 +32,26 @@ type waitingRequest struct {
 	inline [rdmaio.MaxInline]byte // a copy of an inline WRITE's data; local then points into it
 }
 
-// waitQueue holds the unfinished requests of one pair, and the state of the pair's last window
-// request. A revocation fails the queued WRITEs, even if the permission is granted again, because a
-// WRITE must never take effect under a later grant.
+// waitQueue holds the unfinished requests of one queue pair. It also records which part of the
+// peer's region the pair last asked to have unprotected. A revocation fails the queued WRITEs, even
+// if the permission is granted again, because a WRITE must never take effect under a later grant.
 type waitQueue struct {
 	waiting []waitingRequest // a ring buffer of SendQueueDepth requests, allocated on first use
 	first   int
 	queued  int
 	grant   uint64 // the grant under which the requests were posted
-	want    uint64 // the last window request: a counter in the high 32 bits, the part in the low 32
+	want    uint64 // the last request to unprotect: a counter in the high 32 bits, the part in the low 32
 	stalled bool   // a store to the requested part was denied, so the writer waits for the owner
 }
 
-// wholePart is the part size for a region without a window. It is so large that the whole region
-// lies in part 0.
+// wholePart is the part size for a region that is made writable as a whole. It is so large that the
+// whole region lies in part 0.
 const wholePart = 1 << 62
 
-// postToWindow posts a request to a pair that has a window or queued requests. The fast path writes
-// at once, if the queue is empty and the WRITE lies in the part that was last requested. Otherwise
-// the request goes through the wait queue.
+// postToWindow posts a request to a queue pair that has queued requests, or whose region is
+// writable only a few parts at a time. The fast path writes at once, if the queue is empty and the
+// WRITE lies in the part that was last requested. Otherwise the request goes through the wait
+// queue.
 func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
 	t, n := q.target, uint64(len(wr.Local))
 	if q.queued == 0 {
@@ -132,7 +135,7 @@ func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done 
 		n := min(len(w.local)-w.done, int((part+1)*t.part-at))
 		switch {
 		case life.dead():
-			p.news.Store(1) // so that the owner loop processes the death at its next poll
+			p.news.Store(1) // so that the Provider's next poll processes the death
 			return rdmaio.RetryExceeded, true
 		case q.grant == 0 || atomic.LoadUint64(q.mayWrite) != q.grant:
 			return rdmaio.RemoteAccessError, true
@@ -161,8 +164,8 @@ func (q *queuePair) writeThrough(w *waitingRequest) (status rdmaio.Status, done 
 	return rdmaio.Success, true
 }
 
-// publishWant publishes a new window request in this process's life page, so that the owner moves
-// its window to the part.
+// publishWant asks the region's owner to make the given part of the region writable. It publishes
+// the request in this process's shared status page (lifePage).
 func (q *queuePair) publishWant(part uint64) {
 	word := &q.owner.life.wants[q.peer][q.pd]
 	q.want = (*word>>32+1)<<32 | part

@@ -18,7 +18,7 @@ type Config struct {
 	// MinLatency and MaxLatency are the bounds of the one-way delay of a request or an answer. Each
 	// delay is drawn uniformly between them.
 	MinLatency, MaxLatency int64
-	// RetryTime is how long a pair waits for an answer before the request completes as
+	// RetryTime is how long a queue pair waits for an answer before the request completes as
 	// RetryExceeded. It must be more than four times MaxLatency. 0 means DefaultRetryTime.
 	RetryTime int64
 	// MinNotice and MaxNotice are the bounds of the time from a process's death until a peer gets
@@ -34,7 +34,7 @@ type Config struct {
 	// promises. overtake.go lists the guarantees that hold even with overtaking.
 	Overtaking float64
 	// LateWrites lets a WRITE that was posted before a revocation take effect after the permission
-	// is granted again. The contract forbids this. The option is for testing code that should not
+	// is granted again. Package rdmaio forbids this. The option is for testing code that should not
 	// depend on that rule.
 	LateWrites bool
 	// SendQueue is the depth of each pair's send queue. 0 means DefaultSendQueue.
@@ -42,7 +42,7 @@ type Config struct {
 }
 
 const (
-	// DefaultRetryTime is 4 ms, which is about what a card takes with its usual timeouts.
+	// DefaultRetryTime is 4 ms, which is about what an RDMA card takes with its usual timeouts.
 	DefaultRetryTime = 4_000_000
 	// DefaultSendQueue is the depth of a send queue if Config.SendQueue is 0.
 	DefaultSendQueue = 256
@@ -62,7 +62,8 @@ type Network struct {
 	cut     [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
 	blocked [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool // set by BlockRequests
 	delay   [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]int64
-	// torn and refused count the torn and the refused WRITEs in each protection domain, for Placed.
+	// The fields torn and refused count the torn and the refused WRITEs in each protection domain.
+	// Network.Placed returns these counts.
 	torn, refused [rdmaio.MaxPDs]uint64
 	unfenced      [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
 }

@@ -10,7 +10,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// side is a Provider with one region and a pair to each peer.
+// side is a Provider with one region and a queue pair to each peer.
 type side struct {
 	*Provider
 	mem   []byte

@@ -13,8 +13,9 @@ import (
 	"exchange/internal/names"
 )
 
-// caller is the goroutine that keeps a TCP connection to one peer. It asks the peer for gates on
-// behalf of the owner loop, and detects the peer's death.
+// caller is the goroutine that keeps a TCP connection to one peer. Over that connection, it asks
+// the peer for RDMA queue pairs to connect to (see the type gate). It also detects the peer's
+// death.
 //
 // A broken connection alone does not prove a death, and neither does a host that is silent. But a
 // process listens as long as it lives. So if its host refuses a connection to the address where it
@@ -115,8 +116,8 @@ func (c *caller) greet(conn net.Conn) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// converse sends the requests for gates as they become due, while another goroutine reads the
-// peer's messages. It returns when the connection breaks.
+// converse sends this process's requests to connect queue pairs as they become due, while another
+// goroutine reads the peer's messages. It returns when the connection breaks.
 func (c *caller) converse(conn net.Conn) error {
 	c.peer.setProblem(nil)
 	c.peer.askAgain()

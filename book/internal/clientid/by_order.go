@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// searchedOutcomes is how many of a table's newest outcomes a search by order id covers. It
-	// must be a power of two.
+	// searchedOutcomes is how many of a table's newest outcomes (ended orders) a search by order id
+	// covers. It must be a power of two.
 	searchedOutcomes = 1 << 20
 	// A table with fewer than indexedFrom outcomes indexes them only when a search needs them. A
 	// larger table indexes new outcomes in batches of indexedAtOnce. So no command has to index
@@ -65,10 +65,10 @@ func (t *Table) index() (oldest int) {
 	return oldest
 }
 
-// unchain removes an order's earlier outcome from a chain, before a newer outcome of that order is
-// added. A search would never reach the earlier outcome. Without this removal, a client could make
-// a chain as long as it likes, because each request about an order of an older table adds a copy of
-// the outcome (Store.AddOver).
+// unchain removes an order's earlier outcome from a hash chain, before a newer outcome of that
+// order is added. A search would never reach the earlier outcome. Each request about an order of an
+// older table adds a copy of the outcome (Store.AddOver). So without this removal, a client could
+// make a chain as long as it likes.
 func (t *Table) unchain(link *uint32, id uint64, oldest int) {
 	for older := t.byOrder.older; int(*link) >= oldest; {
 		next := &older[int(*link)&(len(older)-1)]
@@ -96,8 +96,9 @@ func (t *Table) ofOrder(id uint64) *Outcome {
 	return nil
 }
 
-// OfOrder returns the outcome of the order with an order id, from the present table or the sealed
-// table. It returns nil if it finds none. The result is valid until the next call.
+// OfOrder returns the outcome of the order with an order id, or nil if it finds none. It searches
+// the current table, and then the previous table if that is still in memory (s.sealed). The result
+// is valid until the next call.
 func (s *Store) OfOrder(id uint64) *Outcome {
 	if r := s.present.ofOrder(id); r != nil {
 		return r

@@ -91,7 +91,7 @@ func (s *Store) linkNames(slots []uint32) (duplicate *Order) {
 }
 
 // OfSession overwrites dst with the slots of a session's open orders, oldest first, and returns it.
-// open must be the number of those orders.
+// The argument open must be the number of those orders.
 //
 // A separate list for each session would slow down every order. So OfSession scans Store.owners,
 // which is only 1/64 of the size of the table of orders.

@@ -2,15 +2,15 @@ package levels
 
 import "math/bits"
 
-// A firm could fill one side of a book with levels that have only hidden orders. A search for the
-// next visible level must not walk over all of them. So each node of a ladder's tree marks the
-// children that lead only to such levels, in node.hidden. A ladder without such levels has no
-// marks, and spends no time on them.
+// A firm could fill one side of a book with price levels that have only hidden orders. A search for
+// the next visible level must not walk over all of them. The levels of one side (a ladder) are
+// indexed by a tree. Each node of that tree has a bit in node.hidden for each child that leads only
+// to hidden levels. A ladder without such levels has no bits set, and spends no time on them.
 
 func (n *node) allHidden() bool { return n.hidden == n.present }
 
-// noteHidden updates the ladder's count of hidden levels and the marks in its tree, after a level
-// was added, changed or removed.
+// noteHidden is called after a price level was added to l, changed or removed. It updates l's count
+// of the levels that have only hidden orders, and the bits for them in l's tree (node.hidden).
 func (s *Store) noteHidden(l *Ladder, lv *Level) {
 	if hidden := lv.Seen == 0 && lv.Count != 0; hidden && !lv.hidden {
 		l.hidden, lv.hidden = l.hidden+1, true
@@ -66,8 +66,8 @@ func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	return 0
 }
 
-// ShowsNear reports whether the leaf that covers a price has a level with a visible order. If so, a
-// level at that price needs no new node.
+// ShowsNear reports whether the tree's leaf node for a price already has a price level with a
+// visible order. If so, a level at that price needs no new node.
 func (s *Store) ShowsNear(instrument uint16, ladder uint8, price int64) bool {
 	leaf := &s.nodes.nodes[s.nodes.leaf(&s.ladders[instrument][ladder], KeyOf(ladder, price))]
 	return !leaf.allHidden()

@@ -20,7 +20,7 @@ type Store struct {
 	orders []Order
 	terms  []Terms
 	levels []Level // one element for each slot, so a resting order never lacks a level
-	// free and freeLevel are the heads of the lists of free slots and free levels.
+	// The fields free and freeLevel are the heads of the lists of free slots and free levels.
 	free, freeLevel uint32
 	// The field used counts the slots that are taken. The field linked is the highest index that
 	// has been added to the free lists. Slots and levels above that index have never been used.
@@ -42,9 +42,9 @@ type Store struct {
 const OrderBytes = int64(unsafe.Sizeof(Order{})+unsafe.Sizeof(Terms{})+unsafe.Sizeof(Level{})) +
 	4*(chainsPerOrder+2) + 2
 
-// NewStore returns an empty store for the given numbers of resting orders, ladder nodes and
-// instruments. It has one extra slot for the incoming order. It reuses each table of old that has
-// the right size.
+// NewStore returns an empty store for the given numbers of resting orders, nodes of the price
+// trees, and instruments. It has one extra slot for the incoming order. It reuses each table of the
+// argument old that has the right size.
 func NewStore(resting, nodes, instruments int, old *Store) Store {
 	n := resting + 2
 	s := Store{
@@ -80,7 +80,7 @@ func (s *Store) addFreeSlots(n int) {
 	s.linked = last
 }
 
-// AddInstrument adds empty ladders for the next instrument number.
+// AddInstrument adds empty lists of price levels (ladders) for the next instrument number.
 func (s *Store) AddInstrument() { s.ladders = append(s.ladders, [Ladders]Ladder{}) }
 
 // Len returns how many slots are taken.
@@ -95,14 +95,15 @@ func (s *Store) Terms(slot uint32) *Terms { return &s.terms[slot] }
 // Level returns the level with an index. Index 0 stands for no level, and has no price or orders.
 func (s *Store) Level(index uint32) *Level { return &s.levels[index] }
 
-// Of returns an instrument's ladders.
+// Of returns an instrument's ladders, which are its sorted lists of price levels.
 func (s *Store) Of(instrument uint16) *[Ladders]Ladder { return &s.ladders[instrument] }
 
-// First returns the slot of the first order in a ladder, or 0 if the ladder is empty.
+// First returns the slot of the first order in a ladder, such as one side of a book. It returns 0
+// if the ladder is empty.
 func (s *Store) First(l *Ladder) uint32 { return s.levels[l.Best].Head }
 
-// After returns the slot of the next order in the same ladder, which may be at the next level. It
-// returns 0 after the ladder's last order.
+// After returns the slot of the next order in the same ladder, such as one side of a book. That
+// order may be at the next price level. After returns 0 after the ladder's last order.
 func (s *Store) After(slot uint32) uint32 {
 	o := &s.orders[slot]
 	if o.Next != 0 {
@@ -111,8 +112,8 @@ func (s *Store) After(slot uint32) uint32 {
 	return s.levels[s.levels[o.Level].Worse].Head
 }
 
-// All yields the slots of the orders in all ladders. Within each ladder, the order with the highest
-// priority comes first.
+// All yields the slots of the orders in all ladders (lists of price levels) of all instruments.
+// Within each ladder, the order with the highest priority comes first.
 func (s *Store) All(yield func(slot uint32) bool) {
 	for i := range len(s.ladders) * Ladders {
 		for slot := s.First(&s.ladders[i/Ladders][i%Ladders]); slot != 0; slot = s.After(slot) {
@@ -123,16 +124,18 @@ func (s *Store) All(yield func(slot uint32) bool) {
 	}
 }
 
-// KeepNodes makes n free ladder nodes unavailable. n is the size of this replica's node table minus
-// the market's bound on nodes, so that replicas with different tables accept the same orders. n is
-// negative if the table is smaller than the bound.
+// KeepNodes makes n free nodes of the price trees unavailable. n is the size of this replica's node
+// table minus the market's limit on nodes. So replicas with different tables accept the same
+// orders. n is negative if the table is smaller than the limit.
 func (s *Store) KeepNodes(n int) { s.nodes.kept = n }
 
-// HasRoom reports whether the bound on nodes allows one more level, whatever its price is.
+// HasRoom reports whether the limit on the nodes of the price trees allows one more price level,
+// whatever its price is.
 func (s *Store) HasRoom() bool { return s.nodes.hasRoom() }
 
 // LastRoom is like HasRoom, but also counts the small reserve of nodes beyond the bound.
 func (s *Store) LastRoom() bool { return s.nodes.hasRoomWithReserve(s.nodes.kept) }
 
-// NodesLeft returns how many more ladder nodes can be used before HasRoom returns false.
+// NodesLeft returns how many more nodes of the price trees can be used before HasRoom returns
+// false.
 func (s *Store) NodesLeft() int { return len(s.nodes.free) - s.nodes.kept - 4*LadderHeight }

@@ -6,8 +6,9 @@ import (
 	"exchange/consensus"
 )
 
-// An empty member has learned of another cluster first. It must move to the cluster of the member
-// that has an operator's request, because that member cannot begin a ballot without it.
+// A member with an empty journal has first learned of another cluster. An operator then asks a
+// second member to continue from its own journal. The empty member must join the second member's
+// cluster, because that member cannot begin a vote on a new epoch alone.
 func TestAnOrderReachesAnEmptyMemberOfAnotherCluster(t *testing.T) {
 	of := func(id int, founded, log uint64) *Member {
 		record := Record{Directory: log, Begun: Epoch{Number: 1, Origin: Origin{Founded: founded}}, Log: log, Entered: log}

@@ -8,8 +8,8 @@ import (
 	"exchange/internal/server/ports"
 )
 
-// A replica that has left its epoch and waits for the others must pass /healthz. Otherwise a
-// liveness probe would kill it.
+// A replica that has lost its majority and waits for the other replicas must pass /healthz.
+// Otherwise a liveness probe would kill it.
 func TestAReplicaThatWaitsForOthersIsHealthy(t *testing.T) {
 	r := &Replica{loop: new(replica.Replica), Published: func() int64 { return 1 }}
 	if fault := r.stuck(int64(time.Hour)); fault != "" {

@@ -52,8 +52,8 @@ func (u untouched) Config() *config.Config { return u.cfg }
 // nameServer is a fake name service whose answers the test sets.
 type nameServer struct{ answers sync.Map }
 
-// set chooses the result of a lookup of name: an address, an error, or a channel for which the
-// lookup waits.
+// set chooses the result of a lookup of name. The argument answer is an address, an error, or a
+// channel for which the lookup waits.
 func (n *nameServer) set(name string, answer any) { n.answers.Store(name, answer) }
 
 func (n *nameServer) lookup(_ context.Context, name string) ([]netip.Addr, error) {

@@ -6,8 +6,8 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// standbyMetrics returns how much a takeover by each other site would lose. Only the leader has
-// these metrics.
+// standbyMetrics returns, for each other site, how much of the log would be lost if that site took
+// over now. Only the leader has these metrics.
 func standbyMetrics(sites []replicaapi.Standby) (all []metric) {
 	for _, s := range sites {
 		age := float64(s.Lag) / 1e9

@@ -2,9 +2,9 @@ package peers
 
 import "slices"
 
-// stateSettings lists the settings that are part of the replicated state from
-// book.ReferenceBehaviour on. Each replica then compares them with the state, and not with the
-// other replicas' files.
+// stateSettings lists the settings that are part of the replicated state from cluster version 12
+// on. Each replica then compares them with that state, and not with the other replicas'
+// configuration files.
 var stateSettings = []string{"instruments", "participants", "fix_sessions", "ouch_accounts", "day"}
 
 // compareSettings stores the settings in which another replica differs from this one, and logs a

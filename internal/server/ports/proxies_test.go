@@ -11,8 +11,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// The limits per address apply to each client of a proxy separately. The ports http and admin do
-// not accept a PROXY header, so nobody can claim a member's address there.
+// The limits per address apply to each client of a proxy separately. The ports "http" and "admin"
+// do not accept a PROXY header, so nobody can claim a member's address there.
 func TestWhichPortsTakeTheProxyProtocol(t *testing.T) {
 	cfg := config.Default()
 	cfg.Access.ProxyNetworks = []string{"127.0.0.0/8"}

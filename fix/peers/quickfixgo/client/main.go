@@ -18,8 +18,8 @@ import (
 	"github.com/quickfixgo/quickfix/store/file"
 )
 
-// result is what a client has observed during its run. The clients of all engines print these
-// fields.
+// result is what a client has observed during its run. The test clients for the other FIX engines
+// print the same fields.
 type result struct {
 	Engine     string   `json:"engine"`
 	Sent       int      `json:"sent"`
@@ -48,7 +48,7 @@ type client struct {
 	result  result
 }
 
-// filled is the content that client.numbers has for a session message or a GapFill.
+// The constant filled is the content that client.numbers has for a session message or a GapFill.
 const filled = "session message or gap fill"
 
 const (
