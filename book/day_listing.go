@@ -29,8 +29,8 @@ func (l Listing) apply(m *Market) Reason {
 }
 
 // limitNow returns the limit on instruments or participants that applies under these rules. That is
-// normally the first argument. Before ReferenceBehaviour, it is the second argument if that is
-// lower and is not 0.
+// normally the parameter limit. Before the cluster version ReferenceBehaviour, it is the parameter
+// earlier, if that value is lower and is not 0.
 func (rules rulesVersion) limitNow(limit, earlier int) int {
 	if !rules.hasHigherListingLimits() && earlier > 0 {
 		return min(limit, earlier)
@@ -73,9 +73,9 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 	m.tradingState(number, in.State)
 }
 
-// onOpenFeed is like onFeed, but from ReferenceBehaviour on it does nothing after the day's last
-// feed message. Subscribers miss nothing, because the next day's feed begins with all instruments
-// and their states.
+// onOpenFeed makes the event a feed message, as onFeed does. From the cluster version
+// ReferenceBehaviour on, it does nothing after the day's last feed message. Subscribers miss
+// nothing, because the next day's feed begins with all instruments and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
 	if m.phase != EndOfMessages || !m.rules.keepsEndedFeedSilent() {
 		m.onFeed(e, message)
@@ -137,9 +137,10 @@ func pointOfDay(code byte) int {
 func (m *Market) systemEvent() {
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
 	newDay := now >= end && m.cmd.Code == StartOfMessages
-	// Unfinished auctions, matching and mass cancels must be completed at once before the day ends.
-	// From IsolationBehaviour on, they may continue after EndOfMarketHours, and the leader normally
-	// waits for them before it proposes a later system event.
+	// Unfinished auctions, matching and mass cancels must be completed in this command, before the
+	// day ends. From the cluster version IsolationBehaviour on, that work may continue after
+	// EndOfMarketHours. The leader then normally waits for the work to finish before it proposes a
+	// later system event.
 	if !m.rules.hasWorkBudget() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
@@ -171,8 +172,8 @@ func (m *Market) systemEvent() {
 }
 
 // newDay resets the day's state: it frees all client order ids except those of open orders, and
-// forgets the day's trades. If a NewDay command began the day, the market keeps the outcomes of the
-// old day's orders for status requests.
+// forgets the day's trades. If a NewDay command began the day, newer cluster versions remember how
+// the old day's orders ended, for status requests.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
 	if m.opening.busy && m.rules.keepsPastOutcomes() {
@@ -193,7 +194,7 @@ func (m *Market) newDay() {
 	m.finishTakeOver()
 }
 
-// takeOver registers an open order's client order id and details for the new day.
+// takeOver registers an open order's client order id and optional fields (details) for the new day.
 func (m *Market) takeOver(slot uint32) {
 	o := m.order(slot)
 	m.ids.TakeOver(o.Session, &o.Entry)
@@ -206,9 +207,9 @@ func (m *Market) takeOver(slot uint32) {
 	}
 }
 
-// finishTakeOver is called after takeOver has run for all open orders. It keeps the details
-// (optional order fields) that each session sent last, and frees the old details that nothing
-// refers to.
+// finishTakeOver is called after takeOver has run for all open orders. It keeps the optional order
+// fields (details) that each session sent last. It frees the old day's details that nothing refers
+// to.
 func (m *Market) finishTakeOver() {
 	for i := range m.sessions.All {
 		m.details.takeOver(&m.sessions.All[i].Details, m.opening.kept)

@@ -7,17 +7,17 @@ import (
 
 // day holds the state of the current trading day.
 type day struct {
-	bounds Bounds // zero if no SetBounds has been applied
+	bounds Bounds // the table sizes from the last SetBounds command; zero if there was none
 	// began is the time at which the day began, in ns since the Unix epoch, or 0 if it is not
 	// known.
 	began int64
-	// session is the id of the current feed session. streams is the id of the feed session on the
-	// day of the last reset of all sequence numbers. If either is empty, the replicas use the id
-	// from their configuration.
+	// session is the id of the current feed session. The field streams is the id that the feed
+	// session had when all sequence numbers were last reset. If either is empty, the replicas use
+	// the id from their configuration.
 	session, streams ClientID
-	// next and reset store a NewDay command that waits for this day's orders to end. next is the id
-	// of the next feed session, and is empty if no NewDay is waiting. reset is true if the command
-	// resets all sequence numbers.
+	// The fields next and reset store a NewDay command that waits for this day's orders to end.
+	// next is the id of the next feed session, and is empty if no NewDay is waiting. reset is true
+	// if the command resets all sequence numbers.
 	next  ClientID
 	reset bool
 }
@@ -37,7 +37,7 @@ func (m *Market) Streams() string { return m.day.streams.Text() }
 
 // DayBegan returns the time at which the trading day began, in ns since the Unix epoch, or 0 if it
 // is not known. If the cluster version was raised from 1 during this day, it returns the time of
-// that change.
+// that change. SetTime also alters the value.
 func (m *Market) DayBegan() int64 { return m.day.began }
 
 // nextDay applies a NewDay command. It takes these steps, and skips the system events that the day
@@ -83,7 +83,8 @@ func (m *Market) pointOfNewDay(code byte) {
 	m.systemEvent()
 }
 
-// changeDay does steps 2 to 4 of nextDay. The reports in m.out[from:] have no drop copies yet.
+// changeDay ends the old feed session, resets the sequence numbers that are due, and begins the new
+// feed session (steps 2 to 4 of nextDay). The reports in m.out[from:] have no drop copies yet.
 func (m *Market) changeDay(from int) {
 	session, reset := m.day.next, m.day.reset
 	m.day.next = ClientID{}

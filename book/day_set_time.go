@@ -31,8 +31,8 @@ func (m *Market) setTime() {
 	}
 	limit := func(past *int64) { *past = min(*past, now) }
 
-	// Always change day.began, if only by 1 ns. So if two snapshots have the same day.began, a
-	// reader of the journal knows that the time was not set back between them.
+	// Add 1 ns to day.began, or lower it to the new time. A reader of the journal can then notice,
+	// from the different values in two snapshots, that the time was set back between them.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
 	limit(&m.capture.horizon.earlier)
@@ -41,7 +41,8 @@ func (m *Market) setTime() {
 	for _, v := range m.venue.of {
 		shift(&v.endsAt)
 		limit(&v.indicatedAt)
-		// The operator's phase stays until the calendar's next change of phase after the new time.
+		// A trading phase that an operator has set stays in effect until the calendar's first
+		// change of phase after the new time.
 		if v.origin != fromCalendar && v.point > now {
 			v.point, v.origin = now, fromSetTime
 		}

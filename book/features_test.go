@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-// feature names the stories that demonstrate a feature of the book, and the patterns that these
-// stories must contain. In a pattern, (?m) makes ^ and $ match at each line, and (?s) lets a dot
-// match a newline.
+// feature names the stories (test scripts with their expected output) that demonstrate a feature of
+// the book. It also has the patterns that these stories must contain. In a pattern, (?m) makes ^
+// and $ match at each line, and (?s) lets a dot match a newline.
 type feature struct {
 	stories  string
 	patterns []string
 }
 
-// shown has an entry for each feature in the table of docs/book.md.
+// The map shown has an entry for each feature in the table of docs/book.md.
 var shown = map[string]feature{
 	"limit orders with price-time priority": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
@@ -157,9 +157,9 @@ var shown = map[string]feature{
 	}},
 }
 
-// Each feature that docs/book.md lists must have stories that demonstrate it. Each story must
-// belong to a feature, except the stories in faults_elsewhere, which cover bugs of other order
-// books.
+// Each feature that docs/book.md lists must have stories (test scripts) that demonstrate it. Each
+// story must belong to a feature. The exception is the stories in faults_elsewhere, which cover
+// bugs of other order books.
 func TestFeaturesHaveStories(t *testing.T) {
 	doc, err := os.ReadFile("../docs/book.md")
 	if err != nil {

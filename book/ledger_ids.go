@@ -9,8 +9,8 @@ import (
 )
 
 // From cluster version 15 on, the market keeps the id of every transfer for ever, and refuses new
-// transfers once it has maxLastingIDs. The replica's loop never does work in proportion to the
-// number of ids:
+// transfers once it has maxLastingIDs. The replica's loop must not be delayed by the large number
+// of ids:
 //
 //   - The ids are stored in append-only chunks. A StateCopy shares the chunks, and another
 //     goroutine writes them into the snapshot.
@@ -29,8 +29,8 @@ const (
 type lastingIDs struct {
 	idChunks
 	count int
-	// sum is the hash of all transfers, and the field tables is an index by transfer id. Both are
-	// rebuilt after a restore.
+	// sum is the hash of all transfers. The field tables holds the hash tables that find a transfer
+	// by its id. Both are rebuilt after a restore.
 	sum    uint64
 	tables []idTable
 }

@@ -30,7 +30,7 @@ type Market struct {
 	delivery delivery
 	capture  capture
 
-	// copied is the index in the slice out of the first event that still needs its drop copies.
+	// The field copied is the index in m.out of the first event that still needs its drop copies.
 	copied     int
 	details    *DetailsTable
 	sweeps     sweeps
@@ -42,7 +42,7 @@ type Market struct {
 	venue      venue
 	outage     outage
 	apiKeys    apiKeys
-	carrying   pass // the scan of open orders that follows a SealIDs (session_id_seal.go)
+	carrying   pass // the scan that moves the ids of open orders to a new table (session_id_seal.go)
 	work       work
 	matching   matching
 	waiting    waitingRequests
@@ -59,29 +59,34 @@ type Market struct {
 	// collects its events.
 	cmd *Command
 	out []Event
-	// keptUpTo is the index in the slice out of the first event that keepReports has not processed.
+	// keptUpTo is the index in m.out of the first event that keepReports has not yet examined for
+	// reports to store.
 	keptUpTo int
-	// Order details (optional fields) count against their session's share of the DetailsTable.
-	// chargedDetails is the first details number that has not been counted yet.
+	// Each set of optional order fields gets a number in the DetailsTable, and counts against its
+	// session's share of that table. chargedDetails is the first such number that has not been
+	// counted yet.
 	chargedDetails uint32
-	// electedFirst and electedLast are the ends of a list of triggered stops, as slots (0 if the
-	// list is empty). These stops enter the book before the command ends. Only versions before
-	// IsolationBehaviour use the list.
+	// electedFirst and electedLast are the slots of the first and the last order in a list of
+	// triggered stops, or 0 if the list is empty. These stops enter the book before the command
+	// ends. Only cluster versions before IsolationBehaviour use the list.
 	electedFirst, electedLast uint32
-	// lastPrevented is the last trade that self-trade prevention has prevented.
+	// lastPrevented has the quantity and price of the last trade that self-trade prevention has
+	// prevented. It is zero unless prevention did so by reducing both orders (Market.decrement).
 	lastPrevented prevented
-	// request holds a changed copy of the command, while cmd points to that copy.
+	// The field request holds a changed copy of the command, while cmd points to that copy.
 	request Command
-	// revised holds the copy of the command that followRevision has converted to the instrument's
-	// current tick and lot.
+	// The field revised holds a copy of the command that followRevision has converted to the
+	// instrument's current tick and lot.
 	revised Command
 	limits  Limits
 	// maxOpenOrders is the maximum number of open orders under the bounds in effect.
 	maxOpenOrders int
-	// fewNodes is half of the bound on price nodes (see Limits.PriceNodes). When fewer nodes are
-	// free, each participant may use only its share of them (order_quota.go).
+	// fewNodes is half of the limit on the tree nodes that index price levels (see
+	// Limits.PriceNodes). When fewer nodes are free, newer cluster versions limit each participant
+	// to its share of them (order_quota.go).
 	fewNodes int
-	// ahead holds the prefetch state of the next commands (market_lookahead.go).
+	// The field ahead holds the state of memory prefetching for the next commands
+	// (market_lookahead.go).
 	ahead       [aheadRing]levels.Ahead
 	statusSlots []uint32 // reusable memory for the orders in the answer to a mass status
 }
@@ -92,7 +97,7 @@ type counters struct {
 	time                      int64
 	trades                    uint64
 	match, order, ref, volume uint64
-	stream                    uint64 // rolling hash
+	stream                    uint64 // rolling hash of all commands and their events
 	resting                   uint64
 	skipped                   uint64 // how many order ids were skipped after restores and takeovers
 }
@@ -215,7 +220,8 @@ func (m *Market) dispatch() {
 	}
 }
 
-// chargeDetails counts the order details that the command has added against its session's share.
+// chargeDetails counts the optional order fields that the command has stored against its session's
+// share of the DetailsTable.
 func (m *Market) chargeDetails() {
 	added := m.details.next - m.chargedDetails
 	if added == 0 {
@@ -322,9 +328,9 @@ func (m *Market) executeKind(kind CommandKind) {
 		if m.cmd.Code == holdsCalls && m.rules.handlesOutages() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
-		// A Tick with a Code has a special purpose, such as SetTime, and may come before a halt or
-		// a cancel that is due. So from TurnsBehaviour on, it does not continue the matching of a
-		// large order.
+		// A Tick with a Code has a special purpose, such as SetTime. It may be applied before a
+		// halt or a cancel that is due. So from the cluster version TurnsBehaviour on, such a Tick
+		// does not continue the matching of a large order.
 		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.tradesOnPlainTicksOnly())
 		m.continueCarrying()
 	}
@@ -398,7 +404,8 @@ func (m *Market) InstrumentBySymbol(symbol string) (uint16, bool) { return m.ref
 // ParticipantByName returns the number of the participant with the given name.
 func (m *Market) ParticipantByName(name string) (uint16, bool) { return m.ref.ByName(name) }
 
-// NumParticipants returns how many participants there are; they are numbered from 1.
+// NumParticipants returns how many participants there are, including removed ones. They are
+// numbered from 1.
 func (m *Market) NumParticipants() int { return len(m.ref.Participants) - 1 }
 
 // Participant returns a participant's name.

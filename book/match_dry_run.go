@@ -38,9 +38,9 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Re
 	return why
 }
 
-// endVoids cancels the void orders (expired, or waiting to be cancelled) that the last dry run met,
-// if the budget covers that work. Otherwise they would count against MaxFillsAtOnce when the dry
-// run is repeated.
+// endVoids cancels the resting orders that the last dry run found to be void (expired, or waiting
+// to be cancelled). It does so only if the command's work budget allows it. If these orders stayed,
+// they would count against MaxFillsAtOnce when the dry run is repeated.
 func (m *Market) endVoids() {
 	steps := len(m.matching.voids) * m.work.fill
 	if !m.work.affords(steps) {
@@ -52,7 +52,8 @@ func (m *Market) endVoids() {
 	m.work.complete(steps)
 }
 
-// trialReason checks a finished dry run, and returns the result for fillable.
+// trialReason checks the finished dry run t. It returns NoReason if the order can trade the given
+// lots, and otherwise one of the reasons that Market.fillable lists.
 func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool) Reason {
 	o := t.o
 	switch limit := m.fillsReason(o, placed, t.qty, t.notional); {
@@ -80,9 +81,10 @@ type trial struct {
 	o                      *order
 	goal, qty              uint32
 	notional, goalNotional int64
-	// met counts the fills, and the resting orders that would be cancelled instead of filled.
+	// The field met counts the simulated fills, plus the resting orders that would be cancelled
+	// instead of filled.
 	met int
-	// stopped is the reason why matching would stop early, or NoReason.
+	// The field stopped is the reason why matching would stop early, or NoReason.
 	stopped Reason
 }
 
@@ -94,8 +96,8 @@ func (t *trial) fill(price, qty int64) {
 	t.qty, t.notional = t.qty+uint32(qty), t.notional+price*qty
 }
 
-// dryRun simulates the function match until the given number of lots has traded, or until matching
-// would stop. It uses steps of the work budget, but changes no order.
+// dryRun simulates Market.match until goal lots have traded, or until matching would stop. It
+// changes no order, but counts against the limit on one command's work (match_budget.go).
 func (m *Market) dryRun(o *order, goal uint32) trial {
 	t := trial{o: o, goal: min(goal, o.Open)}
 	m.matching.voids = m.matching.voids[:0]
@@ -127,8 +129,8 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 	return t
 }
 
-// meet simulates matching the trial's order with qty lots of a resting order. It reports whether
-// the two orders would trade.
+// meet simulates matching the incoming order t.o with qty lots of the resting order in the given
+// slot. It reports whether the two orders would trade.
 func (m *Market) meet(t *trial, slot, qty uint32) bool {
 	void := m.mayHaveVoid() && m.isVoid(slot)
 	own := void || m.preventsSelfTrade(t.o, slot)
@@ -158,7 +160,8 @@ type reserve struct{ slot, open uint32 }
 // further parts of the icebergs in rotation, and then the hidden orders.
 func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
 	if !m.rules.hasWorkBudget() && t.o.selfTrade() == SelfTradeAllowed {
-		t.fill(lv.Price, lv.Qty) // older rules do not limit the fills, so the level's total is enough
+		// older cluster versions do not limit the number of fills, so the level's total is enough
+		t.fill(lv.Price, lv.Qty)
 		return
 	}
 	slot, reserves := lv.Head, m.matching.reserves[:0]

@@ -23,18 +23,19 @@ import (
 //     several parts in one fill. Every order gets the same quantity as it would part by part.
 
 const (
-	// stopsPerFirm is how many stop orders a participant may have open in an instrument.
+	// stopsPerFirm is how many stop orders a participant may have open in an instrument, from the
+	// cluster version TurnsBehaviour on.
 	stopsPerFirm = 1 << 14
-	// chargedSteps is how much work may be charged to a participant before its orders give way to
-	// waiting requests. It equals the budget of 16 Ticks.
+	// chargedSteps is how much matching work may be counted against a participant before its orders
+	// must let waiting requests go first. It equals the work budget of 16 Ticks (match_budget.go).
 	chargedSteps = 16 * savedSteps
 	// singleParts is how many parts of other firms' icebergs an order trades one by one, before
 	// several parts are merged into one fill.
 	singleParts = 1024
 )
 
-// shareSizes holds the limits for one firm in a busy instrument. They are variables so that tests
-// can make them smaller.
+// shareSizes holds the limits that keep one firm from delaying others in an instrument with
+// unfinished matching. They are variables so that tests can make them smaller.
 type shareSizes struct{ stops, charged, parts, waiting, waitingPerFirm int }
 
 var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaiting, waitingPerFirm}
@@ -46,8 +47,8 @@ func (m *Market) stopsUsed(instrument, session uint16) bool {
 	return m.rules.sharesStops() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
 }
 
-// charge is the work, in budget steps, that one participant's orders have caused while requests or
-// triggered stops were waiting. nextRequest resets the charges.
+// charge is the work that one participant's orders have caused while requests or triggered stops
+// were waiting. Its unit is the step of match_budget.go. nextRequest resets the charges.
 type charge struct {
 	participant uint16
 	steps       int64
@@ -61,8 +62,8 @@ func (b *backlog) findCharge(participant uint16) (at int, found bool) {
 	})
 }
 
-// hasWaiters reports whether requests or triggered stops are waiting in a busy instrument. It is
-// always false before TurnsBehaviour.
+// hasWaiters reports whether requests or triggered stops are waiting for an instrument's unfinished
+// matching. It is always false before the cluster version TurnsBehaviour.
 func (m *Market) hasWaiters(instrument uint16) bool {
 	b := &m.venue.of[instrument].backlog
 	return b.busy && m.rules.sharesWork() && (b.line.len != 0 || m.orders.Of(instrument)[levels.Elected].Best != 0)
@@ -82,8 +83,8 @@ func (m *Market) charge(o *order, steps int) {
 	b.charges[at].steps += int64(steps)
 }
 
-// chargeOwnFill charges a firm for a trade with itself. If the trade's price may move trailing
-// stops, the charge includes the cost of checking all of them.
+// chargeOwnFill counts the work of a firm's trade with itself against that firm. If the trade's
+// price may move trailing stops, it adds the work of checking all of them.
 func (m *Market) chargeOwnFill(o *order, price int64) {
 	steps, t := m.work.fill, &m.trails[o.Instrument]
 	if price != m.ref.Instruments[o.Instrument].Day.Last &&
@@ -93,16 +94,17 @@ func (m *Market) chargeOwnFill(o *order, price int64) {
 	m.charge(o, steps)
 }
 
-// chargeRetry is called when the order o has come to rest, so that the all-or-none orders are tried
-// again. It charges o's participant one step for each of its own all-or-none orders.
+// chargeRetry is called when the order o has entered the book. If the all-or-none orders must now
+// be tried again, it counts work against o's participant: one step for each of that participant's
+// own all-or-none orders.
 func (m *Market) chargeRetry(o *order) {
 	if v := m.venue.of[o.Instrument]; v.backlog.retry[1-o.Side] {
 		m.charge(o, int(v.positions.Get(m.sessions.All[o.Session].Participant).AllOrNone)*m.work.look)
 	}
 }
 
-// isCharged reports whether any participant has a charge in the order's instrument. It is a cheap
-// test that saves the call of mustGiveWay for most orders.
+// isCharged reports whether work is counted against any participant in the order's instrument. It
+// is a cheap test that saves the call of mustGiveWay for most orders.
 func (m *Market) isCharged(o *order) bool { return len(m.venue.of[o.Instrument].backlog.charges) != 0 }
 
 // mustGiveWay reports whether an order must let the waiting requests and triggered stops go first,
@@ -114,9 +116,9 @@ func (m *Market) mustGiveWay(o *order) bool {
 		!planted.Bug("no firm gives way")
 }
 
-// giveWay queues an incoming order after the requests that are waiting now, and returns paused. The
-// order's remainder is later matched like a new order. giveWay returns BookFull if no more orders
-// may be open.
+// giveWay queues an incoming order after the requests that are waiting now, and returns the special
+// reason "paused". The order's remainder is later matched like a new order. giveWay returns
+// BookFull if no more orders may be open.
 func (m *Market) giveWay(slot, minimum uint32) Reason {
 	if m.Resting() >= m.maxOpenOrders {
 		return BookFull
@@ -127,9 +129,12 @@ func (m *Market) giveWay(slot, minimum uint32) Reason {
 	return paused
 }
 
-// nextRequest returns the first waiting request. It returns nil if no request waits, or if an order
-// in the queue Arrived must go first. Once all the requests to which orders gave way have been
-// executed, nextRequest resets the participants' charges.
+// nextRequest returns the instrument's first waiting request. It returns nil if no request waits,
+// or if an order in the queue levels.Arrived must go first.
+//
+// Orders that caused too much work were queued after some requests (giveWay). Once all those
+// requests have been executed, nextRequest resets the work that is counted against each
+// participant.
 func (m *Market) nextRequest(number uint16) *waitingRequest {
 	b := &m.venue.of[number].backlog
 	r := b.line.first
@@ -147,12 +152,13 @@ func (m *Market) nextRequest(number uint16) *waitingRequest {
 // iceberg trades one part, and then moves to the back of the queue with a new order reference.
 // Snapshots store this struct in its memory layout.
 type rounds struct {
-	// The field "of" is the order reference of the incoming order. The field met counts the iceberg
-	// parts that the order has traded with, at all prices.
+	// The field "of" is the order reference of the incoming order. The field met counts the parts
+	// of other firms' icebergs that the order has traded with, at all prices.
 	of  uint64
 	met int64
-	// The current round consists of the orders at price whose references are at most lastRef.
-	// standsFor is the number of rounds that are merged into the current round.
+	// In one round, each iceberg at the price trades once. The current round consists of the orders
+	// whose references are at most lastRef. standsFor is the number of rounds that are merged into
+	// the current round.
 	price, standsFor int64
 	lastRef          uint64
 }
@@ -190,8 +196,9 @@ func (m *Market) sameFirm(a, b *order) bool {
 }
 
 // sharesSection returns the snapshot section that says how much of its limits each firm has used.
-// It has the iceberg rounds and the charged work of each busy instrument, and each session's count
-// of former UserRefNums.
+// For each instrument with unfinished matching, it has the progress through the icebergs and the
+// work counted against each firm. For each session, it has the count of UserRefNums that are
+// remembered from before a Replace.
 func (m *Market) sharesSection() state.Section {
 	return state.Section{Name: "shares", Empty: !m.rules.sharesWork(), Code: func(c *state.Codec) {
 		for _, number := range m.matching.busy {

@@ -6,8 +6,9 @@ import (
 	"math/big"
 )
 
-// renewed returns the order with the terms that a Replace asks for, or the reject reason. A value
-// changes nothing if it equals the current value, or the value that was last reported to the owner.
+// renewed returns a copy of the order with the terms that a Replace asks for, or the reject reason.
+// A requested value changes nothing if it equals the current value, or the value that was last
+// reported to the owner.
 func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 	r = *o
 	said := func(what uint16) bool { return c.RefTag&what != 0 }

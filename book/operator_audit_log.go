@@ -33,7 +33,8 @@ const (
 	// the limit is fewActionsKept.
 	actionsKept    = 4096
 	fewActionsKept = 64
-	// maxActionText is the length in bytes at which a Subject or a Result is truncated.
+	// maxActionText is the length in bytes at which a Subject or a Result is truncated. The Subject
+	// of a transfer of funds may be longer (subjectRoom).
 	maxActionText = 200
 )
 
@@ -123,8 +124,9 @@ func (a *Action) code(c *state.Codec) {
 	c.Values(&a.Request, &a.Time, &a.Code, &a.Done, &a.Instrument, &a.Orders, &a.Operator, &a.About)
 }
 
-// number sets the Number of each action that was read from a snapshot. The numbers are consecutive,
-// and end at o.count. If they have gaps, routineSection corrects them afterwards.
+// number sets the Number of each action that was read from a snapshot. It assigns
+// consecutive numbers that end at o.count. If the true numbers have gaps, routineSection corrects
+// them afterwards.
 func (o *operations) number(c *state.Codec) {
 	for i := 0; c.Reading && i < len(o.actions); i++ {
 		o.actions[i].Number = o.count - uint64(len(o.actions)-1-i)
@@ -135,7 +137,7 @@ func (o *operations) hashActions(h uint64) uint64 {
 	for _, list := range o.lists() {
 		for i := range list {
 			h = list[i].hash(h)
-			if o.hasRoutine() { // Without routine actions, the numbers can be computed from o.count.
+			if o.hasRoutine() { // Only routine actions, which have separate lists, leave gaps in the numbers.
 				h = state.HashWords(h, list[i].Number)
 			}
 		}

@@ -2,9 +2,9 @@ package book
 
 import "cmp"
 
-// CoverRule is the Record that turns required buying power (require-cover) on or off. If Required
-// is true, the market rejects the orders and replacements of a participant that is not pre-funded,
-// unless its AccountTerms exempt it. Open orders are not affected.
+// CoverRule is the Record that turns the requirement for buying power (require-cover) on or off. If
+// Required is true, the market rejects the orders and replacements of each participant that is not
+// pre-funded. A participant's AccountTerms can exempt it. Open orders are not affected.
 type CoverRule struct {
 	Required bool `record:"required"`
 }
@@ -54,9 +54,9 @@ func (m *Market) minValueReason(p *proposal) Reason {
 }
 
 // secondBoundBelow is for an order that has both a quantity and an amount of money (funds or a
-// budget). It reports whether the one that minValueReason has not checked is worth less than the
-// argument least, the instrument's MinValue. For a stop with funds, it checks the funds. For a
-// market order with funds or a Budget buy, it checks the quantity.
+// budget). minValueReason values only one of the two. secondBoundBelow reports whether the second
+// is worth less than the argument least, the instrument's MinValue. For a stop with funds, it
+// checks the funds. For a market order with funds or a Budget buy, it checks the quantity.
 func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 	u := m.ref.units(p.Instrument)
 	var size int64

@@ -101,7 +101,7 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 }
 
 // amendedFlag returns Amended if an order was replaced or reduced, and otherwise 0. The argument is
-// the order's field Number, which holds that fact in one bit.
+// the order's field Number, which holds that fact in the bit clientid.Amended.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended

@@ -26,8 +26,8 @@ func describedFlow(m *Market, session uint16, next uint64, id byte, fields strin
 	return append(all, c)
 }
 
-// The fields from Describe commands belong to one order only. Neither the session's next order nor
-// an order of another session gets them.
+// A Describe command supplies optional fields, such as Account, for one order only. Neither the
+// session's next order nor an order of another session gets them.
 func TestDescribedOrders(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 1, 2)
 	for i, fields := range []string{fieldsOf("1=A"), "", fieldsOf("58=" + strings.Repeat("x", 300)), fieldsOf("1=A", "58=y")} {

@@ -7,8 +7,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// This file connects orders and change records with the ledger's funds. ledger_funds.go describes
-// the flow. In names, "cover" means buying power, and a participant that "has funds" is pre-funded.
+// This file connects the ledger's funds with orders, and with the Records that transfer funds.
+// ledger_funds.go describes the flow. In names, "cover" means buying power, and a participant that
+// "has funds" is pre-funded.
 
 func (m *Market) accountOf(session uint16) *account {
 	return &m.ledger.accounts[m.sessions.All[session].Participant]
@@ -22,8 +23,8 @@ func (m *Market) Balances(participant uint16) []Balance {
 	return m.ledger.accounts[participant].listBalances()
 }
 
-// Supplies returns the totals of each currency whose Deposited or Unfunded is not 0, sorted by
-// currency.
+// Supplies returns the market-wide totals of each currency, sorted by currency. It leaves out a
+// currency if both Supply.Deposited and Supply.Unfunded are 0.
 func (m *Market) Supplies() []Supply { return m.ledger.listSupplies() }
 
 // MarketCurrency returns the quote currency of instruments that name none. It is set when the first
@@ -112,9 +113,10 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 
 // stopUnpaid handles an incoming order that cannot pay for a fill with a resting order. The
 // argument met is the resting order's slot. stopUnpaid returns the reason for ending the incoming
-// order, normally InsufficientFunds. If the resting order is not displayed and the incoming order
-// has no fill yet, the result must not reveal the resting order. It is then the same as if only the
-// displayed orders existed.
+// order, normally InsufficientFunds.
+//
+// If the resting order is not displayed and the incoming order has no fill yet, the reason must not
+// reveal the resting order. The reason is then the same as if only the displayed orders existed.
 func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	if o := m.order(slot); m.orders.conceals(m.rules, met) && o.cum() == 0 {
 		if shown := m.bestKnown(o.Instrument, 1-o.side()); shown == 0 || !r.has(shown) {
@@ -124,8 +126,8 @@ func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
 	return InsufficientFunds
 }
 
-// buysWithoutHold reports whether an order is a pre-funded participant's buy without a limit
-// price. Such an order has no hold while it matches, so each fill must be checked against the
+// buysWithoutHold reports whether an order is a pre-funded participant's buy without a limit price.
+// No money is reserved for such an order while it matches, so each fill must be checked against the
 // balance.
 func (m *Market) buysWithoutHold(o *order) bool {
 	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
@@ -143,8 +145,8 @@ func (m *Market) canPay(o *order, sum int64, fills int) bool {
 }
 
 // canPayAtOnce reports whether a buyer can pay for the quantity that its order must trade at once,
-// at the prices of the dry run t. It also records that cost in the ledger, so that rebates cannot
-// use up the money (see purchase).
+// at the prices of the trial match t. It also records that cost in the ledger, so that rebates
+// cannot use up the money (see the type purchase).
 func (m *Market) canPayAtOnce(t *trial) bool {
 	m.ledger.atOnce = purchase{m.counters.index, t.o.ID, t.o.Notional + t.goalNotional}
 	return m.canPay(t.o, t.goalNotional, t.met)
@@ -194,8 +196,8 @@ func (r FundsEnd) apply(m *Market) Reason {
 }
 
 // endFunds ends the pre-funded state of a participant. Its balances must be 0, which implies that
-// no order has a hold. If no pre-funded participant is left, endFunds clears the instruments'
-// cached currencies.
+// no money is reserved for any of its orders. If no pre-funded participant is left, endFunds clears
+// the instruments' cached currencies.
 func (m *Market) endFunds(participant uint16) {
 	if m.ledger.endFunds(participant) {
 		for _, v := range m.venue.of {

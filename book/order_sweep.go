@@ -40,30 +40,32 @@ type sweep struct {
 	// selected.
 	last  uint64
 	count int64 // how many orders the sweep has ended so far
-	// pattern selects orders by client order id. An id must equal the pattern in each byte where
-	// the pattern is not 0. With onlyAccount, pattern holds the account instead.
+	// With the scope ofSession, pattern selects orders by client order id. An id must equal the
+	// pattern in each byte where the pattern is not 0. With the filter onlyAccount, pattern holds
+	// the account instead.
 	pattern ClientID
 	// The field whose says which orders are selected. For ofSession and ofParticipant, the field
 	// "of" has the session or participant number.
 	whose sweepScope
 	why   Reason
-	pass  uint8 // 1 + the index of the sweep's pass, or 0 while the sweep waits for a pass
+	pass  uint8 // 1 + the index in sweeps.passes of the scan that does this request; 0 until it has one
 	// If flags has OneSide, only orders on the given side are selected. If instrument is not 0,
 	// only orders in that instrument are selected.
 	flags      uint8
 	side       Side
 	of         uint16
 	instrument uint16
-	// session gets the answer, or is 0 if no session does. The answer repeats code, inSeq and id
-	// from the request.
+	// session is the session that gets the answer, or 0 if there is none. The answer repeats the
+	// fields code, inSeq and id, which come from the request.
 	session uint16
 	code    byte
 	inSeq   uint64
 	id      ClientID
 	// action is the audit log number of the operator's action that started the sweep, or 0.
 	action uint64
-	// The field only is a further filter for the orders. The field details identifies the request's
-	// optional fields, which the answer repeats. Both are used from cluster version 11 on.
+	// The field "only" is a further filter for the orders. The field details identifies the
+	// request's optional fields, which the answer repeats. Both are used from cluster version 11
+	// on.
 	only    sweepFilter
 	details uint32
 }
@@ -90,52 +92,56 @@ const (
 )
 
 const (
-	// passes is how many passes can be in progress at once. Each pass starts at the beginning of
-	// the market, and the passes get pieces in turn, so a short sweep does not wait for a long
-	// sweep. If all passes are in use, new sweeps wait, and then share the next pass that becomes
-	// free.
+	// passes is how many scans over the open orders (the type pass) can be in progress at once.
+	// Each scan starts at the beginning of the market. The scans take turns, one batch each, so a
+	// short mass cancel does not wait for a long one. If all scans are in use, new requests wait,
+	// and then share the next scan that becomes free.
 	passes = 8
-	// pieceSteps is the work of one piece. Looking at an order costs one step. Ending an order
-	// costs endSteps, because it also produces messages. This keeps a piece far below a
-	// millisecond.
+	// pieceSteps is the default amount of work in one batch (a piece) of a scan over the open
+	// orders. Limits.EndAtOnce can set another amount. Looking at an order costs one step. Ending
+	// an order costs endSteps, because it also produces messages. The default keeps a batch far
+	// below a millisecond.
 	pieceSteps = 2048
 	endSteps   = 16
-	// sweepsPerSession is how many mass cancels one session may have in progress.
+	// sweepsPerSession is how many mass cancels one session may have in progress. It also limits
+	// how many mass cancels of one participant may delay an auction (delaysAuction).
 	sweepsPerSession = 16
 )
 
-// sweeps holds the sweeps in progress and their passes.
+// sweeps holds the unfinished requests to end many orders, and the scans (passes) that carry them
+// out.
 type sweeps struct {
 	asked  []sweep // oldest first
 	passes [passes]pass
-	// The slice "of" is indexed by session. Bit k is set if pass k may have to end orders of that
-	// session.
+	// The slice "of" is indexed by session. Bit k is set if the scan passes[k] may have to end
+	// orders of that session.
 	of []uint8
-	// turn is the index of the pass that did the last piece. pieces counts the pieces that Ticks
-	// have done.
+	// turn is the index in passes of the scan that did the last batch of work. The field pieces
+	// counts the batches of unfinished work that have been done.
 	turn   uint8
 	pieces uint64
 	sizes
 	firms []uint16 // scratch buffer for startPass
 }
 
-// sizes has the number of steps in a piece, and the cost in steps of looking at an order and of
-// ending an order. Tests use smaller pieces.
+// sizes has the amount of work in one batch (piece), the cost of looking at an order (look), and
+// the cost of ending an order (end). All are in the steps that pieceSteps describes. Tests use
+// smaller batches.
 type sizes struct{ piece, look, end int }
 
-// pass is a cursor over the open orders. It visits each ladder of each instrument, from the best
-// price to the worst. If the field "only" is not 0, it is the number of the single instrument to
-// visit.
+// pass is a cursor over the open orders. It visits each list of orders (ladder) of each
+// instrument, from the best price to the worst. If the field "only" is not 0, it is the number of
+// the single instrument to visit.
 type pass struct {
 	busy             bool
 	ladder           uint8
 	instrument, only uint16
-	next             uint32 // the slot of the next order to visit, or 0 at the end of the ladder
+	next             uint32 // the slot of the next order to visit, or 0 at the end of the current list
 	nextID           uint64 // the order id of that order, used only while a snapshot is read
 }
 
 // beforeFirst is the initial value of pass.ladder. From there, nextLadder advances to the first
-// ladder of the instrument after pass.instrument.
+// list of orders of the instrument after pass.instrument.
 const beforeFirst = levels.AtMarket - 1
 
 func newSweeps(l *Limits) sweeps {
@@ -143,7 +149,7 @@ func newSweeps(l *Limits) sweeps {
 }
 
 // Unfinished returns 0 if the market has no work left that needs a Tick. Otherwise it returns a
-// value that changes after each piece of that work. The leader proposes one Tick for each new
+// value that changes after each batch of that work. The leader proposes one Tick for each new
 // value.
 func (m *Market) Unfinished() (piece uint64) {
 	if len(m.sweeps.asked) == 0 && !m.orders.overdue(m.counters.time) && !m.opening.busy &&
@@ -153,9 +159,9 @@ func (m *Market) Unfinished() (piece uint64) {
 	return m.sweeps.pieces + 1
 }
 
-// sweep starts a sweep. If the sweep gets a pass at once (see startPass), this call also does the
-// first piece of the work. From cluster version 15 on, a sweep that cannot find any order is
-// answered at once.
+// sweep starts to end the orders that s selects. If a scan over the open orders can
+// start for s at once (see startPass), this call also does the first batch. From cluster version 15
+// on, a request that cannot find any order is answered at once.
 func (m *Market) sweep(s sweep) {
 	if m.waiting.len != 0 {
 		m.acceptSwept(&s)
@@ -172,12 +178,12 @@ func (m *Market) sweep(s sweep) {
 	}
 }
 
-// sweepOn does the next piece of all unfinished work, including continuous matching.
+// sweepOn does the next batch of all unfinished work, including continuous matching.
 func (m *Market) sweepOn() { m.pieceOfAll(true) }
 
-// pieceOfAll does one piece (a batch of work) of each kind: of the next sweep, of an auction, and
-// of a busy instrument's backlog. If mayTrade is false, it skips continuous matching. While orders
-// are being carried into a new day, it does a piece of that work instead.
+// pieceOfAll does one batch of each kind of unfinished work: ending many orders, auctions, and
+// continuous matching. If mayTrade is false, it skips continuous matching. While orders are being
+// carried into a new day, it does a batch of that work instead.
 func (m *Market) pieceOfAll(mayTrade bool) {
 	t := &m.sweeps
 	if m.Unfinished() == 0 {
@@ -199,7 +205,7 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 	m.continueBacklog(mayTrade)
 }
 
-// atOnce calls the given function while the size of a piece is unlimited, so that the work is not
+// atOnce calls the given function with no limit on the size of a batch, so that the work is not
 // spread over later commands. It is for work that must be complete before the market continues.
 func (m *Market) atOnce(piece func()) {
 	steps, c := m.sweeps.piece, m.cmd
@@ -208,9 +214,10 @@ func (m *Market) atOnce(piece func()) {
 	m.sweeps.piece, m.cmd = steps, c
 }
 
-// startPass starts pass k for the sweeps that wait for a pass, and reports whether it took any
-// sweep. From cluster version 15 on, the mass cancels of one participant use only one pass at a
-// time, so that the other passes stay free for other participants.
+// startPass starts scan k over the open orders, for the requests (sweeps) that have no scan yet. It
+// reports whether it took any request. From cluster version 15 on, the mass cancels of one
+// participant use only one scan at a time, so that the other scans stay free for other
+// participants.
 func (m *Market) startPass(k int) bool {
 	t := &m.sweeps
 	p, first := &t.passes[k], true
@@ -246,8 +253,8 @@ func (m *Market) startPass(k int) bool {
 	return !first
 }
 
-// note sets the bit of the sweep's pass in t.of, for each session whose orders the sweep may
-// select.
+// note marks in t.of each session whose orders the request s may end. It sets the bit of the scan
+// s.pass.
 func (t *sweeps) note(sessions *session.Table, s *sweep) {
 	for number := range sessions.All {
 		if s.whose >= ofAll || s.whose == ofSession && uint16(number) == s.of ||
@@ -257,7 +264,7 @@ func (t *sweeps) note(sessions *session.Table, s *sweep) {
 	}
 }
 
-// pieceNow returns how many steps a piece may take.
+// pieceNow returns how much work one batch may do, in the steps that pieceSteps describes.
 func (t *sweeps) pieceNow(rules rulesVersion) int {
 	if !rules.endsOrdersInPieces() {
 		return math.MaxInt
@@ -265,7 +272,8 @@ func (t *sweeps) pieceNow(rules rulesVersion) int {
 	return t.piece
 }
 
-// continuePass does one piece of pass k. If the pass reaches its end, its sweeps are answered.
+// continuePass does one batch of scan k over the open orders. If the scan reaches its end, the
+// requests that it has carried out are answered.
 func (m *Market) continuePass(k int) {
 	t := &m.sweeps
 	p, bit, mayBeDone := &t.passes[k], uint8(1)<<k, true
@@ -289,11 +297,11 @@ func (m *Market) continuePass(k int) {
 		if o := m.order(slot); t.of[o.Session]&bit != 0 {
 			if s := m.sweepOf(slot, uint8(k+1)); s != nil {
 				if m.venue.allocated(&m.orders, slot) {
-					return // The order may get an auction fill, so the pass waits until the fills are done.
+					return // The order may get an auction fill, so the scan waits until the fills are done.
 				}
 				s.count++
 				left -= t.end - t.look
-				m.end(slot, s.why, nil) // This also moves the pass to the next order (skipInPasses).
+				m.end(slot, s.why, nil) // This also moves p.next to the next order (skipInPasses).
 				mayBeDone = true
 				continue
 			}
@@ -302,11 +310,12 @@ func (m *Market) continuePass(k int) {
 	}
 }
 
-// nextLadder moves a pass to the first order of the next ladder. It returns false if no ladder is
-// left.
+// nextLadder moves the cursor p to the first order of the next list of orders (ladder). It returns
+// false if no list is left.
 func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
-	// The ladders from AtMarket on cost no step if they are empty. Older rules did not have these
-	// ladders, and a replay of their journals must end each piece at the same order.
+	// Skip the empty lists from levels.AtMarket on, so that they do not count as work. Older
+	// cluster versions did not have these lists, and a replay of their journals must end each batch
+	// at the same order.
 	for p.ladder++; p.ladder >= levels.AtMarket && p.ladder < levels.Ladders; p.ladder++ {
 		if int(p.instrument) < len(ref.Instruments) && orders.Of(p.instrument)[p.ladder].Best != 0 {
 			break
@@ -326,8 +335,8 @@ func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 	return true
 }
 
-// endPass finishes and answers the sweeps of pass k. If other sweeps are waiting, it starts the
-// pass again for them.
+// endPass ends scan k over the open orders, and answers the requests that it has carried out. If
+// other requests are waiting for a scan, it starts the scan again for them.
 func (m *Market) endPass(k int) {
 	t := &m.sweeps
 	t.passes[k] = pass{}
@@ -350,7 +359,7 @@ func (m *Market) endPass(k int) {
 	}
 }
 
-// finishSweep answers a sweep that has no order left to end.
+// finishSweep answers the request s once it has no order left to end.
 func (m *Market) finishSweep(s *sweep) {
 	m.noteSwept(s)
 	if e := m.answerSweep(s, NoReason); e != nil {
@@ -358,10 +367,10 @@ func (m *Market) finishSweep(s *sweep) {
 	}
 }
 
-// answerSweep reports the result of a sweep to the operator or session that requested it: the count
-// of ended orders, or the reject reason. If the sweep ended the orders of removed or moved
-// sessions, it also closes those sessions. It returns the MassCancelled event, or nil if no session
-// gets an answer.
+// answerSweep reports the result of s, a request to end many orders, to the operator or session
+// that made it. The result is the count of ended orders, or the reject reason. If s ended the
+// orders of sessions that were removed or moved to another participant, answerSweep also closes
+// those sessions. It returns the MassCancelled event, or nil if no session gets an answer.
 func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
 		m.finishAction(s.action, s.count)
@@ -383,8 +392,8 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 // cases:
 //   - The session has too many mass cancels in progress.
 //   - Its participant has already delayed an auction with too many mass cancels.
-//   - The day is ending in a large market. The end of the day waits for all sweeps, so a
-//     participant could otherwise delay it for ever.
+//   - The day is ending, and many orders are open. The end of the day waits for all mass cancels,
+//     so a participant could otherwise delay it for ever. Older cluster versions lack this case.
 func (m *Market) refusesMassCancel(session uint16) bool {
 	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
 		m.rules.refusesMassCancelAtDayEnd() &&
@@ -392,8 +401,8 @@ func (m *Market) refusesMassCancel(session uint16) bool {
 			m.Resting() > pieceSteps
 }
 
-// countOf returns how many sweeps in progress were requested by the session, or end only that
-// session's orders.
+// countOf counts the unfinished requests to end many orders that the session has made, or that end
+// only that session's orders.
 func (t *sweeps) countOf(session uint16) (n int) {
 	for i := range t.asked {
 		if s := &t.asked[i]; s.session == session || s.whose == ofSession && s.of == session {
@@ -403,8 +412,8 @@ func (t *sweeps) countOf(session uint16) (n int) {
 	return n
 }
 
-// skipInPasses must be called before an order leaves its ladder. It moves each pass that would
-// visit this order next to the following order.
+// skipInPasses must be called before an order leaves its list. If a scan over the open orders would
+// visit this order next, skipInPasses advances that scan to the following order.
 func (m *Market) skipInPasses(slot uint32) {
 	for k := range m.sweeps.passes {
 		if p := &m.sweeps.passes[k]; p.next == slot {
@@ -416,9 +425,9 @@ func (m *Market) skipInPasses(slot uint32) {
 	}
 }
 
-// moved is called when an order has moved further back in its price level. The second argument is
-// the slot of the order that followed it before the move. A pass that would have visited the moved
-// order next continues there, and reaches the moved order later.
+// moved is called when an order has moved further back in its price level. The second
+// argument is the slot of the order that followed it before the move. A scan that would have
+// visited the moved order next continues at that slot, and reaches the moved order later.
 func (t *sweeps) moved(slot, behind uint32) {
 	for k := range t.passes {
 		if t.passes[k].next == slot {
@@ -427,9 +436,9 @@ func (t *sweeps) moved(slot, behind uint32) {
 	}
 }
 
-// endingReason returns the reason why an open order must end now: it has expired, or a sweep has
-// selected it. Otherwise it returns NoReason. It counts the order for that sweep, so the caller
-// must end the order.
+// endingReason returns the reason why an open order must end now: it has expired, or an unfinished
+// request such as a mass cancel has selected it. Otherwise it returns NoReason. It adds a selected
+// order to that request's count, so the caller must end the order.
 func (m *Market) endingReason(slot uint32) Reason {
 	o := m.order(slot)
 	if o.Marks&levels.HasTerms != 0 {
@@ -444,12 +453,13 @@ func (m *Market) endingReason(slot uint32) Reason {
 	return NoReason
 }
 
-// mayEnd reports whether an order could have expired, or be selected by a sweep. It is a cheap
-// check that saves the full check for most orders.
+// mayEnd reports whether an order could have expired, or be selected by an unfinished request such
+// as a mass cancel. It is a cheap check that saves the full check for most orders.
 func (t *sweeps) mayEnd(o *order) bool { return len(t.asked) > 0 || o.Marks&levels.HasTerms != 0 }
 
-// codeSweeps writes or reads the snapshot section for work that is done in pieces. The section has
-// the counters, the sweeps, their passes, and the state of a change of day.
+// codeSweeps writes or reads the snapshot section for work that is done in batches. The section has
+// the counters, the unfinished requests to end many orders, their scans, and the state of a change
+// of day.
 func (m *Market) codeSweeps(c *state.Codec) {
 	t := &m.sweeps
 	c.Values(&t.pieces, &t.turn)
@@ -476,8 +486,9 @@ func (m *Market) codeSweeps(c *state.Codec) {
 	c.Values(&m.opening.kept)
 }
 
-// codePass writes or reads a pass. Slots differ after a restore, so the snapshot has the order id
-// of the next order to visit, or 0. After reading, relink finds that order's slot.
+// codePass writes or reads a cursor over the open orders. Slots differ after a restore, so the
+// snapshot has the order id of the next order to visit, or 0. After reading, relink finds that
+// order's slot.
 func (orders *openOrders) codePass(c *state.Codec, p *pass) {
 	id := orders.order(p.next).ID
 	c.Values(&p.busy, &p.ladder, &p.instrument, &p.only, &id)

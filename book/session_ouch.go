@@ -66,7 +66,7 @@ const (
 
 // SaidGroup is a bit for Command.SayOverOUCH. It restricts a mass cancel to the orders with exactly
 // the GroupID in OrigID. Without the bit, zero bytes in that GroupID would match any value.
-// oneGroup is the same bit in sweep.flags.
+// oneGroup has the same meaning in sweep.flags.
 const (
 	SaidGroup uint16 = 1 << 15
 	oneGroup  uint8  = 1 << 7
@@ -92,9 +92,9 @@ func (id *ClientID) Number() uint32 {
 	return binary.BigEndian.Uint32(id[1:])
 }
 
-// dispatchOUCH applies the rules at the top of this file to an OUCH command. It returns the kind of
-// command that the caller must still execute. The result Tick means that the command needs nothing
-// more.
+// dispatchOUCH applies OUCH's own rules, which the top of this file lists, to a command. It returns
+// the kind of command that the caller must still execute. The result Tick means that the command
+// needs nothing more.
 func (m *Market) dispatchOUCH() CommandKind {
 	c, s := m.cmd, m.connection()
 	if s == nil && m.comesAfterClose() {
@@ -113,7 +113,7 @@ func (m *Market) dispatchOUCH() CommandKind {
 		m.answerAccountQuery()
 	case c.Kind != Enter && c.Kind != Replace && c.Kind != SessionMessage:
 		return c.Kind
-	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // the command only carries a Receipt
+	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // the command only confirms reports (Receipt)
 	case c.InSeq < m.NextNumber(c.Session, c.ClientID.Channel()) && !planted.Bug("a UserRefNum counts twice"):
 		// Ignore a duplicate, and the invalid UserRefNum 0.
 	case c.InSeq != uint64(c.ClientID.Number()): // ignore it: its id could belong to another order
@@ -170,9 +170,9 @@ func (m *Market) open(id *ClientID) uint32 {
 	return slot
 }
 
-// enterOUCH checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it
-// has rejected the order. In the first case it also skips any gap in the UserRefNums, so that
-// accept finds the expected value.
+// enterOUCH checks an OUCH Enter. It returns Enter if the order can be entered, and Tick if it has
+// rejected the order. In the first case it also skips any gap in the UserRefNums, so that
+// Market.accept finds the expected value.
 func (m *Market) enterOUCH(s *session.State) CommandKind {
 	c := m.cmd
 	switch {

@@ -205,11 +205,12 @@ func TestABusyParticipantPushesOutOnlyItsOwnOldestOrders(t *testing.T) {
 		s.m.WebOrder(webSession, 3, nil) != nil || s.m.WebOrder(webSession+1, 1, nil) == nil || s.order("old").ID != 2 {
 		t.Errorf("%d orders and %d fills are kept", all.ended, all.fills)
 	}
-	s.expect(webLimit("o0", Buy, 1, 1000), "told 3") // the blotter has dropped o0, but its id is still known
+	// the session's list of recent orders has dropped o0, but its id is still known
+	s.expect(webLimit("o0", Buy, 1, 1000), "told 3")
 }
 
-// After any sequence of commands, the blotter must have exactly the session's open orders in the
-// book, and its fills must add up.
+// The blotter is a web session's record of its orders and fills. After any sequence of commands, it
+// must have exactly the session's open orders in the book, and its fills must add up.
 func TestTheBlotterAgreesWithTheBook(t *testing.T) {
 	s, random := newWebStory(t), rand.New(rand.NewPCG(3, 4))
 	for step := range 3000 {
@@ -259,8 +260,8 @@ func TestTheBlotterAgreesWithTheBook(t *testing.T) {
 	}
 }
 
-// TestReadsAStoredBlotter reads a stored snapshot with a blotter. Set KEEP_BLOTTER=1 to rewrite
-// that file.
+// TestReadsAStoredBlotter reads a stored snapshot that has a web session's orders and fills (its
+// blotter). Set KEEP_BLOTTER=1 to rewrite that file.
 func TestReadsAStoredBlotter(t *testing.T) {
 	const file = "testdata/v13/blotter"
 	s := newWebStory(t)

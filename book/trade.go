@@ -11,8 +11,8 @@ type Trade struct {
 	// Time is in ns since the Unix epoch, Price in ticks, Qty in lots.
 	Time, Price, Qty int64
 	Instrument       uint16
-	// Code is the Code of the trade's Filled events: 0, a cross type or Correction. Resting is the
-	// side of the resting order. In an auction it is Buy.
+	// Code is the Code of the trade's Filled events: 0, an auction's ITCH cross type, or
+	// Correction. Resting is the side of the resting order. In an auction it is Buy.
 	Code      byte
 	Resting   Side
 	OrderIDs  [2]uint64

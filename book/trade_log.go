@@ -1,8 +1,8 @@
 package book
 
-// The market keeps only the newest trades. So each replica also keeps a log of all trades and trade
-// cancels of the day. The log is in the report store, as if it were the reports of a session. FIX
-// trade capture reads it.
+// The market keeps only the newest trades in memory. So each replica also keeps a log of all trades
+// and trade cancels of the day. The log is stored with the sessions' reports, as if it belonged to
+// one more session. FIX trade capture reads it.
 
 // TradeLog is the Session of the trade log's events, which have the Kind TradeLogged. Their OutSeq
 // begins at 1 with each day's first trade.
@@ -41,8 +41,8 @@ func (m *Market) tradeLog() logExtent {
 	return logExtent{day: m.counters.trades - s.Count(), last: s.Count() + uint64(len(s.Cancels))}
 }
 
-// WithTradeLog appends a TradeLogged event for each trade and trade cancel in events. These must be
-// the events of the last applied command.
+// WithTradeLog appends a TradeLogged event for each trade and trade cancel in the slice events.
+// That slice must hold the events of the last applied command.
 func (m *Market) WithTradeLog(events []Event) []Event {
 	own, log := len(events), m.tradeLog()
 	if log.last == 0 {

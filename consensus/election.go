@@ -6,16 +6,16 @@ import (
 	"exchange/rdmaio"
 )
 
-// The election is the paper's pull-score scheme. It sends no votes:
+// The election uses the pull-score scheme of the Mu paper. It sends no votes:
 //
 //  1. In each heartbeat interval, a node READs the record (the published status) of every peer.
 //  2. A peer's score rises if its heartbeat counter has changed, and falls otherwise. The score
 //     determines whether the peer counts as alive.
-//  3. From the records, each node computes which replica should lead (preferred). If that is the
-//     node itself, it becomes a candidate (catchup.go).
+//  3. From the records, each node computes which replica should lead (Node.preferred). If that is
+//     the node itself, it becomes a candidate (catchup.go).
 
-// heartbeat READs every peer's record once in each interval. A peer loses a point if its counter
-// has not changed, or if it cannot be read.
+// heartbeat READs every peer's published status once in each interval. A peer's liveness score
+// falls if its heartbeat counter has not changed, or if it cannot be read.
 func (n *Node) heartbeat() {
 	if n.now < n.heartbeatAt {
 		return
@@ -27,8 +27,8 @@ func (n *Node) heartbeat() {
 	n.watchLink()
 	n.repeatDisks()
 	for _, p := range n.peers {
-		// The peer is scored when the READ completes. A READ that is still in flight costs no
-		// point, so a slow network does not look like a failure.
+		// The peer's liveness score is updated when the READ completes. A READ that is still in
+		// flight does not lower the score, so a slow network does not look like a failure.
 		p.due = true
 		if !p.reading && !n.readRecord(p) {
 			n.score(p) // the READ could not even be posted
@@ -36,7 +36,8 @@ func (n *Node) heartbeat() {
 	}
 }
 
-// handleRecord decodes a peer's record after a successful READ, and reacts to what it shows.
+// handleRecord decodes a peer's published status (its record) after a successful READ, and reacts
+// to what it shows.
 func (n *Node) handleRecord(p *peer) {
 	old, oldFlags := p.published.counter, p.published.flags
 	p.seenAt = p.readAt
@@ -66,7 +67,7 @@ func (n *Node) handleRecord(p *peer) {
 		p.still = 0 // the peer was still starting, so this time is not a scheduling delay
 	}
 	if p.id == n.holder && p.readAt <= n.grantedAt {
-		p.published.flags |= flagLeading // the record predates the grant, which shows that the peer wants to lead
+		p.published.flags |= flagLeading // this status was read before the peer got write permission in order to lead
 	}
 	if p.yieldedAt > 0 && p.readAt <= p.yieldedAt {
 		p.published.flags &^= flagLeading | flagEstablished
@@ -79,12 +80,12 @@ func (n *Node) handleRecord(p *peer) {
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.published.flags&flagEstablished == 0 {
-		n.verifyPeerCommit(p) // the holder is still a candidate, and may not have sent its commit offset
+		n.verifyPeerCommit(p) // the peer is still a candidate, and may not have sent its commit offset
 	}
 }
 
-// score updates the peer's score for one heartbeat interval, and determines whether the peer counts
-// as alive.
+// score updates the peer's liveness score for one heartbeat interval, and determines whether the
+// peer counts as alive.
 func (n *Node) score(p *peer) {
 	if p.moved {
 		if n.seated(p.id) {
@@ -111,10 +112,12 @@ func (n *Node) score(p *peer) {
 //
 //  1. The peer with write permission for this log, if it is the leader or a candidate.
 //  2. Any peer that publishes that it is the leader.
-//  3. The voter with the lowest id that is admitted, has a state and can reach a majority.
+//  3. The voter with the lowest id that may vote, has loaded the replicated state, and can reach a
+//     majority.
 //
-// In 1 and 3, a peer whose record has not been read yet is assumed to qualify. This node always
-// qualifies in 3, because elect checks it separately.
+// In 1 and 3, a peer whose status has not been read yet is assumed to qualify. This node always
+// qualifies in 3, because elect checks it separately. If no replica qualifies, the result is this
+// node.
 func (n *Node) preferred() rdmaio.NodeID {
 	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.published.flags&flagLeading != 0 || h.published.counter == 0) {
 		return n.holder
@@ -137,9 +140,9 @@ func (n *Node) preferred() rdmaio.NodeID {
 	return n.cfg.Local
 }
 
-// elect starts or ends this node's attempt to lead. It does nothing on a leader, or on a node that
-// may not vote or has no state. A node that cannot reach a majority does not try to lead, because
-// another replica may be able to reach one.
+// elect starts or ends this node's attempt to lead. It does neither on a leader, or on a node that
+// may not vote or has not loaded the replicated state. A node that cannot reach a majority does not
+// try to lead, because another replica may be able to reach one.
 func (n *Node) elect() {
 	n.countVoters()
 	if n.role == Leader || !n.votes() || n.empty {
@@ -158,7 +161,7 @@ func (n *Node) elect() {
 }
 
 // countVoters updates n.noQuorum, and emits an event when the quorum is lost or regained. The value
-// stays unchanged while a live voter's record has not been read yet.
+// stays unchanged while a live voter's status has not been read yet.
 func (n *Node) countVoters() {
 	voters, learners, sure := n.living()
 	if noQuorum := voters < n.majority; sure && noQuorum != n.noQuorum {
@@ -171,9 +174,9 @@ func (n *Node) countVoters() {
 	}
 }
 
-// living counts the live voters, including this node. Its first result counts the voters that are
-// admitted, and its second result those that are still catching up. The third result is false while
-// the record of a live voter has not been read yet.
+// living counts the live voters, including this node. Its first result counts those that may vote,
+// and its second result those that are still catching up. It skips peers that disagree about who
+// the voters are. The third result is false while the status of a live voter has not been read yet.
 func (n *Node) living() (voters, learners int, sure bool) {
 	if n.votes() {
 		voters++

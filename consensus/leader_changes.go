@@ -9,7 +9,7 @@ type Changes struct {
 	First      uint64 // this node knew of no earlier leader
 	Died       uint64 // the leader's process ended
 	Silent     uint64 // the leader made no progress for too long
-	HandedOver uint64 // the leader handed over
+	HandedOver uint64 // the leader passed the leadership on deliberately
 	GaveUp     uint64 // the leader lost its majority or its own log, or stopped itself
 }
 
@@ -27,7 +27,7 @@ const (
 )
 
 // recordCause records why the last leadership ended. It keeps the first cause until there is a new
-// leader, because failed attempts are no changes of leader.
+// leader, because a failed attempt to lead does not count as a change of leader.
 func (n *Node) recordCause(c cause) {
 	if n.cause == causeNone {
 		n.cause = c
@@ -50,11 +50,13 @@ func (n *Node) countedChanges() Changes {
 	}
 }
 
-// gaveWay is the reason in the event of a leader or candidate that grants its own log to another
-// replica. Status.Reason keeps the more exact reason from stepDown.
+// gaveWay is the reason in the WriterChanged event when a leader or candidate grants another
+// replica write permission for its own log. Status.Reason keeps the more exact reason from
+// stepDown.
 const gaveWay = "this replica gave up the leadership"
 
-// whyNotHolder returns the reason why the current holder loses write permission for this log.
+// whyNotHolder returns the reason why the replica that has write permission for this log (n.holder)
+// loses that permission.
 func (n *Node) whyNotHolder() (cause, string) {
 	switch h := n.byID[n.holder]; {
 	case n.holder == 0:

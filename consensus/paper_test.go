@@ -9,7 +9,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// Each claim of the paper has one test. This file covers the replication plane (section 4), and
+// Each claim of the Mu paper has one test. This file covers the replication plane (section 4), and
 // paper_background_test.go the background plane (section 5).
 
 // Section 4, the steady state: a command costs one WRITE to each follower's log, and no other
@@ -314,8 +314,8 @@ func TestPaperADeniedWriteEndsLeadership(t *testing.T) {
 	s.must("its own tail is decided", time.Millisecond, func() bool { return s.values[1] == "denied" })
 }
 
-// Section 4, the canary: an entry counts only if every byte of it is in place. The test flips each
-// bit of an entry, one at a time.
+// Section 4, the canary that marks an entry as complete: an entry counts only if every byte of it
+// is in place. The test flips each bit of an entry, one at a time.
 func TestPaperAnIncompleteEntryIsNone(t *testing.T) {
 	region := make([]byte, logStartBytes+1<<12)
 	c := newCircle(region)

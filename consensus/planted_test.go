@@ -18,8 +18,8 @@ const plantedFor = "CONSENSUS_PLANTED_BUG"
 func init() { planted.Plant(os.Getenv(plantedFor)) }
 
 // TestPlantedBugsAreFound switches on one deliberate bug at a time, and runs the test for that bug
-// in a child process. The test must fail with the expected message. A story whose output merely
-// differs is not enough.
+// in a child process. The test must fail with the expected message. It is not enough that a
+// scripted test's output differs from the stored output.
 func TestPlantedBugsAreFound(t *testing.T) {
 	if os.Getenv(plantedFor) != "" {
 		t.Skip("this process has a bug")
@@ -52,8 +52,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"durable index falls", "TestALateWordAboutDisks", "which knew of entry 2"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
-			// With -rewrite, a story runs to its end even if its output differs. It rewrites a copy
-			// of testdata.
+			// With -rewrite, a scripted test (TestStories) runs to its end even if its output
+			// differs. It rewrites a copy of testdata.
 			run := exec.Command(os.Args[0], "-test.run", "^"+strings.ReplaceAll(c.test, "/", "$/^")+"$", "-rewrite")
 			run.Dir = t.TempDir()
 			if err := os.CopyFS(run.Dir+"/testdata", os.DirFS("testdata")); err != nil {

@@ -56,7 +56,8 @@ func (n *Node) Seats() Seats { return n.seats }
 
 func (n *Node) seated(id rdmaio.NodeID) bool { return n.seats.Has(int(id)) }
 
-// votes reports whether this node is a voter and is admitted.
+// votes reports whether this node may vote now: it is a voter, and has every entry that it has
+// acknowledged.
 func (n *Node) votes() bool { return n.voter && n.seated(n.cfg.Local) }
 
 // counted reports whether the leader counts the peer's completions towards a majority.
@@ -64,21 +65,21 @@ func (n *Node) counted(p *peer) bool {
 	return p.state == confirmed && p.counts && (n.seated(p.id) || planted.Bug("non-voter counts"))
 }
 
-// toVote reports whether the leader confirms the peer as a voter: the peer is a voter, or is about
-// to become one.
+// toVote reports whether the leader must treat the peer as a voter when it makes the peer a
+// follower. That is so if the peer is a voter, or is about to become one.
 func (n *Node) toVote(p *peer) bool { return n.seated(p.id) || p == n.lead.nominee }
 
 // hasNonVoters reports whether any member is a non-voter.
 func (n *Node) hasNonVoters() bool { return len(n.order) <= len(n.peers) }
 
-// seats returns the voters that the record publishes. It returns 0 for an older program, which does
-// not publish them.
+// seats returns the voters that a peer lists in its published status r. It returns 0 for an older
+// program, which does not publish them.
 func (r *record) seats() Seats { return Seats(r.flags >> seatsShift) }
 
 func (r *record) version() uint64 { return uint64(uint32(r.flags >> versionShift)) }
 
-// earlierProgram reports whether the record is from an older program that does not support changes
-// of members.
+// earlierProgram reports whether the published status r is from an older program that does not
+// support changes of members.
 func (r *record) earlierProgram() bool { return r.counter != 0 && r.flags&flagChangeable == 0 }
 
 // otherSeats reports whether the peer is known to have other voters than this node. An older
@@ -93,7 +94,8 @@ func (n *Node) otherSeats(p *peer) bool {
 		!planted.Bug("seats not compared")
 }
 
-// refuseSeats emits an event, once, if a member was started with other voters.
+// refuseSeats emits an event, once for each peer, which explains why this node and the peer cannot
+// agree on the voters (see otherSeats).
 func (n *Node) refuseSeats(p *peer) {
 	if p.refused {
 		return
@@ -108,9 +110,11 @@ func (n *Node) refuseSeats(p *peer) {
 	n.emit(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
 }
 
-// mayLead reports whether this node may grant the asker write permission: the two must agree on the
-// voters. A candidate checks that too, but an older program does not. If the check needs the
-// asker's record and that has not been read yet, mayLead posts the READ and returns false.
+// mayLead reports whether this node may grant the asker write permission. That is always so if
+// there are no non-voters and the members have never changed. Otherwise the asker must pass the
+// check of otherSeats. A candidate makes that check too, but an older program does not. If the
+// check needs the asker's status and that has not been read yet, mayLead posts the READ and returns
+// false.
 func (n *Node) mayLead(asker *peer) bool {
 	if !n.hasNonVoters() && !n.changed {
 		return true
@@ -140,7 +144,8 @@ func (n *Node) followsVoters(asker *peer) bool {
 	return granted >= n.majority
 }
 
-// attach makes a non-voter in state known a confirmed follower, without a new proposal number.
+// attach makes a non-voter a confirmed follower, without a new proposal number. The peer must be in
+// the state "known".
 //
 // A deposed leader can do this without harm. The non-voter counts towards no majority, and treats
 // entries as committed only up to a commit offset. The caller has checked that the non-voter's
@@ -148,7 +153,7 @@ func (n *Node) followsVoters(asker *peer) bool {
 func (n *Node) attach(p *peer) {
 	switch {
 	case !n.canTake(p, n.cfg.WindowBytes):
-		p.state = granted // READ its record again
+		p.state = granted // READ the peer's status again
 	case n.lead.unplaced:
 	case !n.writeNumber(p) || !n.bringUp(p):
 		p.state = granted
@@ -206,8 +211,9 @@ func (n *Node) Released() uint64 {
 	return n.released
 }
 
-// tellReleased writes the released index to the non-voters, and to a voter on probation. A late
-// WRITE does no harm, for the same reason as with the durable index (disks.go).
+// tellReleased writes the index from SetReleased to the non-voters, and to a voter whose promotion
+// is not durable yet. A late WRITE does no harm, for the same reason as with the durable index
+// (disks.go).
 func (n *Node) tellReleased() {
 	if !n.hasNonVoters() && !n.OnProbation(n.voters.Promoted) {
 		return

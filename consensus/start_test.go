@@ -12,8 +12,9 @@ import (
 // of the ring buffer.
 var begun = Position{Index: 1000, Offset: 777 * align, Chain: 4711}
 
-// A cluster whose members all begin with a state continues the log after that state. A learner gets
-// the later entries from the leader's log if that still has them. Otherwise it needs a newer state.
+// If all members begin with the application's state at Config.Start, the log continues after that
+// position. A learner gets the later entries from the leader's log if that log still has them.
+// Otherwise the learner needs a newer state.
 func TestALogBeginsAtAState(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.Start, c.CommitPush = begun, 10_000 })
 	if at := s.propose(1, "first"); at.Index != begun.Index+1 {
@@ -47,7 +48,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 	s.must("1 is told to take a state", 5*time.Millisecond, func() bool { return s.nodes[1].empty })
 }
 
-// A log that begins at a state survives random faults like any other log.
+// A log that begins at a later position than 0 survives random faults like any other log.
 func TestRandomFromAState(t *testing.T) {
 	for seed := uint64(1); seed <= testnet.Share(uint64(8)); seed++ {
 		w := emptyWorld(t, 2000+seed, 3+2*int(seed%2), 0)

@@ -16,9 +16,10 @@ type Order struct {
 	Side                 book.Side
 	Type                 book.OrderType
 	TIF                  book.TimeInForce
-	// Price is the limit price in units of 1/10,000, and is not sent for a market order. For an
-	// order of the type book.Budget, Price is the amount of money. Qty is in shares, and a cancel
-	// request omits it if it is 0. Initiator.SetDecimals sets other units for a symbol.
+	// Price is the limit price in units of 1/10,000. It is sent as Price (44) only for the type
+	// book.Limit. For a new order of the type book.Budget, Price is the amount of money. Qty is in
+	// shares, and a cancel request omits it if it is 0. Initiator.SetDecimals sets other units for
+	// a symbol.
 	Price, Qty int64
 }
 
@@ -88,15 +89,15 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	return e
 }
 
-// maxExecID is the length at which Received cuts an ExecID.
+// maxExecID is the length at which Received.ExecID is truncated.
 const maxExecID = 48
 
 // Received has the main fields of one message from the venue. A field that the message lacks is
 // zero, except for Reason.
 type Received struct {
 	// Seq is the MsgSeqNum. PossDup is set if the message has 43=Y. Duplicate is set if the
-	// sequence number was received before. The Initiator does not process its content, and the
-	// caller should not either.
+	// sequence number was received before. The Initiator does not process the content of a
+	// duplicate, and the caller should not either.
 	Seq                uint64
 	PossDup, Duplicate bool
 	// PossResend is set if the message has 97=Y. A report with the same ExecID may then have
@@ -124,8 +125,8 @@ type Received struct {
 	Symbol [8]byte
 	Name   [20]byte
 	// Decimals gives the units of the prices and quantities below (see Initiator.SetDecimals).
-	// Inexact is set if a value other than AvgPx had more decimals and was cut. Raw has the exact
-	// value.
+	// Inexact is set if a value other than AvgPx had more decimals and was truncated. The field Raw
+	// has the exact value.
 	Decimals book.Decimals
 	Inexact  bool
 	// By default, prices and CashOrderQty (the budget) are in units of 1/10,000, and quantities are
@@ -139,8 +140,8 @@ type Received struct {
 	Reason    int
 	// Text is the value of tag 58.
 	Text string
-	// Raw is the whole frame. It is valid until the next call of Receive, but only if the call that
-	// produced it was given at most 32 KiB.
+	// Raw is the whole frame. It is valid until the next call of Receive, provided that the call of
+	// Receive that read the frame was given at most 32 KiB.
 	Raw []byte
 }
 
@@ -151,8 +152,8 @@ func (r *Received) Is(msgType string) bool {
 	return r.MsgType == t
 }
 
-// report adds a message to the list that Received returns. The pointer is valid until the next
-// call.
+// report adds a message to the list that Initiator.Received returns. The pointer is valid until the
+// next call.
 func (i *Initiator) report(m *Message, seq uint64) *Received {
 	i.received = append(i.received, Received{Seq: seq, PossDup: m.is(tagPossDupFlag, 'Y'), Reason: -1, Raw: m.frame})
 	r := &i.received[len(i.received)-1]

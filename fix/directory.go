@@ -9,9 +9,8 @@ type Directory interface {
 	// not keep the slices.
 	Session(sender, target []byte) (SessionConfig, bool)
 	// Claim binds the session to the calling connection. It returns false if another connection has
-	// the session. The server releases the claim when the acceptor's Over returns true. If it did
-	// so earlier, a new connection could mistake the answer to the old connection's Logon for its
-	// own.
+	// the session. The server releases the claim when Acceptor.Over returns true. With an earlier
+	// release, a new connection could mistake the answer to the old connection's Logon for its own.
 	Claim(session uint16) bool
 	InstrumentTable
 }
@@ -57,7 +56,8 @@ type SessionConfig struct {
 	// MessagesPerSecond limits the rate of messages of all kinds, and 0 means no limit.
 	// MessageBurst is how many messages may arrive at once. Application messages above the rate are
 	// rejected. After more than MaxRefused messages in a row above the rate, the session is logged
-	// out, unless MaxRefused is 0.
+	// out, unless MaxRefused is 0. Session messages and resent messages have an extra allowance
+	// (throttle.go).
 	MessagesPerSecond, MessageBurst, MaxRefused int
 	// Precision is the precision of the timestamps that we send.
 	Precision TimePrecision

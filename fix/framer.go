@@ -4,9 +4,10 @@ import "bytes"
 
 // The size limits of frames and buffers, in bytes.
 const (
-	// MaxLogonFrame is the length limit for a message before the connection has logged on.
+	// MaxLogonFrame is the default length limit for a message before the connection has logged on.
 	MaxLogonFrame = 4 << 10
-	// MaxFrame is the length limit for a message of a logged-on session.
+	// MaxFrame is the default, and the highest possible, length limit for a message of a logged-on
+	// session.
 	MaxFrame = 16 << 10
 	// framerBuffer is the size of a session's input buffer. Before the Logon, the buffer has only
 	// logonBuffer bytes by default, so that connections which never log on cost little memory. Each
@@ -44,10 +45,10 @@ type framer struct {
 	// <= len(buf).
 	r, w  int
 	limit int
-	// scanned is the offset from r at which the search for the trailer continues, so that the
-	// search does not start again when more bytes arrive. It is 0 before the search begins.
+	// The field scanned is the offset from r at which the search for the trailer continues, so that
+	// the search does not start again when more bytes arrive. It is 0 before the search begins.
 	scanned int
-	// passing is the overlong message that is being skipped, or nil.
+	// The field passing describes the overlong message that is being skipped, or is nil.
 	passing *passing
 }
 

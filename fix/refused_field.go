@@ -8,8 +8,8 @@ import (
 
 // refusedPrefix begins the text that names the field for which a new order is rejected. It is
 // followed by tag=value, or by the tag alone if the value cannot be stored. The text travels in
-// OrigID of the command and the event, because a new order has no other use for OrigID. With it,
-// the report can name the field, and can repeat a value that the book cannot represent.
+// OrigID of the command and the event, because a new order has no other use for OrigID. The report
+// can then name the field, and can repeat a value that the book cannot represent.
 const refusedPrefix = "field "
 
 // refuseField rejects a new order or a replace request as unsupported, unless the command already

@@ -133,9 +133,9 @@ func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []
 	return b
 }
 
-// tradeHistories is an optional interface of a HistoryTable. It returns the ExecID suffix of the
-// history in which a trade took place. TradeReportIDs get that suffix too, so that they stay unique
-// after a restore.
+// tradeHistories is an optional interface of a HistoryTable. After a restore, match numbers may be
+// used again, so ExecIDs get a new suffix. MatchSuffix returns the suffix that applied when a trade
+// took place. TradeReportIDs get that suffix too, so that they stay unique.
 type tradeHistories interface {
 	MatchSuffix(match uint64) string
 }
@@ -147,8 +147,9 @@ func tradeSuffix(match uint64, ctx *EncodeContext) string {
 	return ""
 }
 
-// cancelSuffix returns the suffix for the TradeReportID of a trade cancel. It uses the index of the
-// cancel's own command, because the trade may belong to an earlier history.
+// cancelSuffix returns the suffix that keeps the TradeReportID of a trade cancel unique after a
+// restore. It uses the index of the cancel's own command, because the trade may be from before the
+// restore.
 func cancelSuffix(index uint64, ctx *EncodeContext) string {
 	if ctx.Histories == nil {
 		return ""
@@ -205,8 +206,8 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	}
 }
 
-// carriedValue finds the carried field that starts with the given prefix, such as "1=", and returns
-// its value. It returns "" if there is no such field.
+// carriedValue searches an order's stored optional fields for the one that starts with the given
+// prefix, such as "1=", and returns its value. It returns "" if there is no such field.
 func carriedValue(fields, beginning string) string {
 	for field := range strings.SplitSeq(fields, "\x01") {
 		if value, is := strings.CutPrefix(field, beginning); is {

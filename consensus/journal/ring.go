@@ -18,11 +18,11 @@ import (
 const (
 	ringMagic     = 0   // ringFormat1 if the content is valid, otherwise 0
 	ringOwner     = 8   // id of the journal, 16 bytes
-	ringBytes     = 24  // size of the circle in bytes
+	ringBytes     = 24  // size of the circular buffer in bytes
 	ringHead      = 64  // end of the last record; the loop writes it
 	ringTail      = 128 // end of the last synced record; the writer writes it
 	ringStored    = 192 // index up to which all records are synced
-	ringSession   = 256 // which Open of the journal uses the ring; see place.session in segment.go
+	ringSession   = 256 // identifies the call of Open that uses the ring; see place.session in segment.go
 	ringNext      = 264 // the value that Open is about to store in ringSession
 	ringExecution = 320 // the value of SetExecution
 	ringPage      = 4096
@@ -34,7 +34,8 @@ const (
 //
 //	0 u32 length  4 u32 version  8 u64 index  16 u64 offset  24 u64 epoch  32 u32 chain  36 u32 zero
 //
-// The value ringSkip in place of a length means that the next record is at the start of the circle.
+// The value ringSkip in place of a length means that the next record is at the start of the
+// circular buffer.
 const (
 	ringRecord = 40
 	ringSkip   = 1<<32 - 1
@@ -49,7 +50,7 @@ type ring struct {
 	mask      uint64
 	head      uint64 // the loop's own copy of the word ringHead
 	maximum   int    // the longest allowed payload, in bytes
-	populated int    // bytes of the circle that populateAhead has faulted in
+	populated int    // how many bytes of r.circle populateAhead has faulted in
 }
 
 func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[at])) }
@@ -57,8 +58,8 @@ func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[a
 func (r *ring) load(at int) uint64     { return atomic.LoadUint64(word(r.page, at)) }
 func (r *ring) store(at int, v uint64) { atomic.StoreUint64(word(r.page, at), v) }
 
-// newRing returns a ring in the memory. The circle has the largest power of two that fits after the
-// first page.
+// newRing returns a ring in the given memory. The size of its circular buffer is the largest power
+// of two that fits after the first page.
 func newRing(m Memory) *ring {
 	size := 1 << (bits.Len(uint(len(m.Bytes)-ringPage)) - 1)
 	return &ring{
@@ -67,8 +68,8 @@ func newRing(m Memory) *ring {
 	}
 }
 
-// belongs reports whether the ring was left by the last process that had this journal open. h is
-// the header of the journal's newest segment.
+// belongs reports whether the ring's content is from the last process that had this journal open. h
+// is the header of the journal's newest segment.
 func (r *ring) belongs(h *header) bool {
 	return r.load(ringMagic) == ringFormat1 && [16]byte(r.page[ringOwner:]) == h.id &&
 		(r.load(ringSession) == h.session || r.load(ringNext) == h.session) &&
@@ -110,7 +111,7 @@ func (r *ring) append(rec *Record) bool {
 	used := r.head - r.load(ringTail)
 	room := uint64(len(r.circle)) - used
 	at := r.head & r.mask
-	// Wrap around early if little is used. The pages at the start of the circle are already mapped,
+	// Wrap around early if little is used. The pages at the start of the buffer are already mapped,
 	// and may be in the processor's cache. The skipped space is free again after the next sync.
 	rewind := (used == 0 && at >= ringNear || used <= at/4 && at >= ringFar) && used+size <= at
 	if left := uint64(len(r.circle)) - at; left < size || rewind {
@@ -136,10 +137,10 @@ func (r *ring) append(rec *Record) bool {
 	return true
 }
 
-// populateAhead faults in the pages ahead of the head of a busy ring, so that the loop does not
-// wait for page faults.
+// populateAhead faults in the pages that a busy ring will write next, so that the replica's loop
+// does not wait for page faults.
 func (r *ring) populateAhead() {
-	const piece, ahead = 1 << 20, 4 << 20 // small pieces, because each call blocks the process's other mappings
+	const piece, ahead = 1 << 20, 4 << 20 // small steps, because each call blocks the process's other mappings
 	at := int(r.load(ringHead) & r.mask)
 	for ; at > 2*ringNear && r.populated+piece <= min(at+ahead, len(r.circle)); r.populated += piece {
 		populate(r.circle[r.populated:][:piece])
@@ -150,8 +151,8 @@ func (r *ring) populateAhead() {
 func (r *ring) waiting() bool { return r.load(ringHead) != r.load(ringTail) }
 
 // read returns the record at the given ring offset, and the offset of the next record. The payload
-// is valid until release is called. read returns false if the offset is the head, or if the length
-// there is impossible.
+// is valid until ring.release is called. read returns false if the offset equals head, or if the
+// length there is impossible.
 func (r *ring) read(at, head uint64) (rec Record, next uint64, ok bool) {
 	if at == head {
 		return rec, at, false

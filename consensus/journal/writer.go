@@ -29,23 +29,24 @@ type writer struct {
 	end    consensus.Position // position after the last record that was written
 	buf    []byte
 	cached int       // bytes written since the file's page cache was last dropped
-	marked bool      // no entry has been written since the last mark, or since the segment began
+	marked bool      // no entry has been written since the last mark (see Journal.Mark), or since the segment began
 	ready  *prepared // the file for the next segment, or nil
 }
 
-// markAfter is how long the journal must be idle before the writer writes a mark. Until then,
-// damage to the last group cannot be told from a write that a power cut interrupted.
+// markAfter is how long the journal must be idle before the writer writes a mark, an empty record
+// that proves that the earlier records were synced. Until then, damage to the last records looks
+// like a write that a power cut interrupted.
 const markAfter = 100 * time.Millisecond
 
 // cachedBytes is how many bytes the writer writes before it drops the segment's page cache. It does
 // that only if Options.Every is set, because then no caller waits for each sync.
 const cachedBytes = 2 << 20
 
-// write is the writer's goroutine. It writes the records in the ring as one group, with one sync.
-// Records that arrive meanwhile form the next group.
+// write is the writer's goroutine. It writes the appended records in groups, with one sync for each
+// group. Records that arrive meanwhile form the next group.
 func (j *Journal) write() {
 	defer close(j.done)
-	quiet := false // true when no mark is due, so that the writer can sleep for long
+	quiet := false // true after the idle writer has called Mark, so that it can sleep for long
 	for !j.stopping() {
 		if j.Work() {
 			quiet = false
@@ -80,10 +81,10 @@ func (j *Journal) stopping() bool {
 	}
 }
 
-// pause waits for Options.Every, so that more records share the next sync. It does not wait if a
-// full group is already in the ring. It uses a timer and not the sleeper's system call. After each
-// long system call the Go runtime's monitor wakes about sixty times, which costs more processor
-// time than the sync.
+// pause waits for Options.Every, so that more records share the next sync. It does not wait if
+// commitBytes of records are already waiting. It uses a Go timer and not the system call of
+// j.sleeper. After each long system call the Go runtime's monitor wakes about sixty times, which
+// costs more processor time than the sync.
 func (j *Journal) pause() {
 	if j.o.Every == 0 || j.ring.load(ringHead)-j.ring.load(ringTail) >= commitBytes {
 		return
@@ -108,9 +109,9 @@ func (j *Journal) Work() bool {
 	})
 }
 
-// Mark writes a mark, which proves that all records before it are synced. It does nothing if the
-// newest segment is empty or already ends with a mark. Outside this package, call it only if
-// Options.Manual is set, when nothing has been appended for some time.
+// Mark writes a mark: a record without an entry, which proves that all records before it are
+// synced. It does nothing if the newest segment is empty or already ends with a mark. Outside this
+// package, call it only if Options.Manual is set, when nothing has been appended for some time.
 func (j *Journal) Mark() {
 	j.step(func() (bool, error) {
 		if j.marked {
@@ -191,11 +192,11 @@ func (j *Journal) commit() (worked bool, err error) {
 	return true, nil
 }
 
-// marksBytes is the space that stays free after the last record of a segment. It holds one ordinary
-// mark and the two closing marks.
+// marksBytes is the space that stays free after the last entry of a segment. It is for three
+// records without an entry: one from Journal.Mark, and two that say that the journal was closed.
 const marksBytes = 3 * recordBytes
 
-// mark writes a mark of the given kind after the last record, and syncs it.
+// mark writes a record of the given kind that has no entry, and syncs it.
 func (j *Journal) mark(kind uint32) error {
 	s := stored{Record: Record{After: j.end}, kind: kind, before: j.end.Chain}
 	j.buf = s.appendTo(j.buf[:0])
@@ -237,11 +238,12 @@ func stopped(err error) error {
 	return fmt.Errorf("the journal has stopped: %w; check the disk, then restart the replica", err)
 }
 
-// finish writes the closing marks, and truncates the segment after them.
+// finish writes the two records which say that the journal was closed, and truncates the segment
+// after them.
 func (j *Journal) finish() error {
 	if err := j.mark(kindClosed); err != nil {
 		return err
 	}
-	_ = j.file.Truncate(j.at) // a failure only leaves zeros after the marks
+	_ = j.file.Truncate(j.at) // a failure only leaves zeros at the end of the segment
 	return nil
 }

@@ -71,9 +71,9 @@ func (c *Config) syncEvery() time.Duration {
 	return 0
 }
 
-// commitPush returns how long the leader may delay the news of a commit. With DurabilityDisk there
-// is no delay. Answers then wait for the followers' disks, and a follower writes an entry to its
-// journal only when it knows that the entry is committed.
+// commitPush returns how long the leader may wait before it notifies the followers of a commit.
+// With DurabilityDisk there is no delay. Answers then wait for the followers' disks, and a follower
+// writes an entry to its journal only when it knows that the entry is committed.
 func (c *Config) commitPush() time.Duration {
 	if c.Durability == DurabilityDisk {
 		return time.Nanosecond // 0 would select the default

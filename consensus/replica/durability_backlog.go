@@ -15,8 +15,9 @@ type note struct {
 	at    int64
 }
 
-// backlogNotes is how many samples are kept. backlogParts is how many samples are taken within the
-// time limit, so the measured age is off by about 1/backlogParts of that limit.
+// backlogNotes is how many samples are kept. backlogParts is the most samples that are taken within
+// the time limit that backlog.age gets. So the measured age is off by about 1/backlogParts of that
+// limit.
 const (
 	backlogNotes = 32
 	backlogParts = 16

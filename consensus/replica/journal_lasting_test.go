@@ -35,8 +35,8 @@ func (f stalledFile) Sync() error {
 	return f.File.Sync()
 }
 
-// With DurabilityMemory, a command is answered before a disk has it. Lasting includes the command
-// only once it is on disk.
+// With DurabilityMemory, a command is answered before a disk has it. Replica.Lasting includes the
+// command only once it is on disk.
 func TestReleasedEntriesAreLastingOnlyOnDisk(t *testing.T) {
 	var stall sync.RWMutex
 	c := newTrio(t, func(cfg *Config) {

@@ -16,16 +16,18 @@ import (
 // journal was synced. The mark itself is not synced, so it is only a lower bound. Without the mark,
 // only the other members can detect the missing entries.
 
-// markEvery is the shortest time between two writes of the mark while the replica runs.
+// markEvery is the interval at which a running replica records in the file "stored" how far its
+// journal is synced.
 const markEvery = time.Second
 
-// markOf returns the text of the mark. The text names the epoch, because a journal is certain to
-// grow only within one epoch.
+// markOf returns the text of the file "stored", which says that the journal is synced up to index.
+// The text names the epoch, because a journal is certain to grow only within one epoch.
 func markOf(cluster string, in epoch.Epoch, index uint64) string {
 	return fmt.Sprintf("%s %020d\n%020d %020d\n", cluster, index, in.Founded, in.Memory())
 }
 
-// mark records how far the journal is synced. Only one goroutine at a time may call it.
+// mark records in the file "stored" how far the journal is synced. It does nothing unless the
+// journal belongs to the running epoch. Only one goroutine at a time may call it.
 func (s *storage) mark() {
 	in, counts, index := s.record().Begun, s.counts.Load(), s.journal.Stored()
 	text := markOf(s.r.cfg.Cluster, in, index)
@@ -40,9 +42,9 @@ func (s *storage) mark() {
 	}
 }
 
-// endsBeforeMark reports whether the journal lacks entries that it once had. It returns false if
-// this member has accepted the base of the next epoch, because the journal may have been replaced
-// to reach that base.
+// endsBeforeMark reports whether the journal lacks entries that it once had, according to the file
+// "stored". It returns false if this member has accepted a starting position for the next epoch,
+// because the journal may have been replaced to reach that position.
 func (s *storage) endsBeforeMark() bool {
 	text, _ := os.ReadFile(s.r.cfg.path("stored"))
 	cluster, record, index := s.r.cfg.Cluster, &s.file.Record, uint64(0)

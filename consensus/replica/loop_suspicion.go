@@ -7,13 +7,13 @@ const (
 	// DefaultSuspectAfter is longer than a thread usually waits for a processor. On a host that is
 	// not overloaded, that wait is at most one scheduler tick of 4 ms.
 	DefaultSuspectAfter = 5 * time.Millisecond
-	// SuspectNever keeps a slow leader in place. The leader is replaced only after it has missed 14
-	// heartbeats.
+	// SuspectNever turns off the early replacement of a slow leader. A leader that is merely silent
+	// is then replaced only after the normal timeout of at least 14 heartbeats.
 	SuspectNever time.Duration = -1
 )
 
-// streaming reports whether this replica passes its clients' commands through a stream, so that the
-// clients stay connected when the leader changes.
+// streaming reports whether this replica forwards its clients' commands to the leader (see
+// Streamer), so that the clients stay connected when the leader changes.
 func (r *Replica) streaming() bool {
 	if r.streams.app == nil || !r.haveState {
 		return false
@@ -22,8 +22,9 @@ func (r *Replica) streaming() bool {
 	return inForce && own
 }
 
-// chooseSuspicion sets the default of Config.SuspectAfter. The leader is suspected early only if
-// this replica uses a stream. Without streams, a false alarm would disconnect every client.
+// chooseSuspicion applies the default if Config.SuspectAfter is not set. A slow leader is replaced
+// early only if this replica's clients stay connected through a change of leader
+// (Replica.streaming). Otherwise a false alarm would disconnect every client.
 func (r *Replica) chooseSuspicion() {
 	if r.cfg.SuspectAfter != 0 {
 		return

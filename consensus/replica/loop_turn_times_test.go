@@ -2,8 +2,8 @@ package replica
 
 import "testing"
 
-// Turns are counted by their duration. The longest turn is forgotten after two windows of shorter
-// turns.
+// The iterations (turns) of the replica's loop are counted by their duration. The longest iteration
+// is forgotten after two periods of turnWindow that have only shorter ones.
 func TestTurnTimes(t *testing.T) {
 	var times TurnTimes
 	for _, turn := range []struct{ took, at, longest int64 }{

@@ -27,7 +27,8 @@ type Replay struct {
 	Took     time.Duration
 }
 
-// loaded is a state from disk that the application has not installed yet.
+// loaded holds a state that was read from disk, and that the application has not installed
+// yet.
 type loaded struct {
 	staged  Staged
 	at      consensus.Position
@@ -36,7 +37,7 @@ type loaded struct {
 
 const replayEvery = time.Second
 
-// unload drops the state that load has prepared.
+// unload drops the state that Replica.load has prepared.
 func (r *Replica) unload() {
 	if r.loaded != nil {
 		discard(r.loaded.staged)
@@ -44,7 +45,8 @@ func (r *Replica) unload() {
 	}
 }
 
-// journalFiles is what a journal and a view of it have in common.
+// journalFiles has the methods that an open journal and a read-only view of a journal have in
+// common.
 type journalFiles interface {
 	First() consensus.Position
 	Has(consensus.Position) error
@@ -66,7 +68,7 @@ func (r *Replica) load(until uint64) error {
 	s := r.storage
 	r.unload()
 	if s.at.Index == 0 && len(s.files().Snapshots()) == 0 {
-		return nil // the application begins with its own first state, or fetches that of another replica
+		return nil // the application begins with its initial state, or fetches another replica's state
 	}
 	began := time.Now()
 	l := &loaded{staged: r.app.Stage()}
@@ -118,13 +120,13 @@ func payloadsBetween(from, to consensus.Position) uint64 {
 
 // restore loads the newest snapshot at or before the given index. It skips snapshots whose files
 // are damaged. If the application cannot load an undamaged snapshot, the cause is a setting or the
-// environment. restore then fails, because no data may be given up for such a cause.
+// environment. restore then fails, because such a problem must not lead to a loss of data.
 func (s *storage) restore(l *loaded, until uint64) (err error) {
 	damaged := error(nil)
 	for _, snapshot := range s.files().Snapshots() {
-		// Skip a snapshot whose position is not in the journal. It came from another replica, and
-		// the process ended before the journal was restarted from it. If it is after the journal's
-		// end, it is used, and findBeginning completes that restart.
+		// Skip a snapshot whose position is not in the journal. Such a snapshot came from another
+		// replica, and the process ended before the journal was restarted from it. A snapshot after
+		// the journal's end is used nevertheless, and findBeginning completes that restart.
 		if snapshot.At.Index > until || snapshot.At.Index <= s.at.Index && !s.has(snapshot.At) {
 			continue
 		}
@@ -165,7 +167,7 @@ var errNoBeginning = errors.New("the journal has no snapshot to begin with")
 // journal. While the other members fail to answer, it waits for repairTimeout instead.
 const borrowTimeout = 15 * time.Second
 
-// borrowSnapshot copies a snapshot from another member, from which this journal can be replayed. It
+// borrowSnapshot fetches from another member a snapshot from which this journal can be replayed. It
 // reports whether it got one. It keeps trying for a while, because this journal may have the only
 // copy of the last entries.
 func (s *storage) borrowSnapshot(why error) bool {

@@ -18,8 +18,8 @@ import (
 //  2. It restarts the journal at the snapshot.
 //  3. It appends the entries from memory. From then on the loop appends entries again.
 
-// markGap records that there is a gap: the replica will apply entries that the journal does not
-// have.
+// markGap records that the replica will apply entries that its journal does not have. The code
+// calls this condition a gap.
 func (s *storage) markGap() {
 	s.with((*epoch.Member).Lacks)
 	s.uncopied.Store(true)
@@ -37,7 +37,8 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	var inForce policy
 	var members Membership
 	at, err := s.snapshot(false, func() {
-		// This is early enough, because no stream opens until the state is copied and thawed.
+		// Clearing the flag here is early enough. No stream, which forwards clients' commands to
+		// the leader, opens until the state is copied and the loop applies entries again.
 		s.uncopied.Store(false)
 		inForce, members = r.gate.policy, r.members.state
 		r.tail.begin(r.applied.Index, r.now)
@@ -77,9 +78,9 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	return at, nil
 }
 
-// catchUp appends the entries that were kept in memory, as far as the journal has room, and returns
-// the position that it reached. When no entry is left, it closes the gap, and the loop appends
-// entries again.
+// catchUp appends to the journal the entries that were kept in memory, as far as the journal has
+// room. It returns the position that it reached. When no entry is left, it clears s.gap, and the
+// loop appends entries again.
 func (s *storage) catchUp(at consensus.Position) (consensus.Position, error) {
 	r := s.r
 	chunks, err := r.tail.after(at.Index, r.now)

@@ -15,12 +15,12 @@ type Status struct {
 	// that is catching up.
 	Role   string `json:"role"`
 	Leader int    `json:"leader"` // the leader's id; 0 if this replica knows of no leader
-	// Current is true if this replica is the leader and can answer clients: everything that earlier
-	// leaders committed is applied and released.
+	// Current is true if this replica is the leader and can answer clients. Everything that earlier
+	// leaders committed is then applied, and meets the durability policy.
 	Current  bool   `json:"current"`
 	Voter    bool   `json:"voter"`
 	NonVoter bool   `json:"non_voter,omitempty"` // true for a non-voter, whose Voter stays false
-	State    bool   `json:"state"`               // false while it waits for another replica's state
+	State    bool   `json:"state"`               // false while the replica waits to receive another replica's state
 	Majority bool   `json:"majority"`            // true if a majority of the voters is reachable
 	Decided  uint64 `json:"decided_index"`
 	Applied  uint64 `json:"applied_index"`
@@ -47,8 +47,8 @@ type Status struct {
 	// MembersVersion is the Version of the list of members that is in effect at this replica.
 	MembersVersion uint64 `json:"members_version,omitempty"`
 
-	// ClusterID is the result of Replica.ClusterID. Foreign has one sentence for each member's
-	// address at which another cluster answers.
+	// ClusterID is the result of Replica.ClusterID. Foreign has a warning for each member's address
+	// at which a replica of another cluster answers.
 	ClusterID string   `json:"cluster_id,omitempty"`
 	Foreign   []string `json:"foreign,omitempty"`
 

@@ -26,7 +26,8 @@ func TestTheStoredEpochFileOfATakeOver(t *testing.T) {
 func TestATakeOverReplacesOnlyEarlierLists(t *testing.T) {
 	f, _ := readEpochFile(journal.SystemDisk(), "testdata/takeover")
 	e := f.Record.Begun
-	// The old site has changed its members, and has begun a history later than the takeover.
+	// The site that lost the takeover has since changed its members. An operator has also forced it
+	// to continue, later than the takeover.
 	old := Membership{Version: 9, Founded: e.Founded, History: e.History + 1, Epoch: 9, Members: []Member{{ID: 1}, {ID: 2}, {ID: 3, NonVoter: true}}}
 	now := old.in(e)
 	if now.Seats() != e.TakeOver.Voters || !now.newer(old) || old.newer(now) {

@@ -17,9 +17,9 @@ import (
 // status, so that a stalled replica still answers.
 const statusTimeout = 50 * time.Millisecond
 
-// freshStatus asks the loop to publish its status now, and returns that status. The result then
-// counts every order that this replica acknowledged before the call. If the loop does not publish
-// within statusTimeout, freshStatus returns the previous status.
+// freshStatus asks the replica's loop to publish its status now, and returns that status. The
+// result then includes every order that this replica acknowledged before the call. If the loop does
+// not publish within statusTimeout, freshStatus returns the previous status.
 func (r *Replica) freshStatus() *replicaapi.Status {
 	old := r.status.Load()
 	r.statusWanted.Store(true)

@@ -21,9 +21,9 @@ func (a wholeFeed) Read(number uint64) ([][]byte, uint64) {
 	return [][]byte{message}, number
 }
 
-// After a restart of all replicas, no replica has books, so the request for another replica's books
-// (KeeperConfig.Seed) never returns. The Keeper must replay the archive without waiting for that
-// request.
+// After a restart of all replicas, no replica has order books, so the request for another replica's
+// books (KeeperConfig.Seed) never returns. The Keeper, which builds the books for snapshots, must
+// replay the archived feed without waiting for that request.
 func TestTheArchiveDoesNotWaitForASeed(t *testing.T) {
 	whole, small := feed.NewStore(1<<30), feed.NewStore(0)
 	publish(whole, newDay(3, 300), 100_000)

@@ -14,7 +14,7 @@ import (
 //     packet comes after a gap, Receive copies its messages into the window, a ring buffer that is
 //     indexed by feed number.
 //  3. When the gap is filled, Next continues with the messages in the window.
-//  4. If no line fills the gap in time, Request asks for the missing messages (rerequest.go).
+//  4. If no packet fills the gap in time, Request asks for the missing messages (rerequest.go).
 
 // ReceiverConfig holds the settings of a Receiver. A zero field selects its default.
 type ReceiverConfig struct {
@@ -26,17 +26,19 @@ type ReceiverConfig struct {
 	// Window is how many messages after a gap the receiver can buffer (default 1,048,576). The
 	// memory is allocated as needed. Messages beyond the window are dropped, and requested later.
 	Window int
-	// RequestAfter is how long the receiver waits for another line to fill a gap (default 2 ms).
-	// RequestAgain is how long it waits for an answer before it repeats a request (default 100 ms).
+	// RequestAfter is how long the receiver waits for a redundant copy of the feed (another line)
+	// to fill a gap (default 2 ms). RequestAgain is how long it waits for an answer before it
+	// repeats a request (default 100 ms).
 	RequestAfter, RequestAgain time.Duration
 }
 
 const (
 	defaultWindow = 1 << 20
-	// firstWindow is the initial size of the window, in messages.
+	// firstWindow is the initial size, in messages, of the buffer for messages after a gap
+	// (Receiver.window). A smaller ReceiverConfig.Window overrides it.
 	firstWindow = 1 << 12
-	// largestIdle is the largest size that an empty window keeps. A larger window shrinks back to
-	// firstWindow.
+	// largestIdle is the largest size that Receiver.window keeps when it becomes empty. A larger
+	// buffer shrinks back to firstWindow.
 	largestIdle         = 1 << 16
 	defaultRequestAfter = 2 * time.Millisecond
 	defaultRequestAgain = 100 * time.Millisecond
@@ -51,15 +53,16 @@ type ReceiverStatus struct {
 	Delivered  uint64
 	Duplicates uint64 // messages that were already delivered or buffered
 	Early      uint64 // messages that arrived after a gap and were buffered
-	TooEarly   uint64 // messages that were dropped because they were beyond the window
+	TooEarly   uint64 // messages that were dropped because they were beyond ReceiverConfig.Window
 	Gaps       uint64 // how often delivery stopped at a missing message
 	Requests   uint64 // requests returned by Request, including repeats
 	Repeated   uint64 // requests that were repeated because no answer came
 }
 
-// Receiver merges any number of lines into one stream, in which each message comes once and in
-// order. The caller passes datagrams to Receive, takes messages from Next, and sends the requests
-// that Request returns. A Receiver has no socket and no clock, and is not safe for concurrent use.
+// Receiver merges any number of lines (redundant copies of the feed) into one stream, in which each
+// message comes once and in order. The caller passes datagrams to Receive, takes messages from
+// Next, and sends the requests that Request returns. A Receiver has no socket and no clock, and is
+// not safe for concurrent use.
 type Receiver struct {
 	config  ReceiverConfig
 	session Session
@@ -78,8 +81,8 @@ type Receiver struct {
 	status ReceiverStatus
 }
 
-// early is a slot of the window, for a message that arrived after a gap. number is 0 if the slot is
-// free. The slot's buffer is reused.
+// early is a slot of Receiver.window, for a message that arrived after a gap. The field
+// number is the feed number, or 0 if the slot is free. The slot's buffer is reused.
 type early struct {
 	number  uint64
 	message []byte
@@ -182,7 +185,7 @@ func (r *Receiver) widen(messages uint64) {
 }
 
 // Next returns the next message and its feed number, or false if that message has not arrived. The
-// message is valid until the next call of Receive.
+// message is valid until the caller reuses the datagram's buffer or calls Receive again.
 func (r *Receiver) Next() (number uint64, message []byte, ok bool) {
 	if r.packet.Count > 0 {
 		number = r.next

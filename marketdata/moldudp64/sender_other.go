@@ -8,7 +8,7 @@ import (
 	"net/netip"
 )
 
-// sender is the socket of a line.
+// sender is the UDP socket through which a Publisher sends the feed.
 type sender struct {
 	conn *net.UDPConn
 	to   []netip.AddrPort
@@ -40,7 +40,8 @@ func (s *sender) send(packet []byte) (failed int) {
 // express never sends, because this system has no non-blocking send for the fast path.
 func (*sender) express([]byte) (sent bool, failed int) { return false, 0 }
 
-// heard always returns true, because this system does not report closed ports.
+// heard always assumes that a receiver is listening, because this system does not report closed
+// ports.
 func (*sender) heard() bool { return true }
 
 func (s *sender) close() { s.conn.Close() }

@@ -66,8 +66,8 @@ func TestHTTPMethods(t *testing.T) {
 	}
 }
 
-// TestAPanicEndsOneRequest checks that both sides of the port still answer after a handler has
-// panicked.
+// TestAPanicEndsOneRequest checks that the port still answers both public and administrative
+// requests after a handler has panicked.
 func TestAPanicEndsOneRequest(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -134,8 +134,8 @@ func (d *deadlines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestWritesHaveTheirTime checks that each piece of an answer gets its own deadline. So a slow
-// client can read a long answer, but a client that reads nothing is disconnected.
+// TestWritesHaveTheirTime checks that each portPiece bytes of an answer get their own deadline. So
+// a slow client can read a long answer, but a client that reads nothing is disconnected.
 func TestWritesHaveTheirTime(t *testing.T) {
 	var d deadlines
 	c := &portConn{Conn: &d}
@@ -157,8 +157,9 @@ type guest struct {
 
 func (g *guest) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(g.from), Port: 1} }
 
-// On both sides of the port, idle and rejected connections are closed to make room, even if all
-// clients have a proxy's address. An authenticated connection must stay open.
+// Idle and rejected connections are closed to make room, even if all clients have a proxy's
+// address. This holds for public and for administrative paths. An authenticated connection must
+// stay open.
 func TestIdleConnectionsGiveWay(t *testing.T) {
 	const most = 8
 	for _, path := range []string{"/v1/status", "/orders"} {

@@ -97,7 +97,7 @@ func TestUnreadBounds(t *testing.T) {
 }
 
 // A new client must be served despite a thousand connections that send nothing, and despite idle
-// connections that fill the public side.
+// connections that use up the limit for public clients.
 func TestSilentConnections(t *testing.T) {
 	port := openAnswers(t, []byte("answer"), 0)
 	dial := func() net.Conn {

@@ -34,22 +34,23 @@ const (
 	brokenFor   = 1000
 )
 
-// afterDeath is how long the caller goroutine waits after a peer's death, before it unmaps the
-// peer's memory and looks for a new incarnation. The wait leaves the processors free for the
-// failover.
+// afterDeath is how long the goroutine that connects to a peer waits after that peer's death. Only
+// then does it unmap the peer's memory and look for a restarted peer. The wait leaves the
+// processors free for the failover.
 const afterDeath = 10 * time.Millisecond
 
 // caller is the goroutine that connects to one peer and serves the connection.
 type caller struct {
-	p        *Provider
-	peer     rdmaio.NodeID
-	wake     waker
-	wanted   [rdmaio.MaxPDs]atomic.Bool // the domains for which Connect has been called
-	retired  []*link                    // links that have ended, but that the owner loop may still use
-	lockSeen bool                       // at the last refused attempt, the peer held its lock on the directory
+	p      *Provider
+	peer   rdmaio.NodeID
+	wake   waker
+	wanted [rdmaio.MaxPDs]atomic.Bool // the protection domains for which Connect has been called
+	// connections that have ended, but that the loop which polls the Provider may still use
+	retired  []*link
+	lockSeen bool // at the last refused attempt, the peer held its lock on the directory
 }
 
-// link is a connection to one incarnation of a peer.
+// link is a connection to one incarnation (one run of the process) of a peer.
 type link struct {
 	peer        rdmaio.NodeID
 	incarnation uint64
@@ -58,18 +59,18 @@ type link struct {
 	lifeMem     []byte
 	life        *lifePage
 	asked       [rdmaio.MaxPDs]bool
-	// acked is the peer's count of revocations that this process last acknowledged. Only the owner
-	// loop uses it.
+	// The peer counts how often it has revoked this process's write permission. acked is the count
+	// that this process last acknowledged. Only the loop that polls the Provider uses it.
 	acked uint64
-	// more is true for a domain in which a WRITE is waiting for the peer to unprotect memory. The
-	// caller goroutine must then send msgMore.
+	// The field more is true for a protection domain in which a WRITE is waiting for the peer to
+	// unprotect memory. The goroutine in caller.serve must then send msgMore.
 	more     [rdmaio.MaxPDs]atomic.Bool
 	full     bool // the socket had no room for the last msgMore
 	targets  [rdmaio.MaxPDs]atomic.Pointer[target]
 	dead     atomic.Bool // the pidfd has reported that the peer has exited
 	broken   atomic.Bool // the socket has failed, or a message could not be handled
-	released atomic.Bool // the owner loop has stopped using the link
-	watched  atomic.Bool // a watch thread is waiting on the peer's life page
+	released atomic.Bool // the loop that polls the Provider has stopped using the link
+	watched  atomic.Bool // a thread (caller.watch) is waiting on the futex that signals the peer's death
 }
 
 // target is a peer's region, mapped into this process.
@@ -77,8 +78,8 @@ type target struct {
 	armed
 	size     uint64 // the region's size in bytes; the mapping is rounded up to whole pages
 	windowed bool
-	// part is the size of one part of the window in bytes, or wholePart if the region has no
-	// window.
+	// In a large region, the peer makes only a few parts writable at a time. The field part is the
+	// size of one such part in bytes. It is wholePart if the region is not divided.
 	part  uint64
 	ready atomic.Bool
 }
@@ -106,12 +107,12 @@ func (c *caller) run() {
 		if l.dead.Load() || l.life.dead() {
 			time.Sleep(afterDeath)
 		}
-		// Retire the link only after serving it, because a retired link may be unmapped at any
-		// time.
+		// Add the link to c.retired only after serving it, because a link in that list may be
+		// unmapped at any time.
 		c.retired = append(c.retired, l)
 		c.closeUnusedLinks()
 	}
-	for _, l := range c.retired { // The transport is closing, so the owner loop has stopped.
+	for _, l := range c.retired { // The transport is closing, so no loop polls the Provider any more.
 		l.released.Store(true)
 	}
 	for c.closeUnusedLinks(); len(c.retired) > 0; c.closeUnusedLinks() {
@@ -126,8 +127,8 @@ func (c *caller) wait(milliseconds int) {
 	c.closeUnusedLinks()
 }
 
-// closeUnusedLinks closes the retired links that neither the owner loop nor a watch thread still
-// uses.
+// closeUnusedLinks closes the ended connections that neither the polling loop nor a thread in
+// caller.watch still uses.
 func (c *caller) closeUnusedLinks() {
 	c.retired = slices.DeleteFunc(c.retired, func(l *link) bool {
 		unused := l.released.Load() && !l.watched.Load()
@@ -176,9 +177,9 @@ func (c *caller) greet(l *link) error {
 	case nil:
 	case unix.ECONNREFUSED:
 		was := c.lockSeen
-		// A peer that holds its lock but has no socket here is in another network namespace. A
-		// process that is exiting looks the same for a moment, so report this only when it happens
-		// twice in a row.
+		// A peer that holds its lock on the cluster's directory, but has no socket here, is in
+		// another network namespace. A process that is exiting looks the same for a moment, so
+		// report this only when it happens twice in a row.
 		c.lockSeen = c.p.cluster.has(c.peer)
 		if c.lockSeen && was {
 			return errElsewhere
@@ -297,11 +298,11 @@ func (c *caller) attachWanted(l *link) bool {
 	return true
 }
 
-// askForMore sends msgMore for each domain in which a WRITE is waiting for the peer to unprotect
-// its memory. The message says which part of the region is needed, and how many revocations this
-// process has acknowledged. The peer's owner loop also reads both values from the life page, so the
-// message matters only while that loop is not polling. askForMore returns false if the connection
-// has failed.
+// askForMore sends msgMore for each protection domain in which a WRITE is waiting for the peer to
+// unprotect its memory. The message says which part of the region is needed, and how many
+// revocations this process has acknowledged. A polling peer also reads both values from shared
+// memory (lifePage), so the message matters only while the peer is not polling. askForMore returns
+// false if the connection has failed.
 func (c *caller) askForMore(l *link) bool {
 	l.full = false
 	for pd := range rdmaio.PD(rdmaio.MaxPDs) {
@@ -326,7 +327,7 @@ func (c *caller) handleMessage(l *link) bool {
 	m, fd, err := receive(l.socket)
 	if fd >= 0 {
 		// The mapping does not need the descriptor, and a write through the descriptor would bypass
-		// the fence.
+		// the write protection.
 		defer unix.Close(fd)
 	}
 	switch {

@@ -9,8 +9,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// On arm64, debug.SetPanicOnFault turns a denied store into a panic, from which store recovers. So
-// no signal handler has to be installed.
+// On arm64, debug.SetPanicOnFault turns a denied write into a panic, from which the method
+// armed.store recovers. So no signal handler has to be installed.
 
 func catchFaults() error { return nil }
 

@@ -25,7 +25,7 @@ type Provider struct {
 	started  time.Time
 	listener net.Listener
 
-	// Only the owner loop uses these fields.
+	// Only the owner loop, the goroutine that polls the Provider, uses these fields.
 	setup     contract.Setup
 	regions   [rdmaio.MaxPDs]*region
 	pairs     []*queuePair
@@ -34,13 +34,13 @@ type Provider struct {
 	alive     [rdmaio.MaxNodes + 1]bool   // no PeerDown has followed that PeerUp
 	checkedAt int64
 
-	// The owner loop shares these fields with the background goroutines, under mu. waiting is true
-	// while queue is not empty.
+	// The polling goroutine shares these fields with the background goroutines, under mu. The field
+	// waiting is true while queue is not empty.
 	mu      sync.Mutex
 	peers   [rdmaio.MaxNodes + 1]peer
 	ends    [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]end
 	queue   []news
-	taken   []news // the buffer that the owner loop swaps with queue, and then reads without the lock
+	taken   []news // the buffer that the polling goroutine swaps with queue, and then reads without the lock
 	waiting atomic.Bool
 
 	closing    atomic.Bool
@@ -50,7 +50,7 @@ type Provider struct {
 	background sync.WaitGroup
 }
 
-// end is the part of a pair's state that background goroutines need.
+// end is the part of a queue pair's state that background goroutines need.
 type end struct {
 	region *region
 	bound  uint64 // until the next Reset, only this incarnation of the peer may connect; 0 allows any
@@ -103,7 +103,7 @@ func (p *Provider) Register(pd rdmaio.PD, size int) (rdmaio.MemoryRegion, error)
 	})
 }
 
-// AllocLocal returns memory that work requests can use as Local.
+// AllocLocal returns memory that can be used as WorkRequest.Local.
 func (p *Provider) AllocLocal(size int) ([]byte, error) { return p.setup.AllocLocal(size, newMemory) }
 
 // newMemory returns zeroed, page-aligned memory. It rounds the size up to whole 8-byte words.
@@ -175,8 +175,8 @@ func (p *Provider) wanted(q *queuePair, serial uint64) bool {
 	return p.ends[q.peer][q.pd].serial == serial
 }
 
-// regionFor returns the region that a hello asks for. It returns false if Connect has not been
-// called for the pair, or if the pair is tied to another incarnation of the peer.
+// regionFor returns the region that a peer asks for in its greeting h. It returns false if Connect
+// has not been called for the pair, or if the pair is tied to another incarnation of the peer.
 func (p *Provider) regionFor(h *hello) (*region, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -216,7 +216,7 @@ func (p *Provider) Close() error {
 	close(p.closed)
 	p.endDials()
 	p.background.Wait()
-	for _, n := range p.queue { // Close the connections that the owner loop has not taken.
+	for _, n := range p.queue { // Close the new connections that are still queued.
 		if n.link != nil {
 			n.link.stream.close()
 		}

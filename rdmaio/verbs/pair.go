@@ -28,8 +28,8 @@ import (
 //  3. The card reports a completion. After a success, q.succeeded frees all slots up to that piece.
 //     After a failure, q.failed completes that request and flushes all later requests.
 //
-// Only the owner loop uses these fields. The gate is shared with background goroutines, under the
-// peer's lock.
+// Only the goroutine that polls the Provider uses these fields. The exception is the gate, which is
+// shared with background goroutines under the peer's lock.
 type queuePair struct {
 	owner *Provider
 	peer  *peer
@@ -44,10 +44,10 @@ type queuePair struct {
 	psn         uint32
 	attempt     uint32
 	remote      message // the peer's kindAdmitted answer, with its region's address and key
-	refuseNext  bool    // the peer closed its gate while the pair was idle, so the next request fails
+	refuseNext  bool    // the peer revoked a permission while the pair was idle, so the next request fails
 
 	lane    *C.struct_x_lane
-	staged  int // the number of pieces in the lane
+	staged  int // how many work requests in q.lane are not yet posted to the card
 	inDirty bool
 	slots   [slotRing]slot
 	first   uint32 // the position of the oldest slot in use
@@ -56,13 +56,14 @@ type queuePair struct {
 	waiting int           // the number of requests that still have slots
 	cause   rdmaio.Status // the status for the first request that the card flushes
 	epoch   uint16        // rises at each failure and reconnection, to identify old completions
-	late    int           // the number of pieces from before the last failure that the card has not flushed yet
+	late    int           // how many work requests from before the last failure the card has not flushed yet
 	drained bool
 
 	block *block // the block of local memory that a request used last; it saves a search
 }
 
-// slot describes one piece of a posted request.
+// slot describes one of the card's work requests. A request of the caller may be split into several
+// of these, which are called its pieces.
 type slot struct {
 	id       uint64
 	opcode   rdmaio.Opcode
@@ -71,7 +72,8 @@ type slot struct {
 }
 
 const (
-	marker   = 1 << 15               // set in the pair index of a work request id, for the marker that abort posts
+	// a bit in a work request's id that identifies the extra request which abort posts
+	marker   = 1 << 15
 	drainFor = 50 * time.Millisecond // the timeout of drain; renew then replaces the card's queue pair
 )
 
@@ -101,8 +103,8 @@ func (q *queuePair) Peer() rdmaio.NodeID { return q.peer.id }
 // PD returns the pair's protection domain.
 func (q *queuePair) PD() rdmaio.PD { return q.pd }
 
-// State returns the pair's state. It first processes the new connections, closed gates and deaths
-// that background goroutines have reported.
+// State returns the pair's state. It first processes the new connections, revoked permissions and
+// peer deaths that background goroutines have reported.
 func (q *queuePair) State() rdmaio.QPState {
 	q.owner.takeNews()
 	return q.state
@@ -126,8 +128,8 @@ func (q *queuePair) Access() rdmaio.Access {
 	return q.gate.access
 }
 
-// PostSend posts the request to the card. With Config.Batch, it normally only stages the request
-// for the next Poll.
+// PostSend posts the request to the card. With Config.Batch, it normally only buffers the request,
+// and the next Poll posts it.
 func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	p := q.owner
 	if p.closing.Load() {
@@ -149,7 +151,7 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 		lengths, pieces = splitAtWords(wr.RemoteOffset, len(wr.Local))
 	} else if over := len(wr.Local) - p.port.longest; over > 0 {
 		// The request is too long for one message, and does not fit into the region. It must have
-		// no effect, so post only one piece that ends outside the region, which the peer's card
+		// no effect. So post only a part of it that ends outside the region, which the peer's card
 		// refuses.
 		part := *wr
 		part.Local = wr.Local[:p.port.longest]
@@ -193,8 +195,8 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	return nil
 }
 
-// stageLong posts a request that exceeds the card's maximum message size. It splits the pieces
-// further, and flushes the lane whenever the lane is full.
+// stageLong posts a request that exceeds the card's maximum message size. It splits the request
+// into work requests that fit, and posts them whenever the buffer q.lane is full.
 func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	part, left, failed := *wr, len(wr.Local), rdmaio.RetryExceeded
 	if q.first != q.next {
@@ -207,8 +209,8 @@ func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 			if q.staged == stageSlots {
 				q.flush()
 			}
-			// The card refused a post, so the pair has failed. This request's last piece has no
-			// slot, so complete the request here.
+			// The card refused a post, so the pair has failed. The end of this request is not in
+			// q.slots yet and would get no completion, so complete the request here.
 			if q.state != rdmaio.StateReady {
 				q.complete(&slot{id: wr.ID, opcode: wr.Opcode, signaled: wr.Flags&rdmaio.Unsignaled == 0}, failed)
 				return
@@ -223,8 +225,9 @@ func (q *queuePair) stageLong(wr *rdmaio.WorkRequest, lengths []int) {
 	q.flush()
 }
 
-// stage appends pieces of a request to the lane, the buffer from which they are posted to the card.
-// The parameter whole is true if the pieces include the request's last piece.
+// stage adds one work request for each of the given lengths to q.lane, the buffer from which they
+// are posted to the card. The parameter whole is true if they include the end of the caller's
+// request.
 func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, whole bool) {
 	local, remote, left := wr.Local, q.remote.address+wr.RemoteOffset, len(lengths)
 	signaled := wr.Flags&rdmaio.Unsignaled == 0
@@ -266,7 +269,8 @@ func (q *queuePair) stage(wr *rdmaio.WorkRequest, inline bool, lengths []int, wh
 	}
 }
 
-// flush posts the staged pieces to the card. If the card refuses any of them, the pair fails.
+// flush posts the work requests in the buffer q.lane to the card. If the card refuses any of them,
+// the pair fails.
 func (q *queuePair) flush() {
 	C.x_flush(q.lane)
 	q.staged = 0
@@ -276,9 +280,9 @@ func (q *queuePair) flush() {
 	}
 }
 
-// restageRefused handles a post that the card accepted only in part. It counts the refused pieces
-// as staged again, so that their requests get completions when the pair is aborted. The caller must
-// abort the pair next.
+// restageRefused handles a post that the card accepted only in part. It counts the refused work
+// requests as not yet posted (q.staged), so that they get completions when the pair is aborted. The
+// caller must abort the pair next.
 func (q *queuePair) restageRefused() {
 	q.staged = int(q.lane.refused)
 	q.peer.setProblem(result("post a request", C.int(q.lane.error)))
@@ -308,9 +312,9 @@ func (q *queuePair) succeeded(place uint32) {
 	}
 }
 
-// failed handles an error completion for the piece at the given position. It completes that request
-// with the error, and all later requests as Flushed. The card's own flush completions for those
-// requests arrive later, and q.late counts them.
+// failed handles an error completion for the work request at the given position in q.slots. It
+// completes the caller's request with the error, and all later requests as Flushed. The card's own
+// flush completions for those requests arrive later, and q.late counts them.
 func (q *queuePair) failed(place uint32, wc uint32) {
 	q.succeeded(place - 1)
 	status, flush := statusOf(wc)
@@ -321,7 +325,7 @@ func (q *queuePair) failed(place uint32, wc uint32) {
 		q.state = rdmaio.StateError
 	}
 	q.late = int(q.next-place) - 1 - q.staged
-	q.cq.reserved -= 1 + q.staged // the failed piece, and the pieces that were never posted
+	q.cq.reserved -= 1 + q.staged // the failed work request, and those that were never posted
 	q.flushFrom(status)
 }
 
@@ -351,8 +355,8 @@ func (q *queuePair) abort(cause rdmaio.Status) {
 	q.cause = cause
 	_ = q.rc.toError()
 	if q.first != q.next {
-		// Post a marker, which the card flushes after all earlier requests. An earlier request
-		// without a completion was unsignaled and has succeeded.
+		// Post an extra request as a marker, which the card flushes after all earlier requests. An
+		// earlier request that has no completion by then was unsignaled and has succeeded.
 		q.drain(C.x_mark(q.lane.qp, C.uint64_t(workID(q.index|marker, q.epoch, 0))) == 0)
 	}
 	if q.first != q.next { // The card has reported no failed request.
@@ -370,9 +374,9 @@ func (q *queuePair) abort(cause rdmaio.Status) {
 	q.cause = rdmaio.RetryExceeded
 }
 
-// drain polls the card until its requests are flushed, but for no longer than drainFor. If marked
-// is true, abort has posted a marker after the last request, and drain waits for that marker.
-// Otherwise it waits until every request has completed.
+// drain polls the card until its requests are flushed, and gives up after about drainFor. If marked
+// is true, abort has posted an extra request as a marker after the last one, and drain waits for
+// that marker. Otherwise it waits until every request has completed.
 func (q *queuePair) drain(marked bool) {
 	q.drained = false
 	for start, idle := time.Now(), 0; ; {
@@ -407,8 +411,8 @@ func (q *queuePair) Reset() error {
 	return q.seek(0)
 }
 
-// seek resets the outgoing queue pair. It then has the caller goroutine ask the peer for a gate,
-// after the given delay.
+// seek resets the outgoing queue pair. After the given delay, a background goroutine then asks the
+// peer for a receiving queue pair (a gate) to connect to.
 func (q *queuePair) seek(after time.Duration) error {
 	err := q.renew()
 	q.attempt++
@@ -443,8 +447,8 @@ func (q *queuePair) renew() error {
 	return nil
 }
 
-// join connects the outgoing queue pair to the gate in the peer's answer, and makes the pair ready.
-// If the card refuses, it tries again after a pause.
+// join connects the outgoing queue pair to the peer's receiving queue pair, which the answer names,
+// and makes the pair ready. If the card refuses, it tries again after a pause.
 func (q *queuePair) join(answer *message, incarnation uint64) {
 	if err := q.rc.toReady(answer.end, q.psn, 0, q.owner.timeout); err != nil {
 		q.peer.connectFailed(err)
@@ -457,9 +461,9 @@ func (q *queuePair) join(answer *message, incarnation uint64) {
 	q.state = rdmaio.StateReady
 }
 
-// refuse handles the notice that the peer has closed its gate to revoke a permission. It first
-// collects the requests that have completed. The oldest remaining request fails with
-// RemoteAccessError. If there is none, the next request will fail.
+// refuse handles the notice that the peer has closed its receiving queue pair to revoke a
+// permission. It first collects the requests that have completed. The oldest remaining request
+// fails with RemoteAccessError. If there is none, the next request will fail.
 func (q *queuePair) refuse() {
 	for q.cq.reserved > 0 && q.cq.poll() > 0 {
 	}
@@ -472,8 +476,9 @@ func (q *queuePair) refuse() {
 	}
 }
 
-// ModifyAccess sets the peer's permissions, either by changing the gate's flags or by closing the
-// gate. See "Fencing" in the package comment.
+// ModifyAccess sets the peer's permissions. It either changes the access flags of the queue pair
+// that receives the peer's requests (the gate), or closes that queue pair. See "Fencing" in the
+// package comment.
 func (q *queuePair) ModifyAccess(a rdmaio.Access) error {
 	p := q.owner
 	switch {

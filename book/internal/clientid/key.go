@@ -19,18 +19,19 @@ type Key struct {
 
 const lastBits = 9
 
-// These marker bytes replace the end of an id (its member) in the text from which the family's hash
-// is computed. The marker says how the id was split, so two different ids never have the same
-// family text and member.
+// An id is split into its end (the member) and the rest, which it shares with similar ids (its
+// family). One of these marker bytes replaces the end before the rest is hashed. The marker says
+// how the id was split, so two different ids never have both the same hashed text and the same
+// member.
 const (
 	familyTens  = 0xe0 // replaces the last two digits
 	familyDigit = 0xe8 // replaces a last digit that does not follow another digit
 	familyOther = 0xf0 // replaces any other last byte; that byte's two highest bits are added to the marker
 )
 
-// MakeKey returns the key of a session's id. It takes the member from the last 8-byte word of the
-// id that is not zero. No branch depends on the values of the digits, because the processor could
-// not predict such a branch.
+// MakeKey returns the key of a session's id. It takes Key.Member from the id's last 8-byte word
+// that is not zero. No branch depends on the values of the digits, because the processor could not
+// predict such a branch.
 func MakeKey(session uint16, id *ID) Key {
 	a, b, c, d, e := words(id)
 	if a&0xff == Numbered {
@@ -86,9 +87,9 @@ func splitWord(w uint64) (left, upper, member uint64) {
 	return w&(1<<before-1) | mark<<(at&63), upper, member
 }
 
-// numberedKey is MakeKey for an OUCH id, and word is the id's first 8 bytes. Each block of 64
-// UserRefNums is one family. Consecutive families mostly differ only in the lowest bits of Hi, so
-// they go into neighbouring hash chains.
+// numberedKey is MakeKey for an OUCH id. The parameter word is the id's first 8 bytes. Each block
+// of 64 UserRefNums is one family, so its keys differ only in Member. Consecutive families mostly
+// differ only in the lowest bits of Hi, so they go into neighbouring hash chains.
 func numberedKey(session uint16, word uint64) Key {
 	number := uint64(bits.ReverseBytes32(uint32(word >> 8)))
 	s := (uint64(session) | word>>(8*ChannelAt)&0xff<<16) * state.K4

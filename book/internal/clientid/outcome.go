@@ -14,35 +14,40 @@ package clientid
 // Entering an order reads no lead and no outcome. Almost all writes are appends, which cause few
 // cache misses. Only the lead of an order's first id is changed later.
 
-// lead links an id to its order, and to the previous id of its family.
+// lead links a client order id to its order. It also links the id to the previous id of its
+// family, which is a group of similar ids (see Key).
 type lead struct {
-	// member has the id's Key.Member in the bits from memberShift up. The lower bits have the table
-	// number of the family's previous id, or 0 if there is none.
+	// The upper bits of member, from memberShift on, hold the id's Key.Member. The lower bits hold
+	// the table number (the index in Table.leads) of the previous id of the same family, or 0 if
+	// there is none.
 	member uint32
-	// order is the table number of the order that the id refers to, or 0 if there is no such order.
-	// In the lead of an order's first id, it can have two other forms: the order's slot with the
-	// flag "located", or the position of the order's outcome with the flag "ended".
+	// The field order says which order the id refers to, and is 0 if there is none. It normally
+	// holds the index in Table.leads of the order's first id. For that first id itself, it can
+	// instead hold the order's slot with the flag "located", or an index in Table.outcomes with the
+	// flag "ended".
 	order uint32
 }
 
 const (
-	// memberShift is the bit position of the member in lead.member. MostIDs is the highest table
-	// number, which must fit below those bits. Package book clamps its Limits accordingly.
+	// memberShift is the bit position of Key.Member in lead.member. MostIDs is the maximum count of
+	// ids in a table, because an id's index must fit below those bits. Package book clamps its
+	// Limits accordingly.
 	memberShift = 26
 	MostIDs     = 1<<memberShift - 1
 	ended       = 1 << 31
 	located     = 1 << 30
-	// Amended is a flag in an order's table number. It means that a request has changed the order's
+	// Amended is a flag in an order's Entry.Number. It means that a request has changed the order's
 	// client order id, price or quantity.
 	Amended = 1 << 31
-	// forwarded, as the Number of an Outcome, means that the order has not ended but was carried
-	// over to the next table. The Outcome then only holds the key of the order's id (forwardTo).
+	// The value forwarded, as the Number of an Outcome, means that the order is still open and has
+	// moved to the next table of ids. The Outcome then only holds the key of the order's id
+	// (forwardTo).
 	forwarded = 1 << 30
-	// elsewhere is a flag in the Number of an Outcome that comes from another table than the
-	// present one.
+	// The flag elsewhere is set in the Number of an Outcome that was copied out of an older table
+	// of ids.
 	elsewhere = 1 << 29
-	// numberMask removes the flags "ended", "located" and Amended from a value. The result is a
-	// table number, a slot or an outcome's position.
+	// numberMask removes the flags "ended", "located" and Amended from a value. The result is an
+	// index in Table.leads, an order's slot, or an index in Table.outcomes.
 	numberMask = 1<<30 - 1
 )
 
@@ -55,24 +60,24 @@ type Outcome struct {
 	Notional  int64
 	Open, Qty uint32
 	Details   uint32 // the number under which package book stores the order's optional fields
-	Number    uint32 // the order's table number, possibly with Amended; 0 in the answer to a mass cancel
+	Number    uint32 // the order's Entry.Number, possibly with Amended; 0 in the answer to a mass cancel
 	// Why is the book.Reason for which the order ended or was rejected. It is 0 if the order was
 	// filled, or was cancelled at its owner's request.
 	Why  uint64
 	Kind uint64 // the session, instrument, side and so on, packed by levels.Kind.Word
 }
 
-// addOutcome appends an outcome, and links the id with the given table number to it. It returns the
-// outcome, and the caller must set all its fields.
+// addOutcome appends an outcome, and links an id to it. The parameter is that id's index in
+// t.leads. addOutcome returns the outcome, and the caller must set all its fields.
 func (t *Table) addOutcome(number uint32) *Outcome {
 	n := len(t.outcomes)
 	t.outcomes, t.leads[number&numberMask].order = t.outcomes[:n+1], uint32(n)|ended
 	return &t.outcomes[n]
 }
 
-// follow looks up the id with the given table number. It returns the outcome of the id's order, or
-// the order's slot if the order is open and Locate was called for it. Otherwise it returns 0 and
-// nil.
+// follow looks up the id that has the given index in t.leads. If the id's order has ended, follow
+// returns its outcome. If the order is open and Locate was called for it, follow returns its slot.
+// Otherwise it returns 0 and nil.
 func (t *Table) follow(number uint32) (slot uint32, over *Outcome) {
 	to := t.leads[number].order
 	if to != 0 && to&(ended|located) == 0 {
@@ -98,7 +103,7 @@ func (r *Outcome) Next() (k Key, ok bool) {
 	return Key{r.ID, r.Qty, uint8(r.Open) & 63}, r.Number == forwarded
 }
 
-// foreign returns a copy of the outcome for use outside its own table. The table number has no
+// foreign returns a copy of the outcome for use outside its own table. The index in Number has no
 // meaning there, so the flag "elsewhere" replaces it.
 func (r Outcome) foreign() Outcome {
 	r.Why &= 0xff
@@ -108,11 +113,13 @@ func (r Outcome) foreign() Outcome {
 	return r
 }
 
-// Family returns Key.Lo and Key.Hi of the table's family with index i. The first index is 0.
+// Family returns the Key.Lo and Key.Hi that one group of similar ids (a family) shares. The
+// parameter i is the family's index in the table, from 0.
 func (t *Table) Family(i int) (lo uint64, hi uint32) { return t.blocks[i+1].lo, t.blocks[i+1].hi }
 
-// EachOf calls f for each id in a family that Record would find, with the outcome that Record would
-// return. family is an index, as for Family.
+// EachOf calls f for the ids of one family (a group of similar ids), with the outcome that
+// Table.Record returns for each. It skips the ids that Table.Record does not find. The parameter
+// family is an index, as for Table.Family.
 func (t *Table) EachOf(family int, f func(member uint8, r Outcome)) {
 	b := &t.blocks[family+1]
 	for n := b.last; n != 0; n = t.leads[n].member & MostIDs {
@@ -123,9 +130,9 @@ func (t *Table) EachOf(family int, f func(member uint8, r Outcome)) {
 	}
 }
 
-// Record returns what must be stored on disk for an id of a sealed table. r is the id's outcome, or
-// zero if the id leads to no outcome. found is false if the table does not have the id, or if the
-// id itself was carried over to the next table.
+// Record returns what must be stored on disk for an id of a table that takes no more ids (a sealed
+// table). r says how the id's order ended, and is zero if there is no such outcome. found is false
+// if the table does not have the id, or if the id itself has moved to the next table.
 func (t *Table) Record(k Key) (r Outcome, found bool) {
 	if n := t.number(k); n != 0 {
 		return t.record(n, k)

@@ -12,8 +12,8 @@ import (
 // or have tables on disk.
 type Past struct {
 	days []pastDay // newest first
-	// details is the lowest number under which package book stores the optional fields (details) of
-	// today's orders.
+	// Package book stores the optional fields of orders under rising numbers. The field details is
+	// the lowest such number that today's orders use.
 	details uint32
 }
 
@@ -26,9 +26,9 @@ type pastDay struct {
 
 const (
 	maxPastDays = 7
-	// smallDays is the most ids that a small day has. When a small day ends, its ids are copied
-	// into a table of just the right size. A larger day keeps its table, and the next day gets
-	// another one.
+	// smallDays is the highest count of ids for which a day counts as small. When a small day ends,
+	// its ids are normally copied into a table of just the right size. A larger day keeps its
+	// table, and the next day gets another one.
 	smallDays = 1 << 16
 	// pastFormat is the snapshot format that EndDay uses to copy a table. This format stores all of
 	// a table's contents.
@@ -56,7 +56,7 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 	if s.present.count > smallDays || s.sealed != nil {
 		s.present, s.sealed = s.takeSpare(), nil
-		s.spare = freed // otherwise each large day would have to allocate a table for its first Seal
+		s.spare = freed // otherwise each large day would have to allocate a table at its first call of Seal
 		return
 	}
 	c := state.Codec{Format: pastFormat}
@@ -68,8 +68,8 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	}
 }
 
-// weight returns how many ids the day counts against smallDays. A day that has sealed a table is
-// never small.
+// weight returns the day's count of ids, for comparison with smallDays. If the day has closed a
+// table in order to move it to disk (Seal), the result is always above smallDays.
 func (d *pastDay) weight() int {
 	if d.sealed != nil || len(d.forgotten) > 0 {
 		return smallDays + 1
@@ -87,7 +87,7 @@ func (t *Table) sizeForCopy() int {
 }
 
 // EndNeedsSpare reports whether EndDay may soon have to allocate a table of full size. The caller
-// can prevent that delay with Spare.
+// can prevent that delay by supplying a table with Store.Spare.
 func (s *Store) EndNeedsSpare(p *Past) bool {
 	return s.NeedsSpare() && s.present.count > smallDays/2 &&
 		(len(p.days) == 0 || p.days[len(p.days)-1].present.size() != s.present.size())
@@ -119,8 +119,8 @@ func (p *Past) Oldest() *Store {
 	return &p.days[len(p.days)-1].Store
 }
 
-// Details returns the lowest details number that an outcome of a past day can have. Package book
-// must keep the optional fields of orders from that number on.
+// Details returns the lowest Outcome.Details that an order of a past day can have. Package book
+// must keep the optional order fields that it stores under that number and all higher numbers.
 func (p *Past) Details() uint32 {
 	if len(p.days) == 0 {
 		return p.details

@@ -18,14 +18,15 @@ import (
 // The tree's shape depends only on the current prices: no node is empty, and the root is a leaf or
 // has at least two children. So a restored market has as many free nodes as the original market.
 type Ladder struct {
-	// base is one of the keys that the root covers. The field outside is the mask of the key bits
-	// above the root's digit. The root covers a key if that key equals base in those bits.
+	// base is one of the keys that the root covers. The field outside masks the high bits that all
+	// keys under the root have in common. The root covers a key if that key equals base in those
+	// bits.
 	base, outside uint64
-	// reach is the bitwise complement of the best level's key, or 0 if the tree is empty.
+	// The field reach is the bitwise complement of the best level's key, or 0 if the tree is empty.
 	reach  uint64
 	root   uint32
 	height uint32
-	shift  uint32 // the bit position of the root's digit in a key
+	shift  uint32 // the position in a key of the six bits that select a child of the root
 	Best   uint32
 	// Levels counts the levels in the tree. The field hidden counts the levels that have only
 	// hidden orders (shown.go).
@@ -56,7 +57,7 @@ type node struct {
 type nodePool struct {
 	nodes []node
 	free  []uint32
-	kept  int // how many free nodes the market's bound makes unavailable; see Store.KeepNodes
+	kept  int // how many of the free nodes must not be used, because of the market's limit; see Store.KeepNodes
 }
 
 // newNodePool returns a pool of n nodes, plus a reserve of 2*LadderHeight nodes, which is enough
@@ -72,7 +73,8 @@ func newNodePool(n int, old nodePool) nodePool {
 	return p
 }
 
-// hasRoom reports whether there are enough nodes for a new level at any price, without the reserve.
+// hasRoom reports whether there are enough nodes for a new level at any price, without using the
+// pool's reserve (see newNodePool).
 func (p *nodePool) hasRoom() bool { return len(p.free)-p.kept >= 4*LadderHeight }
 
 // hasRoomWithReserve reports whether there are enough nodes for a new level at any price, if the
@@ -215,7 +217,7 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 	}
 }
 
-// removeChild removes the child with a digit from the node, and returns that child.
+// removeChild removes the node's child with the index digit, and returns that child.
 func (n *node) removeChild(digit uint64) (child uint32) {
 	child, n.child[digit] = n.child[digit], 0
 	n.present, n.hidden = n.present&^(1<<digit), n.hidden&^(1<<digit)

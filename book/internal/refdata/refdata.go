@@ -47,10 +47,11 @@ type Participant struct {
 	Group   uint16
 	Label   string
 	Retired bool
-	// Replaced is true if the participant is retired, and its name has been given to a new person.
+	// Replaced is true if the participant is retired, and a new participant has been given its
+	// name.
 	Replaced bool
-	// Since is the index of the command that added the participant. It is 0 if the participant was
-	// added under older rules.
+	// Since is the index of the command that added the participant. It is 0 if the cluster version
+	// at that time did not record the index.
 	Since uint64
 }
 

@@ -7,9 +7,10 @@ import (
 	"exchange/internal/planted"
 )
 
-// After a change of members, journals may end with different sets of voters. The longest journal
-// among the promises determines whose promises are needed. Non-voters promise too in this case. A
-// non-voter may have the only copy of a change, or may not know yet that it has become a voter.
+// After a change of members, journals may end with different sets of voters. Among the members that
+// have sent a Paxos promise, the one with the longest journal determines whose promises are needed.
+// Non-voters promise too in this case. A non-voter may have the only copy of a change, or may not
+// know yet that it has become a voter.
 //
 // This is safe because a leader proposes a change only when a majority of the voters has synced the
 // previous change. Suppose that a majority of some set of voters has promised, and that none of
@@ -21,11 +22,12 @@ import (
 type List struct {
 	Version uint64 // 0 if the journal contains no change of members
 	Seats   consensus.Seats
-	// Founded is the Origin.Founded of the cluster that made the change, or 0 if that is not known.
-	// A cluster that was founded from a backup ignores the backup's list, and begins with the
-	// members in its configuration.
+	// Founded is the id (Origin.Founded) of the cluster that made the change, or 0 if that is not
+	// known. A cluster that was founded from a backup ignores the backup's list, and begins with
+	// the members in its configuration.
 	Founded uint64
-	// TookOver is the TakeOver.At of the epoch in which the change was made.
+	// TookOver identifies the last takeover before the change. It is the TakeOver.At of the epoch
+	// in which the change was made.
 	TookOver uint64
 }
 
@@ -35,8 +37,8 @@ func (l List) Holds(in Epoch) bool {
 	return l.Version > 0 && in.Number > 0 && !in.another(Origin{Founded: l.Founded})
 }
 
-// SetList tells the member who the voters are at the end of the journal. The host calls it together
-// with each Stored and Left.
+// SetList tells the member who the voters are at the end of the journal. The replica calls it
+// together with each call of Member.Stored and Member.Left.
 func (m *Member) SetList(l List) { m.list = l }
 
 // SetPeers tells the member that the members have changed, and which members to talk to. Majorities
@@ -97,8 +99,9 @@ func (m *Member) presentVoters() consensus.Seats {
 	return m.votersOf(all)
 }
 
-// livingVoters returns the voters of a live cluster. It also uses the lists of running members,
-// because members without journals may have made changes that no journal contains.
+// livingVoters returns the voters of a cluster that has a leader and a majority. Besides the
+// journals, it uses the lists of running members, because members without journals may have made
+// changes that no journal contains.
 func (m *Member) livingVoters() consensus.Seats {
 	voters := m.presentVoters()
 	_, newest := m.ownVoters()
@@ -115,13 +118,13 @@ func (m *Member) livingVoters() consensus.Seats {
 	return voters
 }
 
-// takesPart reports whether this member may promise, accept and coordinate.
+// takesPart reports whether this member may take part in the Paxos agreement on the next epoch.
 func (m *Member) takesPart() bool {
 	if m.changed {
 		return m.record.Begun.Number > 0 || m.votes()
 	}
 	_, list := m.ownVoters()
-	// If the journal has a change of members, wait for the host to call SetPeers.
+	// If the journal has a change of members, wait for the replica to call SetPeers.
 	return m.votes() && list == 0
 }
 

@@ -9,12 +9,13 @@ import (
 // This file determines which of two epochs is the later one. See "Histories" in the package
 // comment.
 
-// Applications derive their session ids from the time at which a history began. So each history
-// must begin later than the previous one, whatever the clocks say. It is later by at least
-// historyStep, or by at least oldHistoryStep if a member of version 0 takes part.
+// When an operator forces the cluster to continue, a new history begins. Applications derive their
+// session ids from the time of that beginning. So each history must begin later than the previous
+// one, whatever the clocks say. It is later by at least historyStep, or by at least oldHistoryStep
+// if a member with protocol version 0 takes part.
 //
-// Members of version 0 store the time and pass it on unchanged, so the time itself carries a tag. A
-// history that began without such members has a time that is a multiple of historyStep plus
+// Members with version 0 store the time and pass it on unchanged, so the time itself carries a tag.
+// A history that began without such members has a time that is a multiple of historyStep plus
 // historyTag.
 const (
 	historyStep    = uint64(time.Millisecond)
@@ -22,12 +23,14 @@ const (
 	historyTag     = 1
 )
 
-// Tagged reports whether the history began without any member of version 0. One time in a million,
-// the clock of such a member gives a tagged time by chance.
+// Tagged reports whether no member with protocol version 0 took part when the history began. A tag
+// in the time o.History records that. One time in a million, the clock of such a member gives a
+// tagged time by chance.
 func (o Origin) Tagged() bool { return o.History%historyStep == historyTag }
 
-// after reports whether e is later than another epoch of the same cluster. Epoch numbers are
-// compared only within one history.
+// after reports whether e is later than another epoch of the same cluster. If an operator has
+// forced the cluster to continue between the two, their History differs and decides. Otherwise
+// their epoch numbers decide.
 func (e Epoch) after(other Epoch) bool {
 	if e.History != other.History && e.Number > 0 && other.Number > 0 && !planted.Bug("epochs ordered by number alone") {
 		return e.History > other.History
@@ -36,9 +39,9 @@ func (e Epoch) after(other Epoch) bool {
 }
 
 // Memory returns a value that identifies the epoch to the transport. Replicas connect only if they
-// have the same value. Two histories may use the same epoch number, so the value includes the
-// history. For an untagged history it is only the epoch number, because members of version 0 know
-// nothing else.
+// have the same value. An epoch number may be used again after an operator has forced the cluster
+// to continue, so the value includes e.History. If e is not Tagged, the value is only the epoch
+// number, because members with protocol version 0 know nothing else.
 func (e Epoch) Memory() uint64 {
 	if !e.Tagged() {
 		return e.Number
@@ -46,7 +49,8 @@ func (e Epoch) Memory() uint64 {
 	return e.History + e.Number
 }
 
-// nextHistory returns the Origin.History for a history that begins now with these promises.
+// nextHistory returns the Origin.History for a cluster that an operator forces to continue now.
+// That time is later than the History in each of the given Paxos promises.
 func (m *Member) nextHistory(promises map[int]Message) uint64 {
 	step, tag, latest := historyStep, uint64(historyTag), m.record.Begun.History
 	for _, p := range promises {
@@ -73,7 +77,8 @@ func (m *Member) forked(i *Info) bool {
 		return own.Base != other.Base
 	case planted.Bug("a later epoch wins without what was released"):
 		return false
-	// Within one history, the base of a later epoch must contain every released entry.
+	// Within one history, a later epoch must begin at or after every entry that was acknowledged to
+	// clients (released).
 	case own.Number < other.Number:
 		return max(m.record.Released, m.released) > other.Base.Index
 	}
@@ -93,8 +98,9 @@ func (m *Member) compareHistories(in *Message) bool {
 			return false
 		}
 	} else if m.forked(i) {
-		// A live history wins, even against a later one, because a clock may have been wrong. If
-		// neither history is live, the later one wins.
+		// The cluster has split into two rival groups. A group with a leader and a majority wins,
+		// even against one that began later, because a clock may have been wrong. If neither group
+		// has a leader and a majority, the later one wins.
 		if living || !i.Lives && i.Begun.History <= own.History {
 			return false
 		}
@@ -106,8 +112,8 @@ func (m *Member) compareHistories(in *Message) bool {
 	}
 	if i.Begun.after(m.record.Begun) {
 		if living {
-			// Stay in the live epoch. If the other members have really left it, it will soon lose
-			// its majority.
+			// Stay in the current epoch, which has a leader and a majority. If the other members
+			// have really left it, it will soon lose that majority.
 			return false
 		}
 		m.learn(i.Begun)
@@ -116,7 +122,7 @@ func (m *Member) compareHistories(in *Message) bool {
 		planted.Bug("epochs ordered by number alone")
 }
 
-// forget resets the record, as if this directory had never taken part in a cluster.
+// forget resets the member's stored Record, as if its directory had never taken part in a cluster.
 func (m *Member) forget() {
 	m.record = Record{Fresh: true, Broken: m.record.Broken, Fetched: m.record.Fetched}
 	m.record.makeMaps()
@@ -125,8 +131,8 @@ func (m *Member) forget() {
 	clear(m.peers)
 }
 
-// learn records that the later epoch e has begun. If this member accepted the base of e, its
-// journal belongs to e from then on.
+// learn records that the later epoch e has begun. If this member accepted the position at which e
+// begins (e.Base), its journal belongs to e from then on.
 func (m *Member) learn(e Epoch) {
 	r := &m.record
 	accepted := e.Number == r.Begun.Number+1 && r.Accepted != 0 && r.Value == e.Base && r.History == e.History &&
@@ -135,8 +141,8 @@ func (m *Member) learn(e Epoch) {
 		m.forget() // any promises were for a cluster that never began
 	}
 	if e.History != r.Begun.History && !planted.Bug("epochs ordered by number alone") {
-		// The journal belongs to a history that was given up, so it must count as older than every
-		// epoch of the new history.
+		// An operator has forced the cluster to continue since this journal's epoch. So the journal
+		// must count as older than every epoch since then.
 		r.Log, r.Entered, r.Since = min(r.Log, 1), 0, 0
 		clear(r.Logs)
 	}

@@ -9,8 +9,8 @@ import (
 	"exchange/testnet"
 )
 
-// replacedIsIgnored reports whether valid drops the promise of a directory that a newer directory
-// has replaced.
+// replacedIsIgnored reports whether the function valid drops a promise that a member made before
+// its directory was replaced by a newer one.
 func replacedIsIgnored() bool {
 	counting := valid(map[int]Message{
 		1: {Info: Info{Directory: 1}},
@@ -26,7 +26,7 @@ func TestPromisesOfReplacedDirectories(t *testing.T) {
 	}
 }
 
-// promiseIsStored reports whether Save asks the host to store a promise, which must happen before
+// promiseIsStored reports whether Save asks its caller to store a promise, which must happen before
 // the Promise is sent.
 func promiseIsStored() bool {
 	m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: Epoch{Number: 1}, Log: 1, Entered: 1}, consensus.Position{})
@@ -62,7 +62,7 @@ func TestALostDirectoryIsReplaced(t *testing.T) {
 }
 
 // An epoch has begun, and a member without a journal at once tries to agree on the next epoch. The
-// members that accepted the base must first start in the epoch that has begun.
+// members that accepted the current epoch's starting position must first run in that epoch.
 func TestAnEpochIsNotLeftBeforeItsStart(t *testing.T) {
 	base := consensus.Position{Index: 10, Offset: 640, Chain: 7}
 	ballot := Ballot(0).next(2)

@@ -46,8 +46,9 @@ func (l loop) attr(t *testing.T) (a unix.SchedAttr) {
 	return a
 }
 
-// hurried returns the scheduling class that a thread should have after Hurry. That is real-time if
-// the system allows it for this process. hurried finds that out without using Turns.
+// hurried returns the scheduling class that a thread should have after Turns.Hurry. That is
+// real-time if the system allows it for this process. hurried finds that out without using the type
+// Turns.
 func hurried(t *testing.T) (class uint32) {
 	newLoop(t).on(func() {
 		a := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedRR, Priority: watchPriority}

@@ -17,8 +17,9 @@ import (
 //     added while this replica was down, or it may not know that it was removed. Such a host may
 //     read the list of members if its request proves that it belongs to the cluster.
 
-// forCluster wraps the handler of the port http or admin, and applies both rules to the replica's
-// own routes.
+// forCluster wraps the handler of the port "http" or "admin". On the routes under /v1/ and
+// /metrics, it refuses requests that are meant for another cluster. It also lets an unlisted host
+// read the list of members, if the host proves that it belongs to the cluster.
 func (h *Server) forCluster(port string, next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
 		if !web.IsInner(c.Path()) {
@@ -58,10 +59,11 @@ func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool
 	return true
 }
 
-// mayProve reports whether a request may use a proof of membership (rule 2). It must have arrived
-// in the way that members' requests do, and not through a proxy. If the members use certificates,
-// the request must have the certificate of a replica of this cluster. Otherwise it must arrive at
-// the port http, and access.http_administration must not be 'none'.
+// mayProve reports whether a request from an unlisted host may use a proof of membership to read
+// the list of members. It must have arrived in the way that members' requests do, and not through a
+// proxy. If the members use certificates, the request must have the certificate of a replica of
+// this cluster. Otherwise it must arrive at the port "http", and access.http_administration must
+// not be 'none'.
 func (h *Server) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.Config
 	if replicaapi.CheckDirect(c) != nil {

@@ -55,8 +55,8 @@ func loginOf(c *fasthttp.RequestCtx) leader.Login {
 }
 
 // requestWithOperator returns the request's path and query. If an operator has logged in, it sets
-// the query parameter "operator" to that operator's name. A request to set a poisoned command aside
-// goes into the audit log, so it must have the operator's true name.
+// the query parameter "operator" to that operator's name. The audit log needs the true name, for
+// example when an operator asks to skip a command that crashes the replicas.
 func requestWithOperator(c *fasthttp.RequestCtx) string {
 	login := loginOf(c)
 	if login.Name == "" {
@@ -78,7 +78,7 @@ func mustGetThrough(c *fasthttp.RequestCtx) bool {
 
 // admitLogin returns an error unless an operator's request may be answered now. While a replica
 // replays its journal, it knows only the operators of an early state, but its disk already has all
-// later orders. So it refuses to show any orders until it is running.
+// later orders. So until it is running, it refuses the requests that could show orders.
 func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 	login, _ := c.UserValue(loginKey).(leader.Login)
 	if login.Name != "" && h.r.Status() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
@@ -91,7 +91,7 @@ func (h *Server) admitLogin(c *fasthttp.RequestCtx) error {
 // the login is not, and errUnconfirmed if no answer comes in time. It returns nil without a
 // confirmation in these cases:
 //
-//   - The login is empty, because the caller is a replica.
+//   - The login is empty, because the caller needs no password. A replica is such a caller.
 //   - The request is urgent, and no answer has come in time.
 //   - The leader runs an older release, which cannot confirm logins.
 //   - This replica has no contact with a majority. It then has only its last state, which the

@@ -16,8 +16,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// The operator's page is served on the port admin, and needs a login. A browser logs in at only one
-// replica. So that replica fetches the other replicas' data for the page, and passes the page's
+// The operator's page is served on the port "admin", and needs a login. A browser logs in at only
+// one replica. So that replica fetches the other replicas' data for the page, and passes the page's
 // actions to the leader.
 
 const (
@@ -27,7 +27,8 @@ const (
 	pageHeader = "Exchange-Page"
 	// pageKey is the key of the user value that marks a request from the operator's page.
 	pageKey = "page"
-	// pageAskTimeout is how long a request of the page waits for another replica's answer.
+	// pageAskTimeout is how long this replica waits for a member's status or last hour of metrics,
+	// when it collects them for the operator's page.
 	pageAskTimeout = time.Second
 )
 

@@ -20,8 +20,8 @@ type Login struct {
 }
 
 // Revokes reports whether a login will be invalid once all commands that this leader has queued are
-// applied. If the state has never had the operator, the operator comes from a configuration file,
-// and the login stays valid. Only the loop calls it.
+// applied. If the replicated state has never had the operator, the operator comes from a
+// configuration file, and the login stays valid. Only the replica's loop may call Revokes.
 func (l *Leader) Revokes(login Login) bool {
 	if login.Name == "" {
 		return false

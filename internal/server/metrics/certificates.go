@@ -10,8 +10,8 @@ import (
 )
 
 // certificateFigures returns a collector for the expiry times of the certificates in use. A renewed
-// file counts only once the replica has loaded it. The replica loads a certificate at a reload, and
-// a certificate authority only at a start.
+// file counts only once the replica has loaded it. A reload of the configuration loads a renewed
+// certificate, but a renewed certificate authority needs a restart.
 func certificateFigures(cfg *config.Config) figures {
 	clients, members := readAuthority(cfg.Gateway.TLSClientAuthority), readAuthority(cfg.Replication.TLSAuthority)
 	return func() (all []metric) {

@@ -49,7 +49,8 @@ func journalDirMetrics(dir string) (all []metric) {
 	return all
 }
 
-// recordsMetrics returns the metrics of the daily records. s is nil if the replica keeps none.
+// recordsMetrics returns the metrics of the daily records, which are the files of each day's orders
+// and trades. s is nil if the replica keeps none.
 func recordsMetrics(s *records.Status) []metric {
 	if s == nil {
 		return nil
