@@ -131,9 +131,10 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 }
 
 // decodeFrame decodes the parts that commands and events have in common: the two ids, and the
-// struct fields that follow them. It stores them in id, origID and added, which must be all zero
-// before the call. The argument fields is the size of the fixed part in version 1, and terms is the
-// size that version 2 adds. decodeFrame returns the length of the whole encoded value.
+// struct fields that follow them. It stores them in its last three arguments, which must be all
+// zero before the call. The argument fields is the size of the fixed part in version 1, and the
+// argument terms is the size that version 2 adds. decodeFrame returns the length of the whole
+// encoded value.
 func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []uint64) (n int, err error) {
 	if len(src) < fields {
 		return 0, ErrShort

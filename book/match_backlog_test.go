@@ -20,8 +20,8 @@ func backlogStory(t *testing.T, behaviour int) webStory {
 	return s
 }
 
-// many plays the lines the given number of times, with # replaced by the count. For speed, it skips
-// the story's check of the whole market.
+// many applies the lines of a test script the given number of times, with # replaced by the count.
+// For speed, it skips the usual consistency check of the whole market.
 func (s webStory) many(times int, lines string) {
 	for i := range times {
 		for line := range strings.SplitSeq(strings.ReplaceAll(lines, "#", fmt.Sprint(i)), ";") {
@@ -33,7 +33,8 @@ func (s webStory) many(times int, lines string) {
 	}
 }
 
-// ticks applies Ticks until the instrument is not busy, and returns the number of Ticks.
+// ticks applies Ticks until the instrument has no unfinished matching, and returns the number of
+// Ticks.
 func (s webStory) ticks(instrument uint16) (n int) {
 	for ; s.m.busy(instrument); n++ {
 		s.many(1, "tick")
@@ -183,8 +184,8 @@ func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
 	}
 }
 
-// busyStory returns a market in which ABC is busy with a large buy order. When that order is done,
-// 700 lots are still offered at 100.
+// busyStory returns a market in which the matching of a large buy order in ABC is unfinished. When
+// that order is done, 700 lots are still offered at 100.
 func busyStory(t *testing.T) webStory {
 	s := backlogStory(t, IsolationBehaviour)
 	s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 300@100 ABC")
@@ -244,8 +245,8 @@ func TestManyBusyInstrumentsGiveAFirmNoMoreTurns(t *testing.T) {
 	}
 }
 
-// A market with a tiny work budget, in which even examining an order may pause the matching, makes
-// the same trades as a market without a budget.
+// A market with a tiny limit on the work of one command must make the same trades as a market
+// without a limit. The limit is so low that even examining an order may pause the matching.
 func TestPiecesMakeTheSameTrades(t *testing.T) {
 	trades := func(events []Event) (all []string) {
 		for _, e := range events {

@@ -40,10 +40,11 @@ package book
 type typeSet uint32
 
 const (
-	// unpriced holds the order types without a limit price. They never rest in the book.
+	// unpriced holds the order types without a limit price. Such an order never rests at a price
+	// level, but it may wait for its stop price or for an auction.
 	unpriced typeSet = 1<<MarketOrder | 1<<Stop | 1<<TrailingStop | 1<<Budget
-	// stops holds the order types that wait for a stop price. trailing holds the types whose stop
-	// price follows the market.
+	// The set stops holds the order types that wait for a stop price. The set trailing holds the
+	// types whose stop price follows the market.
 	stops            = 1<<Stop | 1<<StopLimit | trailing
 	trailing typeSet = 1<<TrailingStop | 1<<TrailingStopLimit
 )
@@ -109,7 +110,7 @@ func mayWait(typ OrderType, tif TimeInForce) bool { return rests(typ, tif) || st
 
 // entryPrice returns the limit price that a new order gets, or 0 if it has none. For a Budget order
 // it returns the budget, which limits the value of all fills together. It returns a reject reason
-// if a post-only order would trade.
+// if a post-only order would trade and cannot slide to another price.
 func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	switch {
 	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.venue.collects(c.Instrument, c.TIF):

@@ -41,8 +41,8 @@ func soil(events []Event) []Event {
 	return events[:0]
 }
 
-// An order's trade moves a trailing stop to a new price, which takes the last free price nodes. The
-// order's remainder then has no room to rest, and is cancelled.
+// An order's trade moves a trailing stop to a new price. The new price level takes the last free
+// nodes of the price tree. The order's remainder then has no room to rest, and is cancelled.
 func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	m, _ := openMarket(t, oracleLimits, 3, 4)
 	seq := uint64(1)
@@ -54,7 +54,7 @@ func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	play(Command{Side: Sell, Price: 1000, Qty: 10})
 	play(Command{Side: Buy, Price: 1000, Qty: 10})
 	play(Command{Side: Sell, Price: 100_000, Qty: 5})
-	// This order keeps the price nodes in use after the previous order is filled.
+	// This order keeps the same nodes of the price tree in use after the previous order is filled.
 	play(Command{Side: Sell, Price: 100_001, Qty: 5})
 	play(Command{Side: Sell, Type: Stop, StopPrice: 990, Qty: 5})
 	play(Command{Side: Sell, Type: TrailingStop, Trail: 10, Qty: 5})

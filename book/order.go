@@ -23,8 +23,8 @@ const (
 	_              = -(levels.Unseen ^ levels.Marks(Hidden|AllOrNone))
 )
 
-// kind returns the session, instrument, side, type, time in force and marks of the order in an
-// Enter command.
+// kind returns the session, instrument, side, type, time in force, conditions and self-trade mode
+// of the order in an Enter command.
 func (c *Command) kind() levels.Kind {
 	return levels.Kind{Session: c.Session, Instrument: c.Instrument,
 		Side: uint8(c.Side), Type: uint8(c.Type), TIF: uint8(c.TIF),

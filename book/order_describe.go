@@ -22,8 +22,9 @@ import (
 // needs. The market keeps the same table for its whole life.
 func (m *Market) Details() *DetailsTable { return m.details }
 
-// detailsInUse returns the lowest details number that is still needed. Details are needed as long
-// as a report that can be resent, or an ended order that a client can ask about, refers to them.
+// detailsInUse returns the lowest index into the table of order details (optional fields) that is
+// still needed. Details are needed while a report that can be resent refers to them. They are also
+// needed while a client can ask about the ended order that had them.
 func (m *Market) detailsInUse() uint32 {
 	lowest := m.opening.kept
 	if !m.rules.keepsDetailsInUse() {
@@ -41,7 +42,7 @@ func (m *Market) detailsInUse() uint32 {
 	return lowest
 }
 
-// These are the prefixes of the only two Fields that the market interprets.
+// These are the prefixes of the only two fields in Details.Fields that the market interprets.
 const (
 	// AccountField begins the order's account. A MassCancel or a Status may select orders by it.
 	AccountField = "1="
@@ -49,8 +50,8 @@ const (
 	SideField = "54="
 )
 
-// noDetails is stored as a session's details number if its Describe commands did not fit into the
-// table. The order that follows them is rejected.
+// noDetails is stored in a session's field Details if the fields of its Describe commands were too
+// long, or did not fit into the table. An order that refers to those fields is rejected.
 const noDetails = ^uint32(0)
 
 // describe executes a Describe command, which carries optional fields for the session's next
@@ -114,8 +115,8 @@ func hasOwnDetails(c *Command) bool {
 	return c.Expire|c.Trail|c.MinQty|c.Display != 0 || c.SelfTrade != 0 || c.HasAddedFields()
 }
 
-// detailsOf returns the details number for the optional fields of an Enter, and adds them to the
-// table if they are new. It returns 0 if there are no optional fields.
+// detailsOf returns the index of an Enter's optional fields in the table of details, and adds the
+// fields if they are new. It returns 0 if there are no optional fields.
 func (m *Market) detailsOf(c *Command) uint32 {
 	t := m.details
 	if !detailed(c) {
@@ -127,8 +128,8 @@ func (m *Market) detailsOf(c *Command) uint32 {
 	return t.number(&d, m.describedFields())
 }
 
-// describeIncoming sets the details number in the event of a rejected order, if the table has room.
-// OUCH events get no details number, because they store another value in its place.
+// describeIncoming attaches the optional fields of a rejected order to its event, if the table of
+// details has room. It skips OUCH events, because they store another value in that place.
 func (m *Market) describeIncoming(e *Event) {
 	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
@@ -166,9 +167,9 @@ func (m *Market) updateDetails(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// requestDetails returns the details number of the fields that were sent with the current request.
-// It returns 0 if there are none, if they did not fit, or if the rules do not repeat them in
-// answers.
+// requestDetails returns the table index of the optional fields that were sent with the current
+// request. It returns 0 if there are none, if they did not fit, or if the rules in effect do not
+// echo them in answers.
 func (m *Market) requestDetails() uint32 {
 	if m.cmd.Conditions&Described == 0 || !m.rules.echoesRequestDetails() {
 		return 0

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// fundsRecord parses a story line with a record about funds. It returns nil for any other line.
+// fundsRecord parses a line of a test script that deposits, withdraws or ends pre-funding. It
+// returns nil for any other line.
 func (s *story) fundsRecord(words []string) Record {
 	switch {
 	case words[0] == "end-funds" && len(words) == 2:
@@ -76,7 +77,7 @@ func (m *Market) checkFunds() error {
 		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.currentTerms(slot).stop)
 		lots := int64(o.Open)
 		if o.Price == 0 && o.side() == Buy && m.orders.queued(o) && !m.matching.untriggered(&m.orders, slot) {
-			continue // A queued market buy has no hold, because each of its fills is checked.
+			continue // A queued market buy reserves no funds, because each of its fills is checked.
 		} else if o.typ() == Budget { // The Price of a budget order is the amount for all its lots.
 			lots = 1
 		}
@@ -101,8 +102,8 @@ func (m *Market) checkFunds() error {
 	return nil
 }
 
-// randomTransfer returns a random story line: a deposit, a withdrawal or an end-funds. The amounts
-// are enough for a few of the orders that randomOrder makes.
+// randomTransfer returns a random line for a test script: a deposit, a withdrawal or an
+// "end-funds". The amounts are enough for a few of the orders that randomOrder makes.
 func randomTransfer(r *rand.Rand, id int) string {
 	if r.IntN(30) == 0 {
 		return "end-funds " + oneOf(r, "FIRM", "OTHER")

@@ -10,8 +10,8 @@ import (
 // A request need not repeat the terms of its order. From cluster version 11 on, the market first
 // finds the order, and then fills in the missing terms from that order.
 
-// These bits for Command.Say mainly tell what a Cancel, Replace or Status leaves out. They share
-// one field with SaidTIF and the related bits.
+// These are bits for Command.Say. Most of them name a term of the order that a Cancel, Replace or
+// Status leaves out. They share the field Command.RefTag with SaidTIF and the related bits.
 const (
 	// KeepsQty and KeepsPrice say that the order keeps its total quantity or its limit price.
 	KeepsQty uint16 = 1 << (15 - iota)
@@ -20,8 +20,8 @@ const (
 	// instrument. Side must still match the order. A Replace then has its prices in 1/10,000 and
 	// its quantities in shares, unless FinePrices or FineQuantities is set.
 	AnyInstrument
-	// SaidSide says that a Replace states the side. The order's SideField is then removed, unless
-	// the Replace brings a new SideField.
+	// SaidSide says that a Replace states the side. From cluster version 11 on, the order then
+	// loses its short-sale marking (SideField), unless the Replace has a new marking.
 	SaidSide
 	// FinePrices and FineQuantities are used with AnyInstrument. They say that the prices have
 	// MaxPriceDecimals, or that the quantities have MaxQuantityDecimals. Both need cluster version
@@ -32,8 +32,10 @@ const (
 	leftOut = KeepsQty | KeepsPrice | AnyInstrument
 )
 
-// Supports reports whether the rules in effect understand everything in a request. Older rules
-// would misread an unsupported request, so Restrict marks it as rejected before it is proposed.
+// Supports reports whether the rules in effect understand a request. Older rules would misread an
+// unsupported request, so Restrict marks it as rejected before it is proposed. Supports always
+// returns true for OUCH. Restrict itself checks OUCH requests, and the Command fields that newer
+// versions have added.
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
 		return m.rules.convertsRequestDecimals()
@@ -76,9 +78,9 @@ func (m *Market) findByOrderID(session uint16, id uint64) (slot uint32, over *cl
 }
 
 // completeRequest fills in the terms that a request has left out. It takes them from the open order
-// in the given slot, or else from the outcome of the ended order. It does not change the original
-// command, but replaces m.cmd with a completed copy. It does nothing for OUCH requests, or before
-// cluster version 11.
+// in the given slot. If the order has ended, it takes only the instrument, from the argument over.
+// The original command stays unchanged, and m.cmd becomes a completed copy. completeRequest does
+// nothing for OUCH requests, or before cluster version 11.
 func (m *Market) completeRequest(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0

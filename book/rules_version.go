@@ -8,9 +8,8 @@ import "fmt"
 // replay gives the original results, and replicas with different builds stay equal. The command
 // RaiseBehaviour puts a newer version into effect, once every replica's program knows it.
 //
-// The files rules_names*.go name each rule, and so list what each version has changed. Versions
-// are compared only in those files, in this file, in the table recordKinds and in the layout of
-// snapshots.
+// The files rules_names*.go name each rule, and so list what each version has changed. Code that
+// depends on a rule should call its named method instead of comparing versions.
 const (
 	firstBehaviour = 1
 	knownBehaviour = 15
@@ -36,7 +35,8 @@ const (
 	// disk.
 	SealBehaviour      = 8
 	ouchProofBehaviour = 9
-	// RecordBehaviour is the first version that has change records (see Record).
+	// RecordBehaviour is the first version in which the log can carry a change of the reference
+	// data as a Record.
 	RecordBehaviour = 10
 	// secondDayBehaviour is the first version in which no report is lost and no order is repeated
 	// across a change of day.
@@ -52,8 +52,8 @@ const (
 	// IsolationBehaviour is the first version that keeps a firm from delaying other firms, or from
 	// finding their hidden orders.
 	IsolationBehaviour = 14
-	// TurnsBehaviour is the first version in which a request for a busy instrument waits,
-	// unanswered, until the earlier matching is done.
+	// TurnsBehaviour is the first version in which a request waits, unanswered, while an earlier
+	// order in its instrument is still being matched.
 	TurnsBehaviour = 15
 )
 

@@ -2,8 +2,8 @@ package book
 
 import "exchange/book/internal/session"
 
-// All sessions share the table of the day's client order ids. A session may use a new id only while
-// the count of ids that it has used is at most the count of ids that are still free. So one session
+// All sessions share the table of the day's client order ids. From cluster version 3 on, a FIX or
+// web session may use a new id only if it has used no more ids than are still free. So one session
 // alone can get half of the table, a second session a quarter, and later sessions still find room.
 // A session that has used its share cannot enter or replace orders, but can still cancel them.
 //

@@ -6,7 +6,7 @@ import (
 )
 
 // afterResets returns a market of cluster version 11 in which the sessions A and B are logged on.
-// It also returns a function that applies story lines, which are separated by semicolons.
+// It also returns a function that applies lines of a test script, separated by semicolons.
 func afterResets(t *testing.T, sessions int) (*story, func(lines string) []Event) {
 	s := &story{t: t, limits: Limits{Orders: 16, ClientIDs: 1 << 10, PriceNodes: 1000, Instruments: 1, Participants: 1, Sessions: sessions}}
 	s.m = NewMarket(s.limits)
@@ -84,8 +84,8 @@ func TestAReceiptOfAnEarlierConnectionDoesNotCount(t *testing.T) {
 	}
 }
 
-// After a restore, a repeated report must have PossResend, because the client may have received it
-// in the history that was lost.
+// After a restore from a backup, a report that is sent again must have PossResend. The client may
+// have received it in the part of the log that was lost.
 func TestAfterARestoreEveryReportIsInDoubt(t *testing.T) {
 	s, play := afterResets(t, 2)
 	play("A enter a buy 1@1000 gtc; new-day DAY2 reset; B logon; B enter b sell 1@1000")

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// record parses a story line into a Record. It returns nil if the line is not a record.
+// record parses a line of a test script into a Record, such as a change of the reference data. It
+// returns nil for any other kind of line.
 func (s *story) record(words []string) Record {
 	if r := s.venueRecord(words); r != nil {
 		return r
@@ -58,7 +59,7 @@ func (s *story) record(words []string) Record {
 	return r
 }
 
-// play applies the commands of one story line, and returns their events.
+// play applies the commands of one line of a test script, and returns their events.
 func (s *story) play(words []string) (events []Event) {
 	if words[0] == "leader" {
 		return s.lead(words[1:])

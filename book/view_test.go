@@ -11,7 +11,7 @@ import (
 )
 
 // largest returns a struct whose numeric fields are near their maximum values. No two fields are
-// equal, so a test fails if a view swaps two fields.
+// equal, so a test fails if an accessor swaps two fields.
 func largest[T any]() (view T) {
 	below := uint64(0)
 	var fill func(v reflect.Value)
@@ -64,8 +64,9 @@ func throughStore(t *testing.T, e Event) *Event {
 	return &read
 }
 
-// Several views can apply to the same command or event. The tests below set all such views on one
-// value, to check that no view overwrites another.
+// A view is a struct, such as LogonTerms, that accessors pack into the fields of a command or an
+// event. The tests below set all the views that can apply to one value, to check that none
+// overwrites another.
 
 func TestViewsOfLogons(t *testing.T) {
 	terms, receipt, stream := largest[LogonTerms](), largest[Receipt](), largest[GatewayStream]()
@@ -156,8 +157,8 @@ func TestViewsOfReports(t *testing.T) {
 	wantEqual(t, answer, repeatedMassCancel(&outcome))
 }
 
-// A report keeps the values of its views in a drop copy, and when the report or its copy is
-// repeated after a reset.
+// The values that accessors have packed into a report must survive in its drop copy. They must also
+// survive when the report or its copy is sent again after a reset of the sequence numbers.
 func TestViewsOfRepeatedReports(t *testing.T) {
 	report := Event{Kind: TradeCancelled, Session: math.MaxUint16, OutSeq: math.MaxUint64, Index: math.MaxUint64 - 1, Time: math.MaxInt64}
 	report.SetDetails(math.MaxUint32)

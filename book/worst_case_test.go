@@ -21,7 +21,8 @@ import (
 // of Ticks that follow.
 const burstLen = 8
 
-// A plan ends when it has played planCommands commands, or produced planEvents events.
+// The test stops executing a plan (a list of requests) after planCommands commands, or after
+// planEvents events.
 const planCommands, planEvents = 30_000, 100_000
 
 // cost counts the orders and levels that a command examines, and the events that it produces. It
@@ -36,13 +37,14 @@ var costBounds = map[string]cost{
 	// Three checks examine the displayed book: for the order's size, its value and its buying
 	// power.
 	"refused request": {3 * maxKnownLevels, expireByAny + 2},
-	// A request may use the whole work budget. It may also run the checks, and the first batch of
-	// the cancels that a new call phase causes.
+	// A request may use the whole budget for matching work. It may also run the three checks above.
+	// If it starts a call phase, it also cancels the first batch of the orders that this phase does
+	// not allow.
 	"request": {savedSteps + 6*maxKnownLevels + pieceSteps, eventsPerFill*savedSteps/fillSteps + 256},
 	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels) + 4*pieceSteps,
 		eventsPerFill*(savedSteps+64*commandSteps)/fillSteps + 64*8},
-	// A Tick's piece of work may begin with a search among the all-or-none orders, and then match
-	// the order that it finds.
+	// A Tick continues unfinished work. It may first search among the all-or-none orders, and then
+	// match the order that it finds.
 	"piece": {mostAllOrNone + retryingFirms*(retrySteps+mostAllOrNone+MaxFillsAtOnce) + 2*savedSteps, eventsPerFill*MaxFillsAtOnce + 2048},
 }
 
@@ -59,7 +61,7 @@ const (
 	fundedWeb
 )
 
-// attack plays plans, and records their highest costs.
+// attack executes plans, which are encoded lists of requests, and records their highest costs.
 type attack struct {
 	m                *Market
 	out              []Event
@@ -110,7 +112,7 @@ func (a *attack) spent() bool {
 	return a.commands >= planCommands || a.events >= planEvents || a.worst > 1
 }
 
-// play plays a plan in a new market.
+// play executes a plan, which is an encoded list of bursts of requests, in a new market.
 func (a *attack) play(plan []byte) {
 	a.begin()
 	for burst := range slices.Chunk(plan[:len(plan)/burstLen*burstLen], burstLen) {
@@ -124,8 +126,8 @@ func (a *attack) play(plan []byte) {
 	}
 }
 
-// send sends request number i of a burst. It returns false if further requests of that burst would
-// be useless.
+// send sends request number i of a burst, which is a series of requests of one kind. It returns
+// false if further requests of that burst would be useless.
 func (a *attack) send(burst []byte, i int) bool {
 	who, conditions := burst[1], burst[5]
 	c := Command{Kind: Enter, Session: [...]uint16{worstFIX, worstFIX, worstOUCH, fundedFIX, otherFIX, worstWeb, fundedWeb}[who%7],
@@ -253,9 +255,9 @@ func (a *attack) judge(kind string, used cost) {
 	}
 }
 
-// searchWorstCase mutates the most costly plans, until goesOn returns false or a plan exceeds a
-// bound. The parameter first has the plans to start with. For each measured cost it keeps the worst
-// plan so far, and prefers the plan with fewer commands in a tie.
+// searchWorstCase mutates the most costly plans (encoded lists of requests), until goesOn returns
+// false or a plan exceeds a bound. The parameter first has the plans to start with. For each kind
+// of cost, it keeps the worst plan so far. In a tie, it prefers the plan with fewer commands.
 func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (most map[string]cost, err error) {
 	type champion struct {
 		plan           []byte
@@ -303,8 +305,9 @@ func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (
 	return most, nil
 }
 
-// TestWorstCase tries 150 plans. With WORST_CASE_FOR=1h, it searches for an hour instead. It then
-// takes a new seed every 2,000 plans, and starts every second seed without the known plans.
+// TestWorstCase tries 150 lists of requests. With WORST_CASE_FOR=1h, it searches for an hour
+// instead. It then takes a new seed every 2,000 lists, and starts every second seed without those
+// in knownWorst.
 func TestWorstCase(t *testing.T) {
 	length, _ := time.ParseDuration(os.Getenv("WORST_CASE_FOR"))
 	for seed, end := uint64(1), time.Now().Add(length); seed == 1 || time.Now().Before(end); seed++ {
@@ -326,7 +329,8 @@ func TestWorstCase(t *testing.T) {
 	}
 }
 
-// knownWorst holds plans that are known to be costly.
+// knownWorst holds series of requests that are known to be costly. Each group of burstLen numbers
+// encodes many requests of one kind.
 var knownWorst = map[string]string{
 	"icebergs":               "2 0 1 2 3 1 6 0, 0 0 0 2 6 1 0 7",
 	"fill-or-kill":           "2 0 1 2 3 1 2 0, 7 0 0 2 4 1 0 3",
@@ -366,8 +370,8 @@ func FuzzWorstCase(f *testing.F) {
 
 var climbed [8]int
 
-// climb turns a plan's cost into code coverage, so that the fuzzer keeps a plan that uses a further
-// eighth of a bound.
+// climb turns the cost of a fuzz input into code coverage. The argument is that cost, in eighths of
+// its bound. So the fuzzer keeps an input that reaches a further eighth.
 func climb(eighths int) {
 	for i := range min(1<<eighths, 255) { // the fuzzer distinguishes loop counts only by powers of 2
 		climbed[i%len(climbed)]++

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A command causes no allocation, neither in Propose nor in Poll and Next on any replica. The run
-// covers many laps of the log, so it includes heartbeats, commit pushes, the indexes of disks and
-// recycling.
+// A command causes no allocation, neither in Propose nor in Poll and Next on any replica. The log's
+// ring buffer wraps around many times. So the run also covers heartbeats, WRITEs of the commit
+// offset and of the stored indexes, and the reuse of the log.
 func TestACommandAllocatesNothing(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		commandsAllocateNothing(t, size)
@@ -65,8 +65,8 @@ func commandsAllocateNothing(t *testing.T, size int) {
 	}
 }
 
-// A single command also causes no allocation. Each command is proposed, committed, pushed and
-// applied by both followers before the next one begins.
+// A single command also causes no allocation. Each command is proposed, committed, and applied by
+// both followers before the next one begins.
 func TestALoneCommandAllocatesNothing(t *testing.T) {
 	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
 	s.startAll()

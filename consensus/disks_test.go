@@ -10,7 +10,7 @@ import (
 )
 
 // sync occasionally stores a replica's applied entries on its disk. It checks that the durable
-// index never falls, and that enough disks have had that entry.
+// index never falls, and that the entry at that index has been on enough disks.
 func (w *world) sync(id int) {
 	if w.copies == 0 {
 		return
@@ -119,8 +119,9 @@ func TestFewWordsAboutDisks(t *testing.T) {
 	}
 }
 
-// After a restart, a replica's disk may have more entries than its node knows. The disk counts only
-// once the node has installed a state with those entries.
+// After a restart, a replica's disk may have more entries than its consensus node has in memory.
+// The disk counts towards the durable index only once the node has installed a snapshot with those
+// entries.
 func TestADiskMayHaveMoreThanTheNode(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.DiskCopies, c.CommitPush = 2, 10_000 })
 	for range 3 {

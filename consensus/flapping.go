@@ -12,8 +12,9 @@ const (
 	// shortestBreak is how much later than usual READs must be to count as a break of the link, in
 	// ns. If two heartbeat intervals are longer, watchLink uses those instead.
 	shortestBreak = int64(50 * time.Millisecond)
-	// flapWindow is the time within which two breaks show a flapping link, in ns. A node hands over
-	// for this reason at most once in that time, because the fault may be in the whole network.
+	// flapWindow is the time within which two breaks of the link show that it fails repeatedly
+	// ("flaps"), in ns. A node gives up its leadership for this reason at most once in that time,
+	// because the fault may be in the whole network.
 	flapWindow = int64(20 * time.Second)
 )
 
@@ -29,8 +30,8 @@ type linkWatch struct {
 	restsUntil          int64
 }
 
-// watchLink detects breaks of this node's link, and makes a leader with a flapping link hand over.
-// It is called at each heartbeat.
+// watchLink detects breaks of this node's network link. If a leader's link breaks repeatedly, it
+// makes the leader hand over to another voter. It is called at each heartbeat.
 func (n *Node) watchLink() {
 	w := &n.link
 	late := max(shortestBreak, 2*n.cfg.HeartbeatInterval)

@@ -17,8 +17,8 @@ import (
 // requests for permission. The log region has a header page and a ring buffer of entries. Only the
 // holder, the one replica with write permission, can write the log region.
 
-// Each region has its own protection domain. So a peer, which may always write the background
-// region, can never reach the log through it.
+// Each region has its own RDMA protection domain. A peer may always write the background region,
+// which has the status and the requests, but can never reach the log that way.
 const (
 	backgroundPD rdmaio.PD = 0
 	logPD        rdmaio.PD = 1
@@ -49,35 +49,35 @@ const (
 	// the entries that it lacks. Its value is 1 more than the lowest offset that the snapshot must
 	// reach. The leader writes it, or the node itself as a candidate.
 	wordNeedsState = 448
-	// wordSummons is written by a leader that hands over to this node. It has that leader's
-	// proposal number.
+	// wordSummons is written by a leader that hands its leadership over to this node. It has that
+	// leader's proposal number.
 	wordSummons = 456
 	// wordDurable is written by the leader. It has the index up to which enough disks have the log
 	// (disks.go).
 	wordDurable  = 464
-	wordReleased = 472 // written by the leader, mainly to non-voters: see SetReleased
+	wordReleased = 472 // written by the leader: the index whose results may be sent (SetReleased)
 	// storedArray has one word for each member: the index up to which its disk has the log. Each
-	// member writes its own word.
+	// member writes its own word. This node clears the word of a peer that may have lost its disk.
 	storedArray    = 512
 	backgroundSize = 4096
 )
 
 const (
-	flagVoter       = 1 << iota // the node is admitted: it counts towards majorities unless it is a non-voter
+	flagVoter       = 1 << iota // the node has caught up: it counts towards majorities unless it is a non-voter
 	flagLeading                 // the node is the leader or a candidate
 	flagEmpty                   // the node has no usable state, and waits for a snapshot
 	flagEstablished             // the node is the leader, not just a candidate
 	flagNoQuorum                // the node cannot reach a majority, so it cannot lead
-	flagHandedOver              // the node has handed over, and has not been a candidate since
-	flagSuspectable             // the node has Config.SuspectAfter, so followers may suspect it
+	flagHandedOver              // the node gave up its leadership on request, and has not been a candidate since
+	flagSuspectable             // the node has Config.SuspectAfter, so followers may replace it early if it hangs
 	flagChangeable              // the node's program supports changes of members
 )
 
 // Above the flags, wordFlags has three fields.
 const (
 	versionShift = 8  // 32 bits: the member's Voters.Version
-	suspectShift = 40 // 8 bits: the id of the leader that the member suspects, or 0
-	seatsShift   = 48 // 16 bits: the member's Seats
+	suspectShift = 40 // 8 bits: the id of the leader that the member believes to hang, or 0
+	seatsShift   = 48 // 16 bits: the set of voters as the member knows it (Seats)
 )
 
 // These are the byte offsets in the log region. It has a header page, which the replica with write
@@ -86,14 +86,14 @@ const (
 	wordMinProposal = 0
 	wordCommit      = 8  // the commit offset: everything before it is committed
 	wordCommitChain = 16 // checksum of all payloads before the commit offset
-	wordAdmitted    = 24 // the owner's incarnation, written by the leader when the owner has caught up
+	wordAdmitted    = 24 // the owner's incarnation, written by the leader when the log's owner has caught up
 	logHeaderBytes  = 32
 	logStartBytes   = 4096
 )
 
-// When the leader admits a member, it sets one of these bits in wordAdmitted. The bit says whether
-// the member may vote, because the member may not have seen the latest change of members yet. An
-// older program, which lacks flagChangeable, gets neither bit.
+// When a member has caught up, the leader sets one of these bits in the member's wordAdmitted. The
+// bit says whether the member may vote, because the member may not have seen the latest change of
+// members yet. An older program, which lacks flagChangeable, gets neither bit.
 const (
 	admittedToFollow = 1 << 62
 	admittedToVote   = 1 << 63
@@ -108,7 +108,7 @@ const layoutFormat = 2
 //
 //	 0 u64 index      of the entry; a skip record has the index of the next entry
 //	 8 u64 offset
-//	16 u32 prevChain  the chain before this entry
+//	16 u32 prevChain  the field chain of the previous entry
 //	20 u32 chain      CRC32C of the payload, continued from prevChain
 //	24 u32 length     of the payload; the top bit marks a skip record, the next a change of members
 //	28 u32 valueCheck checksum of the 28 bytes before it
@@ -249,8 +249,8 @@ func decode(b []byte) header {
 	return h
 }
 
-// follows reports whether the entry directly follows the position: its index, offset and previous
-// chain must all match.
+// follows reports whether the entry directly follows the position. Its index, its offset and the
+// running checksum before it (prevChain) must all match.
 func (h *header) follows(at Position) bool {
 	return h.index == at.Index+1 && h.offset == at.Offset && h.prevChain == at.Chain
 }
@@ -318,8 +318,8 @@ func requestAt(requester rdmaio.NodeID) int { return requestArray + 8*int(reques
 func ackAt(owner rdmaio.NodeID) int         { return ackArray + 8*int(owner) }
 func storedAt(member rdmaio.NodeID) int     { return storedArray + 8*int(member) }
 
-// ackOf encodes the answer that grants a request for write permission. The lowest bit says whether
-// the log's owner is admitted.
+// ackOf encodes the answer that grants a request for write permission. The lowest bit is set if the
+// log's owner has caught up and may vote.
 func ackOf(request uint64, voter bool) uint64 {
 	a := request << 1
 	if voter {

@@ -15,8 +15,9 @@ func TestRandomWithOvertaking(t *testing.T) {
 }
 
 // In a cluster of five, replica 1 writes an entry that only replica 2 gets. Replica 3 leads next,
-// and commits another entry at that position. When it confirms replica 2, the commit offset may
-// arrive before the new entry. Replica 2 must not apply the old entry, although that is complete.
+// and commits another entry at that position. When replica 3 brings replica 2 up to date, the
+// commit offset may arrive before the new entry. Replica 2 must not apply the old entry, although
+// that entry is complete.
 func TestACommitWordOvertakesItsEntry(t *testing.T) {
 	early := 0
 	for seed := uint64(1); seed <= 30; seed++ {

@@ -5,10 +5,10 @@ import (
 	"exchange/rdmaio"
 )
 
-// logStart returns the lowest offset that this log is certain to still have. Abandoned entries
-// after the FUO may have overwritten older entries in the ring buffer. They end within two windows
-// of the FUO, because a leader keeps at most one window in flight, and writes its commit offset
-// into every entry.
+// logStart returns the lowest offset that this log is certain to still have. Abandoned uncommitted
+// entries may have overwritten older entries in the ring buffer. They end within 2*WindowBytes of
+// the first uncommitted offset (FUO). That is because a leader keeps at most WindowBytes in flight,
+// and writes its commit offset into every entry.
 func (n *Node) logStart() uint64 {
 	end := max(n.lead.end.Offset, n.fuo.Offset) + 2*uint64(n.cfg.WindowBytes)
 	if end <= uint64(n.cfg.LogBytes) {
@@ -17,10 +17,10 @@ func (n *Node) logStart() uint64 {
 	return max(n.floor, end-uint64(n.cfg.LogBytes))
 }
 
-// recycle computes how far the leader may reuse its log. The limit is the lowest head (first
-// unapplied offset) of the leader, its confirmed followers and the voters that are about to be
-// confirmed. A follower that keeps the log full for too long is dropped, unless the leader needs it
-// for a majority. It may need a snapshot when it returns.
+// recycle computes how far the leader may reuse its log. The limit is the lowest first unapplied
+// offset of the leader, the followers that it writes to, and the voters that are about to join
+// them. A follower that keeps the log full for too long is dropped, unless the leader needs it for
+// a majority. A dropped follower may need a snapshot when it returns.
 func (n *Node) recycle() {
 	lowest := n.applied.Offset
 	for _, p := range n.peers {
@@ -30,7 +30,7 @@ func (n *Node) recycle() {
 				lowest = min(lowest, p.published.head)
 			}
 		case lacksState:
-			n.readRecord(p) // notice its snapshot early, so that the entries after it are kept
+			n.readRecord(p) // notice early when it has a snapshot, to keep the entries after that
 		case unknown:
 			if planted.Bug("the dead hold the log") {
 				lowest = min(lowest, p.published.head)
@@ -59,13 +59,14 @@ func (n *Node) recycle() {
 	}
 }
 
-// fillsLog reports whether the peer's unapplied entries leave less than one window of the log free.
+// fillsLog reports whether the peer's unapplied entries leave less than WindowBytes of the log
+// free.
 func (n *Node) fillsLog(p *peer) bool {
 	return n.lead.end.Offset-p.published.head > uint64(n.cfg.LogBytes-n.cfg.WindowBytes)
 }
 
-// readRecord posts a READ of a peer's record, unless one is already in flight. It returns false if
-// it could not post the READ.
+// readRecord posts a READ of a peer's published status, unless one is already in flight. It returns
+// false if it could not post the READ.
 func (n *Node) readRecord(p *peer) bool {
 	if !p.reading {
 		p.reading = n.postBackground(p, op{kind: opRecord}, rdmaio.Read, 0, p.record)

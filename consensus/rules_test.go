@@ -9,11 +9,11 @@ import (
 	"exchange/rdmaio"
 )
 
-// This file tests rules that whole runs rarely depend on, because other rules usually hide their
-// absence.
+// This file tests single safety rules of the protocol. Tests of a whole cluster rarely notice that
+// such a rule is missing, because other rules usually prevent the damage.
 
 // After several failed attempts to lead, a replica's log has a proposal number that no other
-// replica knows. A leader that confirms this replica must take a higher number.
+// replica knows. A leader that adds this replica as a follower must take a higher number.
 func TestAJoiningPeersNumberIsSurpassed(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true
@@ -68,9 +68,9 @@ func TestIncarnationsOfTheDeadAreKnown(t *testing.T) {
 	}
 }
 
-// If an entry does not fit before the end of the ring buffer, a skip record fills that space, and
-// the leader must count those bytes too. The test stops a follower's application just after the
-// start of the ring buffer. A leader that ignored the skip record would overwrite the unapplied
+// If an entry does not fit before the end of the ring buffer, padding (a skip record) fills that
+// space. The leader must count those bytes too. The test stops a follower's application just after
+// the start of the ring buffer. A leader that ignored the padding would overwrite the unapplied
 // entries there.
 func TestASkipRecordNeedsRoomToo(t *testing.T) {
 	for unread := range 12 {
@@ -91,7 +91,7 @@ func TestASkipRecordNeedsRoomToo(t *testing.T) {
 		}
 		s.run(200 * time.Microsecond)
 		s.holds[2] = true
-		for fill(464) { // entries of eight times that size, so that the last one needs a skip record
+		for fill(464) { // entries of eight times that size, so that the last one needs padding
 		}
 		s.holds[2] = false
 		s.run(200 * time.Microsecond)
@@ -101,8 +101,8 @@ func TestASkipRecordNeedsRoomToo(t *testing.T) {
 	}
 }
 
-// The leader admits a learner only when no entry is in flight, and the learner's log has every
-// proposed entry.
+// The leader lets a restarted replica (a learner) vote again only when no entry is in flight, and
+// the learner's log has every proposed entry.
 func TestALearnerIsAdmittedWhenAllIsDecided(t *testing.T) {
 	admitted := 0
 	for start := range 20 {
@@ -138,9 +138,9 @@ func TestALearnerIsAdmittedWhenAllIsDecided(t *testing.T) {
 	}
 }
 
-// A peer's grant arrives late, when the peer has already granted its log to another replica. The
-// leader must ask again. If it wrote to the peer, the denied WRITE would needlessly end its
-// leadership.
+// A peer's grant of write permission arrives late, when the peer has already given the permission
+// to another replica. The leader must ask again. If it wrote to the peer, the denied WRITE would
+// needlessly end its leadership.
 func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	leader, owner := s.nodes[1], s.nodes[3]
@@ -167,9 +167,9 @@ func TestAnOutdatedPermissionIsNotUsed(t *testing.T) {
 	}
 }
 
-// A grant arrives, but its completion fails. Before the connection is ready again, the owner grants
-// its log to another replica. The owner must not serve the old request again, because the old
-// leader would continue to write where it had stopped.
+// A replica's grant of write permission arrives, but the completion of that WRITE fails. Before the
+// connection is ready again, the replica gives the permission to another candidate. It must not
+// serve the old request again, because the old leader would continue to write where it had stopped.
 func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	s.asleep[1] = true
@@ -201,9 +201,9 @@ func TestAnAnswerThatArrivedIsNotRepeated(t *testing.T) {
 	s.must("2 has it", 50*time.Millisecond, func() bool { return s.states[2].Index >= at.Index })
 }
 
-// A peer grants permission and then dies unnoticed, before the candidate has read it. Without that
-// peer the attempt has no majority. The attempt must end, so that the next one can use another
-// peer.
+// A peer grants permission and then dies unnoticed, before the candidate has read the peer's
+// status. Without that peer, the attempt to lead has no majority. The attempt must end, so that the
+// next one can use another peer.
 func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 	s, _ := metered(t, 5, calmFabric(), nil)
 	s.crash(1)
@@ -218,7 +218,7 @@ func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 	if candidate.lead.phase != phaseAsk || !candidate.byID[3].reading && !candidate.readRecord(candidate.byID[3]) {
 		t.Fatal("2 has gone on already")
 	}
-	s.net.CrashUnnoticed(3) // replica 3 dies while a heartbeat READ of its record is in flight
+	s.net.CrashUnnoticed(3) // replica 3 dies while a heartbeat READ of its status is in flight
 	s.nodes[3] = nil
 	s.net.HealAll()
 	s.step = 2000

@@ -36,7 +36,7 @@
 //	mass_requests.go      does the same for q and AF
 //	terms.go              reads side, order type, prices, quantities and time in force
 //	expire_date.go        converts between ExpireDate and a time
-//	details.go            carried fields, such as Account, which an order's reports return
+//	details.go            fields that an order's reports echo, such as Account
 //	routing.go            routing fields, such as SenderSubID
 //	listed_tags.go        the tags that a session's settings ignore or echo
 //	refused_field.go      names the field for which an order is rejected

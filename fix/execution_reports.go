@@ -7,10 +7,10 @@ import (
 
 // An ExecutionReport is encoded from one event, in one pass:
 //
-//  1. detailsOf prepares the order's details, such as its carried fields (details.go).
+//  1. detailsOf prepares the order's details, such as Account, which reports return (details.go).
 //  2. executionReport writes the header, and then the body in ascending order of tags. Before each
 //     field of its own, it calls d.before, which inserts the details with lower tags.
-//  3. reportDetails.finish appends the echoed fields and the trailer.
+//  3. reportDetails.finish appends the tags that the session's settings echo, and the trailer.
 //
 // Most of the messages that the exchange sends are ExecutionReports. For speed, each tag is
 // therefore a string constant that includes the SOH which ends the previous field. To add a field,
@@ -20,16 +20,17 @@ import (
 // to that power.
 const averageDecimals, averageUnit = 4, 10_000
 
-// encodeExecutionReport appends an ExecutionReport (8). The event ev supplies the body. The second
-// event supplies the sequence number and the time for the header. The two are the same event,
-// except when a report from before a reset is sent again under a new sequence number.
+// encodeExecutionReport appends an ExecutionReport (8). The event ev supplies the body. The
+// argument sent supplies the sequence number and the time for the header. The two are the same
+// event, except when a report from before a reset of the sequence numbers is sent again under a new
+// number.
 func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) []byte {
 	e := executionReport(dst, ev, sent, ctx)
 	return ctx.details.finish(&e)
 }
 
-// executionReport writes an ExecutionReport without its echoed fields and its trailer, and returns
-// the encoder.
+// executionReport writes an ExecutionReport and returns the encoder. It leaves out the trailer, and
+// the client's tags that the session's settings echo at the end.
 func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encoder {
 	e := encoderOn(dst)
 	in, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
@@ -42,8 +43,8 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	places := in.Decimals.Price()
 	price := func(b []byte, ticks int64) []byte { return fixedpoint.Append(b, ticks*in.Tick, places, decimals) }
 	shares := func(b []byte, lots int64) []byte { return in.appendQuantity(b, max(lots, 0)) }
-	// char appends c. But if the order was rejected because of this field, it appends the value
-	// that the client sent.
+	// char appends c. But if the order was rejected because of the field with this tag, it appends
+	// the value that the client sent.
 	char := func(b []byte, tag int, c byte) []byte {
 		if refused != nil {
 			if value := valueIfTag(refused, tag); value != nil {
@@ -63,7 +64,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
 		places+averageDecimals, decimals)
 	// If a client asks by OrderID for the status of an order that has ended, the report has no
-	// ClOrdID. The book does not store that id.
+	// ClOrdID. The market does not store that id.
 	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder {
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
@@ -236,8 +237,8 @@ func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 }
 
 // appendID appends a client order id as text. An OUCH order, which appears in drop copies, has a
-// numeric id. It is written as "number", or as "channel/number" if the order has a channel. An
-// empty id, as in a mass status that finds no order, is written as NONE.
+// numeric id. It is written as "UserRefNum", or as "UserRefIdx/UserRefNum" if the order has a
+// UserRefIdx. An empty id, as in a mass status that finds no order, is written as NONE.
 func appendID(b []byte, id *book.ClientID) []byte {
 	switch id[0] {
 	case 0:

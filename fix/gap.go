@@ -5,10 +5,10 @@ import "strconv"
 // When a message arrives with a MsgSeqNum that is too high, the messages before it are missing.
 // Both the Acceptor and the Initiator handle such a gap in these steps:
 //
-//  1. keep buffers the early message, and ask says whether to send a ResendRequest.
-//  2. As the resent messages arrive, take returns the buffered messages in order.
-//  3. If the gap makes no progress (stuck, leftOut), the ResendRequest is sent a second time. If
-//     that fails too, the session ends.
+//  1. gap.keep buffers the early message, and gap.ask says whether to send a ResendRequest.
+//  2. As the resent messages arrive, gap.take returns the buffered messages in order.
+//  3. If the gap makes no progress (gap.stuck, gap.leftOut), the ResendRequest is sent a second
+//     time. If that fails too, the session ends.
 
 // The limits of the buffer for messages that arrive after a gap. A message that does not fit is
 // dropped. Either the other side resends it anyway, or it causes a new gap later.
@@ -17,13 +17,13 @@ const (
 	maxGapBytes    = 1 << 20
 )
 
-// If a gap makes no progress for 1.2 x HeartBtInt, a second ResendRequest is sent. If the same time
-// passes again without progress, the session ends.
+// If a gap makes no progress within a timeout, normally 1.2 x HeartBtInt, a second ResendRequest is
+// sent. If the timeout passes again without progress, the session ends.
 const (
 	// maxGapRequests is how many ResendRequests are sent for the same sequence number.
 	maxGapRequests = 2
-	// noHeartbeatTimeout is the timeout that replaces 1.2 x HeartBtInt if heartbeats are off, in
-	// ns.
+	// noHeartbeatTimeout is the timeout for a gap if heartbeats are off, in ns. Acceptor.confirm
+	// then also uses it in place of HeartBtInt.
 	noHeartbeatTimeout = 36 * nanosPerSecond
 	// shortGapTimeout is a shorter timeout for a gap, in ns. It applies if the client has resent
 	// messages but left one out: such a client answers the next request at once or never. It also
@@ -35,7 +35,8 @@ const (
 // them.
 type gap struct {
 	// open is set while we wait for missing messages. The field until is the last missing sequence
-	// number. Invariant: while the gap is open, the expected sequence number is at most g.until.
+	// number. The methods take and passed close the gap once the expected sequence number is above
+	// it.
 	open  bool
 	until uint64
 	// frames has copies of the buffered messages, by sequence number. bytes is their total length.
@@ -46,14 +47,14 @@ type gap struct {
 	// field requests counts the ResendRequests for that sequence number.
 	missing  uint64
 	requests int
-	// The field resent is the sequence number of the last resent message that arrived too early, or
-	// 0. The field prompt is set if a resend has left out the expected message, so that
-	// shortGapTimeout applies.
+	// The field resent is the sequence number of the last resent message that was higher than
+	// expected, or 0. The field prompt is set if a resend has left out the expected message, so
+	// that shortGapTimeout applies.
 	resent uint64
 	prompt bool
-	// request is the sequence number of our last ResendRequest. passedOver is set if our own resend
-	// replaced that request with a GapFill, and the gap has made no progress since. The client may
-	// then never have processed the request.
+	// request is the sequence number of the Acceptor's last ResendRequest. passedOver is set if our
+	// own resend replaced that request with a GapFill, and the gap has made no progress since. The
+	// client may then never have processed the request.
 	request    uint64
 	passedOver bool
 	// lastExpected is the expected sequence number at the last check for progress. The field since
@@ -66,9 +67,9 @@ type gap struct {
 	logon uint64
 }
 
-// keptFrame is a buffered message that arrived after a gap. refused is set if the message exceeded
-// the rate limit on arrival. The rate is not checked later, because all buffered messages are
-// processed at once when the gap closes.
+// keptFrame is a buffered message that arrived after a gap. The field refused is set if the message
+// exceeded the rate limit on arrival. The rate is not checked later, because all buffered messages
+// are processed at once when the gap closes.
 type keptFrame struct {
 	frame   []byte
 	fault   fault
@@ -124,7 +125,7 @@ func (g *gap) leftOut(seq uint64) bool {
 }
 
 // stuck reports whether the gap has made no progress for so long that the ResendRequest must be
-// repeated. heartbeat is HeartBtInt in ns.
+// repeated. The argument heartbeat is HeartBtInt in ns.
 func (g *gap) stuck(now int64, expected uint64, heartbeat int64) bool {
 	if !g.open {
 		return false

@@ -10,7 +10,8 @@ import "exchange/book"
 //  3. report adds the message to the list that Received returns, and dispatch answers session
 //     messages.
 
-// Receive processes bytes from the venue. Unlike Acceptor.Receive, it always takes all of them.
+// Receive processes bytes from the venue. Unlike Acceptor.Receive, it accepts any number of bytes
+// at once. It ignores the bytes that remain when the connection has been closed.
 func (i *Initiator) Receive(now int64, b []byte) {
 	for len(b) > 0 && i.state != initiatorDown {
 		n := i.framer.write(b)
@@ -58,8 +59,8 @@ func (i *Initiator) readKept(now int64) {
 	}
 }
 
-// message applies the rules for sequence numbers to one message. kept is true if the message was
-// buffered after a gap.
+// message applies the rules for sequence numbers to one message. The argument kept is true if the
+// message arrived after a gap and comes from the buffer.
 func (i *Initiator) message(now int64, m *Message, kept bool) {
 	seq, ok := parseUint(m.get(tagMsgSeqNum))
 	if !ok || string(m.valueAt(0)) != i.cfg.Version.BeginString || string(m.get(tagSenderCompID)) != i.cfg.Target ||
@@ -97,7 +98,7 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	case seq < i.nextIn:
 		i.tooLow(now, m, seq)
 	default:
-		if !kept || seq != i.answerSeq { // a buffered answer to the Logon was already reported on arrival
+		if !kept || seq != i.answerSeq { // a buffered Logon answer is already in Received
 			i.report(m, seq)
 		}
 		i.nextIn++
@@ -105,7 +106,8 @@ func (i *Initiator) message(now int64, m *Message, kept bool) {
 	}
 }
 
-// tooLow ends the session because a message without 43=Y repeats an earlier sequence number.
+// tooLow ends the session because a message without PossDupFlag (43=Y) has a sequence number below
+// the expected one.
 func (i *Initiator) tooLow(now int64, m *Message, seq uint64) {
 	i.report(m, seq).Duplicate = true
 	text := tooLow(i.nextIn, seq)
@@ -119,9 +121,10 @@ func (i *Initiator) jumpTo(next uint64) {
 	i.gap.passed(next)
 }
 
-// tooHigh buffers a message that arrived after a gap, and asks for the missing messages. It answers
-// a ResendRequest at once, because both sides may have a gap and would otherwise wait for each
-// other. A Logout closes the connection at once.
+// tooHigh buffers a message that arrived after a gap. It asks for the missing messages, unless it
+// has asked already. If the message is a ResendRequest, tooHigh answers it at once, because both
+// sides may have a gap and would otherwise wait for each other. A Logout closes the connection at
+// once.
 func (i *Initiator) tooHigh(now int64, m *Message, seq uint64, kind byte) {
 	i.gap.keep(seq, keptFrame{frame: m.frame})
 	if i.gap.ask(seq - 1) {
@@ -142,8 +145,8 @@ func (i *Initiator) askFor(now int64) {
 	})
 }
 
-// askAgain sends a second ResendRequest for the gap. If the second request has failed too, it logs
-// out.
+// askAgain sends a second ResendRequest for the gap. If it has sent that request already, and the
+// gap has still made no progress, it logs out instead.
 func (i *Initiator) askAgain(now int64) {
 	if i.gap.again(now, i.nextIn) {
 		i.askFor(now)
@@ -189,8 +192,8 @@ func (i *Initiator) logonAnswer(now int64, m *Message, seq uint64, kind byte) {
 	case seq == i.nextIn:
 		i.nextIn++
 	case i.cfg.SendNextExpected:
-		// Because of our tag 789, the venue resends the messages before its Logon without a
-		// ResendRequest.
+		// Our Logon had NextExpectedMsgSeqNum (789), so the venue resends the missing messages
+		// without a ResendRequest.
 		i.gap.ask(seq - 1)
 		i.gap.keep(seq, keptFrame{frame: m.frame})
 	default:
@@ -215,7 +218,8 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	if text == book.NumbersWereReset && i.cfg.AdoptNumbers {
 		i.SetNumbers(1, 1)
 	} else if text != book.NumbersWereReset && seq == i.nextIn {
-		// A refusal uses up a sequence number, unless its text is NumbersWereReset.
+		// The venue's Logout uses up a sequence number, unless it says that the sequence numbers
+		// were reset.
 		i.nextIn++
 	}
 	i.resetRefused(text)
@@ -225,7 +229,8 @@ func (i *Initiator) refused(m *Message, seq uint64) {
 	i.close("Logon refused: " + text)
 }
 
-// dispatch handles the session messages among those that have the expected sequence number.
+// dispatch acts on a TestRequest, ResendRequest, SequenceReset or Logout that has the expected
+// sequence number. It ignores all other messages.
 func (i *Initiator) dispatch(now int64, m *Message, kind byte, kept bool) {
 	switch kind {
 	case '1':

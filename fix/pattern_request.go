@@ -2,9 +2,10 @@ package fix
 
 import "exchange/book"
 
-// takeByPattern is the fast path (pattern.go). It turns the frame into commands if the frame fits a
+// takeByPattern is the fast path for a request that differs from an earlier request, the pattern,
+// only in a few values (pattern.go). It turns the frame into commands if the frame fits the
 // pattern, has the expected MsgSeqNum, and passes every check. Otherwise it submits nothing and
-// returns false, and the frame takes the general path.
+// returns false, and the frame is parsed in full.
 func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 	kind := endOfValue(frame, len("8=\x019=")+len(a.session.Version.BeginString)) + len("\x0135=")
 	inOrder := a.gap.until < a.expected && len(a.gap.frames) == 0
@@ -56,8 +57,8 @@ func (a *Acceptor) isNext(now int64, frame []byte, f *filled) bool {
 	return ok && a.sentInWindow(now, sent)
 }
 
-// fillOrder sets the command's instrument, side and ids from the frame. It returns false if one of
-// these values needs the general path.
+// fillOrder sets the command's instrument, side and ids from the frame. It returns false if the
+// fast path cannot handle one of these values.
 func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 	symbol := f.value(blankSymbol)
 	if len(symbol) == 0 {
@@ -93,17 +94,17 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 func setID(id *book.ClientID, text []byte) bool {
 	*id = book.ClientID{}
 	copy(id[:], text)
-	return len(text) <= len(id) // no check for NUL is needed, because fill allows none in a value
+	return len(text) <= len(id) // the method filled.fill has already refused values with a NUL
 }
 
 // fillTerms sets the command's quantity, price and time in force from the frame. It returns false
-// if one of these values needs the general path.
+// if the fast path cannot handle one of these values.
 func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
 	if c.Kind == book.Cancel { // a cancel ignores OrderQty, so only its format is checked
 		return (len(f.value(blankQty)) == 0 || wellFormedFloat(f.value(blankQty))) && len(f.value(blankPrice)) == 0 &&
 			len(f.value(blankTIF)) == 0
 	}
-	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 { // an order without a limit needs Price 0
+	if text := f.value(blankPrice); len(text) > 0 && c.Price == 0 { // without a limit, tag 44 must be 0
 		if !wellFormedFloat(text) || !isZero(text) {
 			return false
 		}

@@ -61,7 +61,8 @@ const (
 	businessNotAuthorized      = 6
 )
 
-// businessRejectText returns the standard Text (58) for a BusinessRejectReason.
+// businessRejectText returns the default Text (58) for a BusinessRejectReason. Only an unsupported
+// message type has a text of its own.
 func businessRejectText(reason uint8) string {
 	if reason == businessUnsupportedMsgType {
 		return "Unsupported Message Type"

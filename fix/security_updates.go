@@ -27,8 +27,8 @@ type listSubscription struct {
 	id     book.ClientID
 	code   byte   // the MsgType of the answers
 	symbol string // empty for all instruments
-	// known has the instrument numbers that the client was sent, in ascending order. revision is
-	// the ListingRevision that they belong to.
+	// known has the instrument numbers that the client was sent, in ascending order. The field
+	// revision is the value that ListingRevision had for that list.
 	known    []uint16
 	revision uint64
 }
@@ -79,8 +79,9 @@ func (a *Acceptor) listedNumbers(symbol string) (numbers []uint16) {
 	return numbers
 }
 
-// followLists starts an update for a subscription whose instruments have changed, unless another
-// long answer is in progress. Removed instruments are sent first, in an update of their own.
+// followLists starts an update for a subscription whose instruments have changed, unless a mass
+// status or an instrument list is being sent. Removed instruments are sent first, in an update of
+// their own.
 func (a *Acceptor) followLists() {
 	for _, s := range a.market.lists {
 		revision := a.listingRevision()
@@ -122,8 +123,8 @@ type listAnswer struct {
 	total  uint16
 	left   []uint16 // the instrument numbers that are not yet submitted
 	unsent int      // how many messages are submitted but not yet sent
-	// request is the MsgSeqNum of the request, which the first event of the answer has as its
-	// InSeq. It is 0 for an update. begun is set once that first event was delivered.
+	// request is the MsgSeqNum of the request, or 0 for an update. The first event of the answer
+	// has it as its InSeq. The field begun is set once that first event was delivered.
 	request uint64
 	begun   bool
 }
@@ -166,9 +167,9 @@ func (l *listAnswer) next(c *book.Command) {
 	}
 }
 
-// continueList is called for each event that is sent during a list answer. When a batch is
-// complete, it submits the next batch. It reports whether the event was the last message of the
-// answer.
+// continueList is called for each event that is delivered while input is paused for an answer of
+// several messages. When a batch of an instrument list is complete, it submits the next batch. It
+// reports whether the event was the last message of that list.
 func (a *Acceptor) continueList(ev *book.Event) (last bool) {
 	l := &a.answer
 	if ev.Kind != book.SessionMessageSent || ev.Code != l.code || ev.ClientID != l.id || !l.continues(ev) {

@@ -27,8 +27,9 @@ import (
 // uint16) bool. That method reports whether the name of the session's participant now belongs to a
 // new person.
 type TradeLogSource interface {
-	// TradeLogAfter returns the results of book.Market.TradeLogAfter. Once the second result is
-	// true, neither result changes.
+	// TradeLogAfter returns the results of book.Market.TradeLogAfter: the match number after which
+	// trades are logged, and whether the market logs trades at all. Once the second result is true,
+	// neither result changes.
 	TradeLogAfter() (match uint64, logs bool)
 	// Participant returns the name of a session's participant.
 	Participant(session uint16) string
@@ -44,32 +45,34 @@ const AllParticipants = "*"
 // call.
 type TradeReader func(day, from uint64) (logged []book.Event, kept bool)
 
-// maxUnsentReports is the number of submitted but unsent reports at which reading of the trade log
-// pauses. The limit keeps a long answer from filling the command queue, which it shares with
-// orders.
+// maxUnsentReports is the number of submitted but unsent reports at which no further batch of the
+// trade log is read. The limit keeps a large trade capture from filling the command queue, which it
+// shares with orders.
 const maxUnsentReports = 64
 
 // captures has the trade capture requests that a connection is answering.
 type captures struct {
 	all []capture // at most book.MaxTradeRequests
-	// awaited is the number of requests that the book has yet to return in a CaptureBegins event.
-	// Input is paused until it is 0.
+	// awaited counts the submitted requests whose CaptureBegins event has not come back from the
+	// market yet. Input is paused until it is 0.
 	awaited int
 	unsent  int
 }
 
 type capture struct {
 	book.TradeRequest
-	// noted is the last value of Next that was submitted to the book.
+	// noted is the last value of TradeRequest.Next, the position in the trade log, that was
+	// submitted to the market.
 	noted uint64
 	// These fields are used while Total is negative, which means that countTrades is still counting
-	// the matching reports. The field counting is the next position to read, and count is the
-	// number of matching reports so far. countedEnd is the position after the last of them.
+	// the matching reports. The field counting is the next position to read in the trade log. The
+	// field count is the number of matching reports so far, and countedEnd is the position after
+	// the last of them.
 	counting, count, countedEnd uint64
 }
 
 // tradeCaptureRequest handles a TradeCaptureReportRequest (AD), which starts or ends a request.
-// After a valid new request, input is paused until the book returns that request.
+// After a valid new request, input is paused until the request's CaptureBegins event arrives.
 func (a *Acceptor) tradeCaptureRequest(in *inbound) {
 	source, is := a.dir.(TradeLogSource)
 	if !is {
@@ -197,8 +200,8 @@ func (a *Acceptor) isCapture(ev *book.Event, code byte) bool {
 	return ev.Kind == book.SessionMessageSent && ev.Code == code && a.cfg.Application == nil
 }
 
-// beginCapture handles the event in which the book returns a request. It starts to answer the
-// request, and resumes the input.
+// beginCapture handles the CaptureBegins event, which shows that the market has stored a request.
+// It starts to answer the request, and resumes the input.
 func (a *Acceptor) beginCapture(now int64, ev *book.Event) {
 	k, r := &a.captures, ev.TradeRequest()
 	if ev.Epoch != a.epoch || k.awaited == 0 {
@@ -294,8 +297,9 @@ func (a *Acceptor) reportTrades(c *capture, read TradeReader) (more bool) {
 		logged = logged[c.Next%2:] // move to the next trade after its sell side
 		more = true
 	}
-	// The answer has ended without the report that was counted as its last, because the session's
-	// entitlement has changed since the count. Notify the book, so that it drops the request.
+	// The request is finished, but the report that was counted as its last was not sent, because
+	// the session's entitlement has changed since the count. Notify the market, so that it drops
+	// the request.
 	if c.Done() && c.noted != c.Next {
 		a.submitCapture(book.CaptureAdvances, c)
 	}
@@ -345,8 +349,8 @@ func (a *Acceptor) submitCapture(code byte, c *capture) {
 	command.SetTradeRequest(&c.TradeRequest)
 }
 
-// noteCaptures submits the position of each request that has skipped trades since its last command.
-// The next connection then need not read those trades again.
+// noteCaptures submits how far each request has read the trade log, if it has skipped non-matching
+// trades since its last command. The next connection then need not read those trades again.
 func (a *Acceptor) noteCaptures() {
 	for i := range a.captures.all {
 		if c := &a.captures.all[i]; c.noted != c.Next {

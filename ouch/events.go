@@ -12,8 +12,8 @@ const (
 )
 
 // FromEvent fills r with the report for a sequenced event of an OUCH account. Each such event
-// becomes exactly one report. The result depends only on the event and on table, so every replica
-// sends the same bytes.
+// becomes exactly one report. The result depends only on the event and on the table of instruments,
+// so every replica sends the same bytes.
 func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	if e.Kind == book.CarriedOver {
 		original := e.Original()

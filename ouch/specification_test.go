@@ -82,7 +82,7 @@ type wireField struct {
 	name       string
 	at, length int
 	kind       string
-	usual      string // the default value, with its "="; empty if the story must give a value
+	usual      string // the default value, with its "="; empty if the test script must give a value
 }
 
 func readLayouts(t *testing.T) map[string]wireLayout {
@@ -113,7 +113,7 @@ type wireStory struct {
 	line    string
 	v       *venue
 	lines   map[string]*line
-	got     map[string][]byte // by client: received bytes that no line has checked yet
+	got     map[string][]byte // by client: received bytes that the test script has not checked yet
 }
 
 func (s *wireStory) fail(format string, args ...any) {
@@ -247,8 +247,9 @@ func (s *wireStory) survivesTheCodec(message []byte) {
 	}
 }
 
-// encode builds a message from a story's words: the direction, the type and the values. If a field
-// may have any value, encode copies that field from got, the received message.
+// encode builds a message from the words of a script line: the direction, the type and the values.
+// If a field may have any value, encode copies that field from the argument got, which is the
+// received message.
 func (s *wireStory) encode(words []string, got []byte) []byte {
 	l, known := s.layouts[words[0]+words[1]]
 	if !known {

@@ -118,7 +118,7 @@ type line struct {
 	v     *venue
 	a     *Acceptor
 	ended bool
-	rest  []book.Event // the reports of the old stream, after a reset of sequence numbers
+	rest  []book.Event // the reports from before a reset of sequence numbers
 }
 
 func (v *venue) connect() *line {

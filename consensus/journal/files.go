@@ -14,21 +14,21 @@ import (
 type files struct {
 	dir   string
 	disk  Disk
-	fills bool // Fill is writing this directory, so it may be marked as unfinished
+	fills bool // true if the function Fill is writing this directory, which may be marked as unfinished
 
 	beforeCheck func() // Options.Pause
 
-	removing sync.Mutex // held while segments are dropped or replaced; the writer does not need it
+	removing sync.Mutex // held while segments are dropped or replaced, but not to append records
 
 	mu       sync.Mutex // guards the next four fields
 	oldest   *segment
 	newest   *segment
 	position consensus.Position // position after the last stored record
-	cuts     uint64             // counts how often records were dropped, so that a Reader notices it
+	cuts     uint64             // rises when the log is truncated or begun anew, so that a Reader notices
 
 	// The following fields are used only to read a journal without opening it, as a View does.
 	newestExtent *extent  // how much of the newest segment is valid
-	tail         []Record // records that are only in the ring
+	tail         []Record // records that are in the shared-memory buffer, but not yet in a segment
 }
 
 // First returns the position before the first record.
@@ -42,7 +42,7 @@ func (f *files) First() consensus.Position {
 }
 
 // Last returns the position after the last stored record. For a View, it includes the records that
-// are still in the ring.
+// are still in the shared-memory buffer, waiting to be written to disk.
 func (f *files) Last() consensus.Position {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -102,8 +102,9 @@ func (f *files) load() error {
 	return f.allOwn(there)
 }
 
-// allOwn checks that the dropped segments belong to this journal. Open removes them, and must not
-// destroy a journal because another journal's files were copied into its directory.
+// allOwn checks that the dropped segments belong to this journal. Open removes dropped segments.
+// Without this check, copying another journal's files into the directory could make Open destroy a
+// journal.
 func (f *files) allOwn(dropped map[uint64]bool) error {
 	for n := range dropped {
 		s := &segment{name: segmentName(f.dir, n)}
@@ -118,8 +119,8 @@ func mixed(a, b *segment) error {
 	return fmt.Errorf("%s belongs to another journal than %s; a journal's files cannot be mixed", a.name, b.name)
 }
 
-// read reads the segment's header. The boolean says whether the file exists. If it does not, read
-// returns errMissing.
+// read reads the segment's header. The argument there says whether the file exists. If it does not,
+// read returns errMissing.
 func (s *segment) read(disk Disk, there bool) error {
 	if !there {
 		return errMissing
@@ -134,15 +135,16 @@ func (s *segment) read(disk Disk, there bool) error {
 	return err
 }
 
-// missing returns the Damage for a segment whose file is missing. last is the index of the
-// segment's last record.
+// missing returns the Damage for a segment whose file is missing. The argument last is the index of
+// the segment's last record.
 func (s *segment) missing(last uint64) *Damage {
 	g := gap{after: s.start, last: last, from: segmentPage, to: toEnd, err: errMissing}
 	return &Damage{First: g.after.Index + 1, Last: last, File: s.name, Err: errMissing, segment: s, gap: g}
 }
 
 // extentOnDisk returns how much of the newest segment is valid, for a journal that this process has
-// not opened. It also returns the ring's memory, which the caller must close.
+// not opened. It also returns the shared memory that buffers unwritten records. The caller must
+// close that memory.
 func (f *files) extentOnDisk() (extent, Memory, error) {
 	m, err := f.disk.Memory(f.dir, 0)
 	if err != nil || f.newest == nil || len(m.Bytes) <= ringPage {
@@ -201,8 +203,8 @@ func (f *files) Verify() (all []*Damage, err error) {
 	return all, nil
 }
 
-// VerifySegment reads one segment, and returns its damage. file is a name that Segments has
-// returned.
+// VerifySegment reads one segment, and returns its damage. The argument file is a name that
+// Segments has returned.
 func (f *files) VerifySegment(file string) ([]*Damage, error) {
 	f.mu.Lock()
 	s := f.oldest

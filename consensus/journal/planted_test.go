@@ -12,8 +12,8 @@ import (
 	"exchange/internal/planted"
 )
 
-// The random runs of TestPowerCuts and TestSilentFaults must find each planted bug within 1,000
-// seeds.
+// A planted bug is a deliberate bug that a test can switch on. The random runs of TestPowerCuts and
+// TestSilentFaults must find each one within 1,000 seeds.
 func TestPlantedBugsAreFound(t *testing.T) {
 	silent := simdisk.Faults{Lost: 0.01, Misdirected: 0.01, Changed: 0.01}
 	for _, c := range []struct {

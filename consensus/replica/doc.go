@@ -22,11 +22,11 @@
 //	config_advice.go           adds what to do to an error about a directory
 //	config_transport.go        access to the memory of other replicas
 //	loop.go                    the loop: its work, and where it waits
-//	loop_prompt.go             a leader's turn begins with the clients' commands
+//	loop_prompt.go             a leader handles the clients' commands before other work
 //	loop_freeze.go             other goroutines read the state while the loop applies nothing
 //	loop_suspicion.go          how soon a silent leader is replaced
 //	loop_keep_awake.go         keeps processors awake for clients that wait for each answer
-//	loop_turn_times.go         measures the turns of the loop; loop_clock_*.go have its clock
+//	loop_turn_times.go         times the loop's iterations; loop_clock_*.go have its clock
 //
 // Clients, and requests of other replicas:
 //
@@ -60,7 +60,7 @@
 //
 //	journal.go                 the replica's journal
 //	journal_history.go         whether two journals have the same entries
-//	journal_set_aside.go       entries that the cluster continues without
+//	journal_set_aside.go       saves the entries that the cluster has given up
 //	journal_stored_mark.go     whether the journal was cut short
 //	journal_repair.go          damaged records
 //	journal_keeper.go          Keeper, which keeps entries for longer than the journal does

@@ -18,7 +18,7 @@ import (
 // epoch.Member takes three steps (stepLocked):
 //
 //  1. A tick, a received message or the replica itself calls the epoch.Member.
-//  2. If its record has changed, the epoch file is written and synced.
+//  2. If its persistent state (epoch.Record) has changed, the epoch file is written and synced.
 //  3. Only then are its messages sent.
 //
 // A message is sent as the request queryEpochMessage. The answer is a JSON array with the
@@ -126,7 +126,8 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return messages
 }
 
-// take passes a message to the epoch.Member, unless the rules in takeover_rivals.go forbid that.
+// take passes a message to the epoch.Member. It drops the message if the rules for rival groups
+// after a takeover (takeover_rivals.go) say so.
 func (s *storage) take(m *epoch.Member, in *epoch.Message) {
 	r := s.r
 	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
@@ -211,10 +212,10 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 }
 
 // withoutJournal answers a message about epochs for a member without a journal, so that the sender
-// can join this member's cluster. Such a member promises nothing and stores no directory numbers,
-// so the answer only repeats the sender's numbers. If the member has adopted no epoch, it also
-// repeats the sender's epoch. A sender with a journal then joins in the epoch that it knows, and
-// fetches the state from the running members.
+// can join this member's cluster. Such a member promises nothing. It also does not store the
+// numbers that identify the members' journal directories, so the answer only repeats the sender's
+// numbers. If the member runs but knows no epoch, the answer also repeats the sender's epoch. A
+// sender with a journal then joins in that epoch, and fetches the state from the running members.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
 	i.Seats = r.Members().Seats()

@@ -14,9 +14,10 @@ import (
 // passes that epoch on to others. If the voters begin a later epoch, the replica joins again, or
 // stops if it has applied entries already.
 
-// offerToFound applies Config.Found to a replica that has started before, but has no journal and so
-// no state. The replica then acts as if its directory were empty. But it waits for all voters,
-// because a voter that does not answer may have the state.
+// offerToFound applies Config.Found, the request to begin a new cluster, to a replica that has run
+// before but has no journal. Such a replica has lost its state, and acts as if its directory were
+// empty. But it waits for all voters, because a voter that does not answer may still have the
+// state.
 func (r *Replica) offerToFound() {
 	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted.Bug("a used directory never founds") {
 		r.foundsAgain = true
@@ -58,8 +59,9 @@ func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Ep
 	info := epoch.Info{Seats: list.Seats(), List: list.Version}
 	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: info}
 	for _, answer := range r.cfg.deliver(client, m, ask) {
-		// A voter without a journal (Log is 0) only repeats the epoch of the question. An earlier
-		// release also answers requests of other clusters, so the cluster id is checked here.
+		// A voter without a journal (Log is 0) only repeats the epoch that our message names. An
+		// earlier release also answers requests of other clusters, so the cluster id is checked
+		// here.
 		if i := answer.Info; answer.From == m.ID && i.Runs && i.Log > 0 && r.CheckCluster(idOf(i.Begun.Founded)) == nil &&
 			!planted.Bug("an earlier program names no epoch") {
 			return &i.Begun
@@ -87,8 +89,9 @@ func (r *Replica) adoptEpoch() {
 	}
 }
 
-// adoptedMemory returns Epoch.Memory of the adopted epoch, or 1 if the replica has adopted none.
-// Any goroutine may call it.
+// adoptedMemory returns the number that the transport's connections use for the epoch
+// (Epoch.Memory). That is the epoch which a replica without a journal has adopted from the voters.
+// It returns 1 if the replica has adopted none. Any goroutine may call it.
 func (r *Replica) adoptedMemory() uint64 {
 	if e := r.adopted.Load(); e != nil {
 		return e.Memory()
@@ -96,7 +99,8 @@ func (r *Replica) adoptedMemory() uint64 {
 	return 1
 }
 
-// followEpoch makes a replica without a journal leave an epoch that the voters have left.
+// followEpoch makes a replica without a journal leave an epoch that the voters have left. If the
+// replica has applied entries already, it stops with an error instead.
 func (r *Replica) followEpoch() {
 	theirs, own := r.votersEpoch(), r.adopted.Load()
 	if theirs == nil || theirs.Memory() == r.adoptedMemory() || own != nil && !laterEpoch(theirs, own) {
@@ -115,7 +119,7 @@ func (r *Replica) followEpoch() {
 }
 
 // leaveUnjournaled ends this replica's part in an epoch, as Replica.leave does. It is for a replica
-// that has neither a journal nor a state.
+// that has no journal and has applied no entry.
 func (r *Replica) leaveUnjournaled() error {
 	r.running.Store(false)
 	r.streams.leave()

@@ -6,31 +6,34 @@ import (
 	"time"
 )
 
-// A cluster that began without journals has not agreed on a secret number (identity.go). So its
-// leader proposes the number in a log entry, and each replica adopts it when it applies that entry.
-// A replica that starts from a later state never applies the entry, and gets the number from the
-// other members' answers.
+// A cluster's id is the hash of a secret random number (identity.go). A cluster that began without
+// journals has not agreed on that number. So its leader proposes the number in a log entry, and
+// each replica adopts it when it applies that entry. A replica that starts from a later state never
+// applies the entry, and gets the number from the other members' answers.
 
 // entryIdentity is the kind of entry that has the cluster's secret number, as a little-endian u64.
 const entryIdentity = 4
 
-// proposeIdentity lets a leader propose the secret number if the cluster has none. It runs on the
-// loop.
+// proposeIdentity lets a leader propose the secret number from which the cluster id is derived, if
+// the cluster has none. It runs on the loop.
 func (r *Replica) proposeIdentity() {
 	i := &r.identity
 	if !r.lead.current || r.embedded || i.number.Load() != 0 || r.clusterIDProposedIn == r.lead.since || !r.mayProposeNumber() {
 		return
 	}
 	entry := binary.LittleEndian.AppendUint64([]byte{r.gate.own.firstByte(entryIdentity)}, i.foundingNumber)
-	if _, err := r.node.Propose(entry); err == nil { // after an error, a later turn tries again
+	if _, err := r.node.Propose(entry); err == nil { // after an error, a later call tries again
 		r.clusterIDProposedIn = r.lead.since
 	}
 }
 
-// mayProposeNumber reports whether the log has no secret number yet, and no member is known to run
-// an earlier release, which could not read the entry. A founder has applied the whole log, so it
-// knows that the log has no number. Any other leader needs an answer without a cluster id from each
-// member, to a request that it sent during its present leadership.
+// mayProposeNumber reports whether the leader may propose the secret number from which the cluster
+// id is derived. The log must have no such number yet. No member may be known to run an earlier
+// release, which could not read the entry.
+//
+// A replica that has applied the log from its beginning knows that the log has no number. Any other
+// leader must have asked each member during its present leadership, and have got an answer without
+// a cluster id.
 func (r *Replica) mayProposeNumber() bool {
 	i := &r.identity
 	i.mu.Lock()
@@ -45,8 +48,9 @@ func (r *Replica) mayProposeNumber() bool {
 	return true
 }
 
-// applyIdentity adopts the secret number if the entry has one. A restored journal has the entry of
-// an earlier cluster. That entry has no effect, because the replica has a number already.
+// applyIdentity adopts the cluster's secret number if the entry has one. A journal that was
+// restored from a backup may have such an entry from an earlier cluster. That entry has no effect,
+// because the replica has a number already.
 func (r *Replica) applyIdentity(entry []byte) {
 	switch {
 	case entry[0]&kindMask != entryIdentity:

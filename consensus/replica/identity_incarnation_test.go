@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Each start gets a higher incarnation. A second process with the same member id is refused, and so
-// is a process of another cluster.
+// Each start of a replica gets a higher incarnation number. A second process with the same member
+// id is refused, and so is a process of another cluster.
 func TestIncarnations(t *testing.T) {
 	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
 	take := func() (incarnation, error) {

@@ -40,13 +40,15 @@ const (
 
 const (
 	poisonFormat = 1
-	// poisonDeaths is the number of crashes at one entry after which a replica does not execute it.
+	// poisonDeaths is the number of crashes at one entry after which a replica stops before that
+	// entry, and waits for an operator.
 	poisonDeaths = 2
 	// decisionsKept bounds poisonNote.Decisions.
 	decisionsKept = 32
 )
 
-// poisonNote is what a replica stores about poisoned entries.
+// poisonNote is what a replica stores about poisoned entries, which are entries whose execution
+// crashes the process.
 type poisonNote struct {
 	Format int `json:"format"`
 	// Executed is the last entry that the loop is known to have executed completely.
@@ -57,20 +59,22 @@ type poisonNote struct {
 	Suspect consensus.Position `json:"suspect,omitzero"`
 	Deaths  int                `json:"deaths,omitempty"`
 	Command int                `json:"command,omitempty"`
-	// Decisions are the last commands that were set aside, the oldest first.
+	// Decisions are the last crashing commands that an operator has told the replica to skip, the
+	// oldest first.
 	Decisions []Poison `json:"decisions,omitempty"`
 }
 
-// poisonWatch is the part of a storage that deals with poisoned entries.
+// poisonWatch is the part of a storage that deals with poisoned entries, whose execution crashes
+// the process.
 type poisonWatch struct {
-	held atomic.Pointer[heldEntry] // nil unless the replica waits before a poisoned entry
+	held atomic.Pointer[heldEntry] // nil unless the replica has stopped before such an entry
 	note atomic.Pointer[poisonNote]
-	// mu guards changes of the note. While the replica waits before a poisoned entry, mu also
-	// guards the loaded state.
+	// mu guards the note and the loaded state while the replica has stopped before a poisoned
+	// entry, and waits for an operator.
 	mu sync.Mutex
 
-	// execution is a copy of the mark in the journal's ring buffer. Only the goroutine that runs
-	// the replica uses it.
+	// execution says which entry the loop is executing, or has executed last. It is a copy of the
+	// value in the journal's shared memory. Only the goroutine that runs the replica uses it.
 	execution journal.Execution
 }
 
@@ -87,8 +91,8 @@ func (s *storage) noteExecution(index uint64, ended bool) {
 	s.journal.SetExecution(s.poison.execution)
 }
 
-// changeNote changes the poisonNote and writes it to its file. While the replica waits before an
-// entry, the caller holds poisonWatch.mu.
+// changeNote changes the poisonNote and writes it to its file. If the replica has stopped before a
+// crashing entry to wait for an operator, the caller must hold poisonWatch.mu.
 func (s *storage) changeNote(change func(*poisonNote)) error {
 	note := s.poison.copied()
 	change(&note)
@@ -123,21 +127,21 @@ func readNote(disk journal.Disk, dir string) (*poisonNote, error) {
 	return note, nil
 }
 
-// executed reports whether the entry is known to have been executed completely, or is part of the
-// epoch's base.
+// executed reports whether the entry is known to have been executed completely, or lies before the
+// start of the current epoch.
 func (n *poisonNote) executed(index uint64, record *epoch.Record) bool {
 	return max(n.Executed, record.Released, record.Begun.Base.Index) >= index
 }
 
 // OmitPoisoned removes the last entry from a view of the journal in dir, if the replica has crashed
-// twice at that entry and has never executed it. It reports whether it removed the entry. Otherwise
-// backups and exports would crash on the entry too, or contain trades that an operator may still
-// set aside.
+// twice at that entry and has never completed it. It reports whether it removed the entry. With
+// that entry, backups and exports would crash too, or contain trades of a command that an operator
+// may still skip.
 func OmitPoisoned(view *journal.View, dir string) (bool, error) {
 	disk, last := journal.ReadOnlyDisk(), view.Last()
 	note, err := readNote(disk, dir)
-	// Command is set from the second crash on. It stays set when a stop lowers Deaths to allow one
-	// more try.
+	// Command is set from the second crash on. Stopping the waiting replica lowers Deaths to allow
+	// one more try, but leaves Command set.
 	if note == nil || note.Deaths < poisonDeaths && note.Command == 0 || note.Suspect != last {
 		return false, err
 	}
@@ -148,7 +152,8 @@ func OmitPoisoned(view *journal.View, dir string) (bool, error) {
 	return true, view.OmitLast()
 }
 
-// noteDecision stores an operator's decision to set a command aside, unless it is stored already.
+// noteDecision stores an operator's decision to skip a crashing command, unless it is stored
+// already.
 func (s *storage) noteDecision(p Poison) error {
 	kept := s.poison.copied().Decisions
 	if slices.Contains(kept, p) {
@@ -159,8 +164,8 @@ func (s *storage) noteDecision(p Poison) error {
 }
 
 // countDeath finds out whether the last process crashed at an entry, and counts that crash. It
-// returns the entry if it is poisoned, and the next replay would execute it. The journal must not
-// be open yet.
+// returns the entry if it has caused poisonDeaths crashes, and the next replay would execute it.
+// The journal must not be open yet.
 func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) {
 	if !s.r.cfg.Amends {
 		return entry, false, nil
@@ -200,9 +205,9 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 	return entry, poisoned, nil
 }
 
-// countInLoop updates the note with the mark that a process's loop has left. The ring buffer keeps
-// the mark until the journal is opened again, so several starts may find the same mark. It
-// therefore counts only as a first crash.
+// countInLoop updates the note from e, which says what entry a process's loop was executing last.
+// The journal's shared memory keeps e until the journal is opened again, so several starts may find
+// the same value. An unfinished entry therefore counts only as a first crash.
 func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
 	if e.Index == 0 {
 		return
@@ -240,21 +245,21 @@ func (s *storage) survived() error {
 	return s.changeNote((*poisonNote).forgetDeaths)
 }
 
-// noteEnd stores the loop's last mark in the note, because closing the journal removes the ring
-// buffer.
+// noteEnd stores in the poison file which entry the loop has executed last. That is needed because
+// closing the journal removes the shared memory that has this information.
 func (s *storage) noteEnd() error {
 	if !s.r.cfg.Amends || s.poison.execution.Index == 0 {
 		return nil
 	}
 	if err := s.awaitSync(); err != nil {
-		return nil // Close reports the error, and keeps the ring buffer
+		return nil // Close reports the error, and keeps the shared memory
 	}
 	return s.changeNote(func(n *poisonNote) { s.countInLoop(n, s.poison.execution) })
 }
 
 // replayInto applies the entries after a loaded state, up to the given index. The function apply
 // executes one entry. With Config.Amends, replayInto writes the index of each entry into
-// replayedFile while the entry is executed.
+// replayedFile while the entry is executed, so that the next start can count a crash at that entry.
 func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record) error) (err error) {
 	if !s.r.cfg.Amends || l.at.Index >= min(until, s.at.Index) {
 		return s.replay(l.at, until, apply)
@@ -307,7 +312,7 @@ func mapNewFile(name string, size int) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	// a full disk fails here, and not in a write to the mapping
+	// Write the zeros now, so that a full disk causes an error here and not a fault in the mapping.
 	if _, err := f.Write(make([]byte, size)); err != nil {
 		return nil, err
 	}

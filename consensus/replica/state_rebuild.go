@@ -12,9 +12,10 @@ import (
 )
 
 // A replica applies nothing while State.Copy runs, so its clients would have to wait. A replica
-// that serves clients through a stream therefore makes the copy from its journal. Outside the loop,
-// it loads its newest snapshot a second time, and applies the entries up to the position of the
-// requested state. That needs memory for a second state, but does not delay the loop.
+// that passes its own clients' commands to the leader (stream.go) therefore makes the copy from its
+// journal. Outside the loop, it loads its newest snapshot a second time, and applies the entries up
+// to the position of the requested state. That needs memory for a second state, but does not delay
+// the loop.
 //
 // If that fails, for example because the journal is damaged, the next copy is made from the
 // application's own state.
@@ -38,9 +39,9 @@ type Rebuilt interface {
 	Copy() error
 }
 
-// Occupied is implemented by an application that knows whether it has clients, which would notice
-// the pause of a State.Copy. If it has clients, other replicas are asked for their state first. A
-// follower without clients also sleeps longer.
+// Occupied is implemented by an application that knows whether it has clients. Clients would notice
+// the pause of a State.Copy, so other replicas are asked for their state first. A follower without
+// clients also sleeps longer.
 type Occupied interface {
 	// HasClients is called on the loop.
 	HasClients() bool
@@ -51,17 +52,19 @@ type capture struct {
 	state   State
 	at      consensus.Position
 	members string
-	rebuilt Rebuilt // nil if the loop is frozen for a plain State.Copy
+	rebuilt Rebuilt // nil if the loop applies nothing until a plain State.Copy is done
 }
 
-// rebuilds reports whether the next copy will be made from the journal. It runs on the loop.
+// rebuilds reports whether the next copy of the state will be made from the journal. It runs on the
+// loop.
 func (r *Replica) rebuilds() bool {
 	s := r.storage
 	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() &&
 		!planted.Bug("a state is copied in the loop's time")
 }
 
-// copyPauses reports whether clients would have to wait during the next copy. It runs on the loop.
+// copyPauses reports whether clients would have to wait during the next copy of the state. It runs
+// on the loop.
 func (r *Replica) copyPauses() bool {
 	app, knows := r.app.(Occupied)
 	return knows && app.HasClients() && !r.rebuilds()

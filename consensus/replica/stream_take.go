@@ -8,7 +8,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// This file is the leader's end of the streams (see stream.go):
+// A stream is the sequence of records, such as clients' commands, that one member passes to the
+// leader (see stream.go). This file is the leader's end of the streams:
 //
 //  1. In Streams.lead, a new leader finds in its state where each stream continues.
 //  2. In its Propose, the application calls Peek, which looks at the members in turn. Peek returns
@@ -16,7 +17,8 @@ import (
 //  3. The application calls Take if it has put the record into the payload, or Pass to skip that
 //     member for now.
 
-// taker is the state with which a leader takes the records of all members.
+// taker is the state with which a leader reads the client commands (records) that all members pass
+// to it.
 type taker struct {
 	sources []source
 	turn    int // the index of the source that Peek looks at first
@@ -25,30 +27,30 @@ type taker struct {
 	peeked    bool // set if the field record holds the next record of sources[turn]
 	record    Record
 	scratch   []byte // space for the data of record
-	pushDue   bool   // set if a member may be waiting for the news of a commit
+	pushDue   bool   // set if a member may be waiting to be notified of a commit
 
-	// silent is for how long each member has shown no sign of life. Followers measure this too, so
-	// that a change of leader does not restart the timeout.
+	// silent is for how long each member has shown no sign of life, in ns. Followers measure this
+	// too, so that a change of leader does not restart the timeout.
 	silent [rdmaio.MaxNodes + 1]int64
 }
 
-// source is a member whose records a leader takes.
+// source is a member that passes its clients' commands (records) to the leader.
 type source struct {
 	id     rdmaio.NodeID
 	at     Stream // the stream after the last record that this leader has taken
-	passed bool   // set by Pass, until the next Propose
+	passed bool   // set if Streams.Pass has skipped this member in the current Propose
 	taken  bool   // set if the entry being proposed has a record of this member
 	// awaits is the index of the last entry with a record of this member. The member waits for the
-	// commit of that entry. The field pushed is the index up to which it needs no more news of
-	// commits.
+	// commit of that entry. The field pushed is the index up to which the member need not be
+	// notified of commits any more.
 	awaits, pushed uint64
 
-	words      [3]uint64 // the member's wish, end and beat at the last check
+	words      [3]uint64 // the member's wordWish, wordEnd and wordBeat at the last check
 	noWriteFor int64     // for how long none of these words has changed
 }
 
-// lead reads from the state where each stream continues. The state must already contain everything
-// that earlier leaders committed.
+// lead is called on a new leader. It reads from the replicated state where each member's stream of
+// commands continues. The state must already contain everything that earlier leaders committed.
 func (s *Streams) lead() {
 	if s.app == nil {
 		return
@@ -61,8 +63,8 @@ func (s *Streams) lead() {
 	}
 }
 
-// addSources adds a source for each member, and for each open stream in the state, that has no
-// source yet.
+// addSources makes the leader read the streams of the given members, and each stream that is open
+// in the replicated state. It skips the streams that the leader reads already.
 func (s *Streams) addSources(members []rdmaio.NodeID) {
 	t := &s.all
 	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
@@ -96,9 +98,10 @@ func (s *Streams) propose(now int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// Peek returns the next record for the leader to propose. It serves the members in turn, including
-// this one. It returns the same record until Take or Pass is called. Outside Application.Propose it
-// returns false. Records stay in their rings until the application takes them.
+// Peek returns the next record that a member has sent for the leader to propose. It serves the
+// members round-robin, including this one. It returns the same record until Take or Pass is called.
+// Outside Application.Propose it returns false. Records stay in their ring buffers until the
+// application takes them.
 func (s *Streams) Peek() (Record, bool) {
 	t := &s.all
 	for n := len(t.sources); t.proposing && !t.peeked && n > 0; n-- {
@@ -121,8 +124,8 @@ func (s *Streams) Take() {
 	m.at, m.taken = s.all.record.After, true
 }
 
-// Pass leaves the record that Peek returned, and all later records of its member, for a later call
-// of Propose. When the reason for passing has ended, the application must call Replica.Wake.
+// Pass skips the record that Peek returned, and all later records of its member, until a later call
+// of Propose. When the application is ready for those records, it must call Replica.Wake.
 func (s *Streams) Pass() { s.all.leavePeeked().passed = true }
 
 func (t *taker) leavePeeked() *source {
@@ -187,8 +190,8 @@ func (s *Streams) nextRecord(m *source) bool {
 	return complete
 }
 
-// endReason returns the reason why the member cannot have the stream with the given stream number.
-// It returns "" if the member can have it.
+// endReason returns why the leader must end or refuse the member's stream with the given stream
+// number. It returns "" if the stream may be open.
 func (s *Streams) endReason(m *source, number uint64) string {
 	id := m.id
 	if id == s.local() {

@@ -32,7 +32,7 @@
 // declares it in a struct of its own, which is also named Replica.
 //
 //	leader   commands that a leader proposes by itself: start, days, phases, versions, ticks
-//	publish  the feed's ports and its MoldUDP64 line
+//	publish  the feed's ports and its MoldUDP64 publisher
 //	peers    the comparison with the other replicas: states, clocks, versions, settings
 //	standby  how much data a takeover by another site would lose
 //	httpapi  the HTTP ports: access control, the status, operators' actions, the web pages

@@ -105,11 +105,11 @@ func (d *tradingDays) state(has string) io.Reader {
 	return &b
 }
 
-// sections splits the first replica's snapshot into three parts: the market, the figures and the
-// stores.
+// sections splits the first replica's snapshot into three parts: the market, the candles and
+// statistics ("figures"), and the stores of reports and feed messages.
 func (d *tradingDays) sections() (market, figures, stores []byte) {
 	var piece bytes.Buffer
-	p, err := d.replicas[0].Piece("") // the stores are small enough for one piece
+	p, err := d.replicas[0].Piece("") // the stores are small enough to be transferred in one part
 	if err == nil {
 		_, err = p.WriteTo(&piece)
 	}
@@ -121,8 +121,8 @@ func (d *tradingDays) sections() (market, figures, stores []byte) {
 	return all[:from], all[from:to], all[to:]
 }
 
-// restartWith replaces all replicas with a new one. The new replica loads their snapshot, in which
-// the section of the figures is replaced by the argument.
+// restartWith replaces all replicas with a new one. The new replica loads their snapshot, with the
+// argument in place of the section for candles and statistics.
 func (d *tradingDays) restartWith(figures []byte) {
 	market, _, stores := d.sections()
 	d.replicas = nil
@@ -200,9 +200,9 @@ func figuresSpanDays(t testing.TB) {
 
 func TestFiguresSpanDaysAndReplicas(t *testing.T) { figuresSpanDays(t) }
 
-// Under older cluster versions, a snapshot has no figures, and the figures start again each day.
-// The day on which the version is raised counts in full, even on a replica that loaded a snapshot
-// without figures on that day.
+// Under older cluster versions, a snapshot has no candles and statistics, so they start again each
+// day. The day on which the version is raised counts in full, even on a replica that loaded such an
+// older snapshot on that day.
 func TestFiguresOfAnUpgrade(t *testing.T) {
 	d := openTradingDays(t, book.FiguresBehaviour-1)
 	d.trade(1, 1000)
@@ -218,8 +218,8 @@ func TestFiguresOfAnUpgrade(t *testing.T) {
 	d.expect("stats", `{"open":"10.01","high":"10.02","low":"10.01","last":"10.02","volume":"320","volume_30day":"320"}`)
 }
 
-// A stored section of figures must stay readable. Run the test with KEEP_FIGURES=1 to write the
-// stored file.
+// The snapshot section with candles and statistics in testdata must stay readable. Run the test
+// with KEEP_FIGURES=1 to write that file.
 func TestStoredFigures(t *testing.T) {
 	const path = "testdata/figures-01"
 	d := openTradingDays(t, book.FiguresBehaviour)
@@ -249,9 +249,9 @@ func (d *tradingDays) cancelTrade(c book.TradeCancel) {
 	d.give(commands...)
 }
 
-// The cancel of a trade that is older than the last 1,000 trades removes it from the figures. That
-// must hold on a replica that applied the cancel, on a replica that was down meanwhile, on a new
-// replica, and on the next day.
+// Cancelling a trade must remove it from the candles and statistics, even if it is older than the
+// last 1,000 trades. That must hold on a replica that applied the cancel, on a replica that was
+// down meanwhile, on a new replica, and on the next day.
 func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	d := openTradingDays(t, book.VenueBehaviour)
 	away := bareReplica(d.cfg)
@@ -280,8 +280,8 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	}
 }
 
-// A stored section of trade cancels must stay readable. Run the test with KEEP_CANCELS=1 to write
-// the stored file.
+// The snapshot section with trade cancels in testdata must stay readable. Run the test with
+// KEEP_CANCELS=1 to write that file.
 func TestStoredCancels(t *testing.T) {
 	const path = "testdata/cancels-01"
 	d := openTradingDays(t, book.VenueBehaviour)

@@ -8,9 +8,9 @@ import (
 	"exchange/internal/server/leader"
 )
 
-// Creating a table of ids reserves gigabytes, and all replicas would do that at the same command.
-// So even on days with so many orders that tables are sealed, a replica must use only the tables
-// that it created before it began to serve.
+// Creating a table of client order ids reserves gigabytes, and all replicas would do that at the
+// same command. So a replica must use only the tables that it created before it began to serve.
+// That must hold even on busy days, when a table is closed and its ids move to disk (SealIDs).
 func TestNoTableOfIDsIsMadeWhileServing(t *testing.T) {
 	const idsOfADay, idsInMemory = 150_000, 80_000
 	cfg := transferConfig()

@@ -12,12 +12,13 @@ import (
 	"exchange/internal/records"
 )
 
-// Statements are the participants' changes of balances, fills and ended orders. Package ledger
-// derives files for them from the daily records. This file connects that package with the replica.
+// Statements list each participant's changes of balances, fills and ended orders. Package ledger
+// derives files for them from the daily files of orders and trades (package records). This file
+// connects package ledger with the replica.
 
 const (
-	// needEvery is how often the replica checks whether statements have become necessary, as long
-	// as the market has neither funds nor web sessions.
+	// needEvery is the shortest time between two checks whether the market has begun to need
+	// statements (see hasStatements).
 	needEvery = 5 * time.Second
 	// Statement rows that are not on disk yet are kept in memory. Their limit is the size of the
 	// market's tables divided by draftShare, but at least leastDraft bytes. So a replica with low
@@ -28,7 +29,8 @@ const (
 // Ledger returns the reader of statements, which operators' requests and REST requests share.
 func (o operated) Ledger() *ledger.Reader { return o.r.ledger }
 
-// newLedgerReader returns a reader that gets statements from this replica's own daily records.
+// newLedgerReader returns a reader that gets statements from this replica's own daily files of
+// orders and trades. Without a journal, the reader has no source.
 func (r *Replica) newLedgerReader() *ledger.Reader {
 	dir := r.cfg.JournalDir()
 	if dir == "" {
@@ -79,7 +81,8 @@ func (r *Replica) makeStatements() (stop func()) {
 	}
 }
 
-// ledgerJumps lists the commands at which ids skip ahead, because a new history began there.
+// ledgerJumps lists the commands at which ids skip ahead, because the cluster continued there after
+// a possible loss of entries, as in a restore.
 func (k *keptRecords) ledgerJumps() []ledger.Jump {
 	if jumps := k.jumps.Load(); jumps != nil {
 		return *jumps

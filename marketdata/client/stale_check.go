@@ -9,9 +9,10 @@ import (
 )
 
 // A replica that is cut off from the cluster may still send heartbeats, so its feed looks like a
-// quiet market. If a Soup gets no message for 2 s (staleCheckAfter), it therefore asks the other
-// replicas for their next feed number. It repeats that at the same interval. If another replica is
-// ahead, and still no message arrives within 500 ms (staleGrace), the Soup changes to that replica.
+// quiet market. If the SoupBinTCP client (type Soup) gets no message for 2 s (staleCheckAfter), it
+// therefore asks the other replicas for their next feed number. It repeats that at the same
+// interval. If another replica is ahead, and still no message arrives within 500 ms (staleGrace),
+// the client changes to that replica.
 const (
 	staleCheckAfter = 2 * time.Second
 	staleGrace      = 500 * time.Millisecond
@@ -19,8 +20,9 @@ const (
 
 var errBehind = errors.New("another replica has later messages")
 
-// staleCheck holds the state of the check of the other replicas. Each check runs in a goroutine,
-// which sends its result to the channel found. At most one check runs at a time.
+// staleCheck holds the state of the check whether another replica has later messages. Each check
+// runs in a goroutine, which sends its result to the Go channel in the field found. At most one
+// check runs at a time.
 type staleCheck struct {
 	looked time.Time
 	found  chan place
@@ -42,9 +44,10 @@ func (e *staleCheck) leave() (index int) {
 	return index
 }
 
-// behind reports whether the connected replica lacks messages that another replica has. address is
-// that of the connected replica. The method follow calls it regularly. It never waits: it starts a
-// check in the background when one is due, and uses the result in a later call.
+// behind reports whether the connected replica lacks messages that another replica has. The
+// argument address is that of the connected replica. The method stream.follow calls behind
+// regularly. It never waits: it starts a check in the background when one is due, and uses the
+// result in a later call.
 func (r *stream) behind(ctx context.Context, address string) bool {
 	e := &r.staleCheck
 	select {
@@ -68,8 +71,8 @@ func (r *stream) behind(ctx context.Context, address string) bool {
 }
 
 // findReplicaAhead searches for another replica that serves the same session, and whose next feed
-// number is higher than the given one. It sends that replica to the channel found, or a zero value
-// if there is none.
+// number is higher than the given one. It sends that replica to the channel in its last argument,
+// or a zero value if there is none.
 func (s *Soup) findReplicaAhead(ctx context.Context, except string, session soupbin.Session, number uint64, found chan<- place) {
 	for i, address := range s.Addresses {
 		if address == except {
@@ -98,8 +101,8 @@ func (r *stream) inAnotherSession(ctx context.Context, address string) bool {
 }
 
 // queryPosition logs in at a replica with a blank session id and the given feed number, and logs
-// out again. It returns the session id and the feed number from Login Accepted. If number is 0,
-// these are the replica's current session and its next feed number.
+// out again. It returns the session id and the feed number from Login Accepted. If the given feed
+// number is 0, these are the replica's current session and its next feed number.
 func (s *Soup) queryPosition(ctx context.Context, address string, number uint64) (session soupbin.Session, next uint64,
 	err error) {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)

@@ -39,8 +39,8 @@ func (b *Book) Corridor() (Corridor, bool) {
 }
 
 // setState applies a Trading Action. It forgets the price band. It forgets the indicative price
-// only if the instrument closes or trades continuously. That price must survive a halt, because the
-// feed sends it again only when it changes.
+// only if the instrument closes or trades continuously. The indicative price must survive a halt,
+// because the feed sends it again only when it changes.
 func (b *Book) setState(m *itch.Message) {
 	b.State, b.action, b.collar = m.Code, *m, itch.Message{}
 	if phase, halted := m.Phase(); phase == book.PhaseClosed || !halted && !phase.IsCall() {

@@ -23,16 +23,16 @@ type ServerConfig struct {
 	// Username and Password are the credentials that a login must have. If both are empty, the
 	// server accepts any credentials.
 	Username, Password string
-	// MaxConnections limits the number of open connections (default 64), each of which can hold an
-	// Image in memory. The server closes any further connection at once.
+	// MaxConnections limits the number of open connections (default 64). Each of them can keep an
+	// encoded snapshot (an Image) in memory. The server closes any further connection at once.
 	MaxConnections int
 	// WriteTimeout is how long a write to a client may block before the server disconnects the
 	// client (default 10 s).
 	WriteTimeout time.Duration
 	// SlowestReader is the lowest rate, in bytes per second, at which a client may read its
 	// snapshot (default 256 KiB). The client gets WriteTimeout as extra time. The limit exists
-	// because slow clients keep old images in use. Once KeeperConfig.MaxImages are in use, new
-	// clients get an old image too.
+	// because slow clients keep old snapshots in memory. Once KeeperConfig.MaxImages snapshots are
+	// in use, new clients get an old one too.
 	SlowestReader int
 	// Closed, if not nil, is called for each connection that ends, with the reason. The reason is
 	// ErrServed if the whole snapshot was sent. Closed must not block.
@@ -42,9 +42,9 @@ type ServerConfig struct {
 const (
 	defaultMaxConnections = 64
 	defaultSlowestReader  = 256 << 10
-	// imageTimeout is how long a connection waits for the Keeper to provide an image.
+	// imageTimeout is how long a connection waits for the Keeper to provide an encoded snapshot.
 	imageTimeout = 30 * time.Second
-	// writeSize is the number of bytes in one write to a socket.
+	// writeSize is the most bytes of a snapshot that go into one write to a socket.
 	writeSize = 64 << 10
 	// closeTimeout is how long the server waits for the client to close after End of Session.
 	closeTimeout = 5 * time.Second
@@ -70,8 +70,8 @@ type Server struct {
 	served, refused atomic.Uint64
 }
 
-// NewServer returns a server that sends the keeper's images. Closing the server does not close the
-// keeper.
+// NewServer returns a server that sends the snapshots that the Keeper builds. Closing the server
+// does not close the Keeper.
 func NewServer(keeper *Keeper, config ServerConfig) (*Server, error) {
 	if config.Session.Blank() {
 		return nil, errors.New("glimpse: no session name")
@@ -191,8 +191,8 @@ func (c *connection) login() (login *soupbin.Login, err error) {
 	return nil, err
 }
 
-// send sends Login Accepted, the image's packets, and End of Session. It returns ErrTooSlow if the
-// client reads more slowly than ServerConfig.SlowestReader allows.
+// send sends Login Accepted, the snapshot's packets, and End of Session. It returns ErrTooSlow if
+// the client reads more slowly than ServerConfig.SlowestReader allows.
 func (c *connection) send(packets []byte) error {
 	s := c.server
 	if err := c.write(c.core.Accept(nil, s.config.Session, 1, s.port.Now())); err != nil {

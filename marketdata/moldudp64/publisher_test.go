@@ -132,8 +132,8 @@ func TestHeartbeatsWhenIdleAndTheNumberTheyName(t *testing.T) {
 	}
 }
 
-// TestWhatIsPublishedWakesTheLine uses a very long heartbeat interval, so that no timer can make
-// the line send a new message.
+// TestWhatIsPublishedWakesTheLine checks that a new message wakes the publisher. The heartbeat
+// interval is very long, so that no timer can cause the message to be sent.
 func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 	day, store := session(t, "DAY0001"), storeOf(0)
 	conn, address := listen(t)
@@ -160,7 +160,7 @@ func TestWhatIsPublishedWakesTheLine(t *testing.T) {
 }
 
 // TestTheWriterSendsWhatIsLittle checks that up to maxDirectMessages are sent before Publish
-// returns, without waking any goroutine. The line's goroutine must send a larger batch. Each
+// returns, without waking any goroutine. The publisher's goroutine must send a larger batch. Each
 // message must be sent once.
 func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 	day, store := session(t, "DAY0001"), feed.NewStore(1<<20)
@@ -183,7 +183,8 @@ func TestTheWriterSendsWhatIsLittle(t *testing.T) {
 		}
 		store.Publish()
 	}
-	// Repeat until the line's goroutine is idle and the fast path sends 20 messages in a row.
+	// Repeat until the publisher's goroutine is idle, and Publish itself has sent 20 messages in a
+	// row.
 	for end, inTurn := time.Now().Add(patience), 0; inTurn < 20; {
 		publish(1)
 		if line.Status().Next == next {
@@ -270,7 +271,7 @@ func TestMulticastOnThisHost(t *testing.T) {
 }
 
 // TestALineTellsNoMoreThanItSent checks that Status.Next is never ahead of the messages that were
-// sent. So a line that restarts at that feed number leaves no gap.
+// sent. So a publisher that restarts at that feed number skips no message.
 func TestALineTellsNoMoreThanItSent(t *testing.T) {
 	const messages = 20_000 // enough for several bursts, with pauses between them
 	store := feed.NewStore(1 << 30)
@@ -285,7 +286,7 @@ func TestALineTellsNoMoreThanItSent(t *testing.T) {
 	}
 	defer line.Close()
 	for next := uint64(0); next <= messages; {
-		line.sending.Lock() // stop the line between two packets
+		line.sending.Lock() // stop the publisher between two packets
 		sent := line.reader.Number()
 		next = line.Status().Next
 		line.sending.Unlock()

@@ -57,7 +57,7 @@ func TestTheSpecificationOverSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	ask := func(request string) (answer string) { // uses the socket that also receives the line
+	ask := func(request string) (answer string) { // uses the socket that also receives the feed
 		if _, err := conn.WriteToUDPAddrPort([]byte(request), server.Addr()); err != nil {
 			t.Fatal(err)
 		}

@@ -25,8 +25,9 @@ type Connection struct{ c *client }
 // roomPause is how long Send sleeps before it checks again for room in the queue.
 const roomPause = 2 * time.Millisecond
 
-// Send queues frames for the client. If they would fill more than half of the queue, it first waits
-// for the queue to drain. It returns false if the connection is ending.
+// Send queues frames for the client. If the queue would become more than half full, it first waits
+// for room. It does not wait if the queue has nothing but a snapshot or a replay, or is empty. It
+// returns false if the connection is ending.
 func (p Connection) Send(frames []byte) bool {
 	for c := p.c; ; time.Sleep(roomPause) {
 		c.mu.Lock()
@@ -52,7 +53,7 @@ func (p Connection) Private() bool {
 	return secure || addressOf(p.c.raw.RemoteAddr()).IsLoopback()
 }
 
-// Identify records that the client has authenticated. The parameter holder says as whom. The client
+// Identify records that the client has authenticated as the user in the argument holder. The client
 // is then admitted even if web.max_connections is reached. Identify returns false if the client
 // cannot be admitted because the service has ended. Only PrivateChannel.Request may call it.
 func (p Connection) Identify(holder string) bool { return p.c.feed.identify(p.c, holder) }

@@ -11,8 +11,8 @@ import (
 	"exchange/book"
 )
 
-// ask sends one request over a new connection, because a connection stays on the side of the port
-// that its first request chose.
+// ask sends one request over a new connection. The port has separate limits for public and for
+// internal paths, and a connection's first request decides which of them the connection belongs to.
 func (r *replica) ask(path string) (*http.Response, error) {
 	fresh := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	return fresh.Get("http://" + r.address + path)
@@ -64,9 +64,10 @@ func TestRESTAnswers(t *testing.T) {
 		{"/currencies", 200, `[{"id":"ABC"`},
 		{"/currencies/USD", 200, `{"id":"USD"`},
 		{"/currencies/EUR", 404, `{"message":"no such currency`},
-		{"/products/Z%2F5%25-USD/book?level=2", 200, `"bids":[],"asks":[]}`}, // the id is not escaped again
+		// the product id, which contains %, is used as it is
+		{"/products/Z%2F5%25-USD/book?level=2", 200, `"bids":[],"asks":[]}`},
 		{"/products/Z%2F5%25-USD", 200, `{"id":"Z%2F5%25-USD"`},
-		{"/products/Z%252F5%2525-USD/ticker", 200, `"trade_id":0`}, // the id is escaped again
+		{"/products/Z%252F5%2525-USD/ticker", 200, `"trade_id":0`}, // the % signs of the product id are escaped
 		{"/currencies/Z%2F5%25", 200, `{"id":"Z%2F5%25"`},
 		{"/products/Z/5%25-USD/book", 404, `{"message":"not found`},
 		{"/products/NO-USD/book", 404, `{"message":"no such product`},

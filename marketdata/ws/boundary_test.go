@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// watcher is a client of the channels full, matches, level2 and ticker for one product. To resume,
-// it remembers only the highest sequence number that it has seen in any message.
+// watcher is a client of the WebSocket channels "full", "matches", "level2" and "ticker" for one
+// product. To resume, it remembers only the highest sequence number that it has seen in any
+// message.
 type watcher struct {
 	seen    uint64
 	byOrder orders
@@ -41,9 +42,10 @@ func streamOf(m message) Channel {
 	return Full
 }
 
-// TestCutAtEveryMessage disconnects a client of several channels after many different messages. The
-// client resumes after its highest sequence number, at a replica that had no subscribers, and is
-// disconnected there repeatedly. In the end its order book and its price levels must be complete.
+// TestCutAtEveryMessage disconnects a client of several channels, at many different points of the
+// message stream. The client resumes after its highest sequence number, at a replica that had no
+// subscribers. There it is disconnected repeatedly. In the end its order book and its price levels
+// must be complete.
 func TestCutAtEveryMessage(t *testing.T) {
 	v := openVenue()
 	watched, other := v.newMarket(1<<14), v.newMarket(1<<14)
@@ -114,7 +116,7 @@ func TestCutAtEveryMessage(t *testing.T) {
 		return true
 	}
 	for cut := range len(sent) + 1 {
-		if cut > 100 && cut%13 != 0 { // test every early cut, and every 13th later cut
+		if cut > 100 && cut%13 != 0 { // disconnect after each early message, then after every 13th
 			continue
 		}
 		w := newWatcher()
@@ -168,7 +170,8 @@ func TestReplayIsWhatWasSent(t *testing.T) {
 		for _, c := range all[i:] {
 			want = append(want, c.frames...)
 		}
-		// The replay first repeats the update of the command that caused the client's last event.
+		// The replay first repeats the level2 update of the command that caused the client's last
+		// event.
 		if n := len(got) - len(want); all[i-1].end > 0 && (n <= 0 || len(contents(t, got[:n])) != 1 || string(got[n:]) != string(want)) {
 			t.Fatalf("behind %d: %d bytes, %d were sent", all[i-1].end, len(got), len(want))
 		}

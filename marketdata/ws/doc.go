@@ -2,7 +2,7 @@
 // the WebSocket messages and the answers to REST requests for market data.
 //
 //	market.go       Market: applies the feed's messages, command by command
-//	translate.go    turns a command's feed messages into events of the channel full
+//	translate.go    turns a command's feed messages into events of the channel "full"
 //	record.go       the ring buffer of recent events
 //	resume.go       lets a client continue at a sequence number after a lost connection
 //	product.go      Product: one instrument's names, sequence numbers and pending frames
@@ -32,8 +32,8 @@
 // This package uses these terms:
 //
 //   - A product is an instrument, and a size is a quantity.
-//   - An event is a message of the channel full. A sequence number counts the events of one
-//     product.
+//   - An event is a message of the WebSocket channel "full". A sequence number counts the events of
+//     one product.
 //   - A command is the group of feed messages that one command of the log caused. They have the
 //     same tracking number and time. Clients get one level2 update and one ticker for the whole
 //     group.

@@ -1,6 +1,6 @@
 package ws
 
-// recordKind is the type of an event of the channel full.
+// recordKind is the type of an event of the WebSocket channel "full".
 type recordKind uint8
 
 const (
@@ -13,21 +13,22 @@ const (
 	tradeCancelled
 )
 
-// record is one event of the channel full. It has no pointers, so the garbage collector does not
-// scan the ring of records.
+// record is one event of the WebSocket channel "full". It has no pointers, so the garbage collector
+// does not scan the ring buffer of records.
 type record struct {
 	// prev is the ring position of the same product's previous record, or 0 if there is none.
 	prev     uint64
 	sequence uint64
 	time     int64 // nanoseconds since the Unix epoch
 	// order is the numeric part of the order id. In a match, it identifies the resting order, and
-	// the field taker identifies the incoming order. In a tradeCancelled event, and in the match
-	// that corrects that trade, it is the match number of the cancelled trade instead.
+	// the field taker identifies the incoming order. In the match for a whole auction, both are the
+	// match number. In a tradeCancelled event, and in the match that corrects that trade, order is
+	// the match number of the cancelled trade.
 	order, taker uint64
 	trade        uint64
 	// size is the size of the order or the match. For an order that is done, it is the remaining
-	// size. In a change of an order and in a trade cancel, it is the new size, and the field before
-	// has the old size.
+	// size. In a change of an order and in a trade cancel, it is the new size, and the field
+	// "before" has the old size.
 	size, before uint64
 	price        uint32
 	locate       uint16
@@ -35,7 +36,7 @@ type record struct {
 	side         byte // 'B' or 'S'; in a match, the side of the resting order
 	orderKind    idKind
 	takerKind    idKind
-	// begins is true if this is the product's first event in its command.
+	// begins is true if this is the first event of this product that its log command has caused.
 	begins bool
 	// unpriced is true for an incoming order that did not rest. The feed does not reveal the limit
 	// price of such an order.
@@ -45,7 +46,7 @@ type record struct {
 	auction bool
 }
 
-// ofTrades reports whether the event is also sent in the channel matches.
+// ofTrades reports whether the event is also sent in the WebSocket channel "matches".
 func (r *record) ofTrades() bool { return r.kind == matched || r.kind == tradeCancelled }
 
 const ringPiece = 512
@@ -53,8 +54,8 @@ const ringPiece = 512
 // ring keeps the most recent records of all products. Each record has a position, which counts from
 // 1 and is never reused.
 type ring struct {
-	// The ring grows piece by piece, because copying one large slice could block a processor for up
-	// to 100 ms.
+	// The ring grows in blocks of ringPiece records, because copying one large slice could block a
+	// processor for up to 100 ms.
 	pieces []*[ringPiece]record
 	bound  int
 	next   uint64 // position of the next record

@@ -122,8 +122,8 @@ func BenchmarkDenied(b *testing.B) {
 	}
 }
 
-// BenchmarkDeathNotice kills processes. It measures the time until the kernel has marked the life
-// word, and the time until a polling peer gets PeerDown.
+// BenchmarkDeathNotice kills processes. It measures the time until the kernel has marked the dead
+// process's robust futex, and the time until a polling peer gets PeerDown.
 func BenchmarkDeathNotice(b *testing.B) {
 	var marked, told []time.Duration
 	var events [4]rdmaio.AsyncEvent

@@ -127,8 +127,8 @@ func TestTwoNetworkNamespaces(t *testing.T) {
 	}
 }
 
-// TestPorterRests checks that the listener pauses between calls of accept while descriptors are
-// short.
+// TestPorterRests checks that the listener pauses between calls of accept while the process is out
+// of file descriptors.
 func TestPorterRests(t *testing.T) {
 	var tries atomic.Int64
 	accept = func(int, int) (int, unix.Sockaddr, error) {

@@ -14,8 +14,8 @@ import (
 	"exchange/rdmaio"
 )
 
-// message is one packet between a caller goroutine and a peer's listener. All messages have the
-// same size. The caller sends the first message:
+// message is one packet between a caller, the goroutine that dials a peer, and that peer's
+// listener. All messages have the same size. The caller sends the first message:
 //
 //	caller                              listener
 //	hello (id, incarnation)       ->
@@ -31,11 +31,12 @@ type message struct {
 	pd          rdmaio.PD
 	refusal     refusal
 	incarnation uint64
-	// address depends on the kind. In msgFenced it is the address of the writer's mapping. In
-	// msgRegion it is the size of one part of the window, or 0 if there is no window. In msgMore it
-	// is the window request.
+	// address depends on the kind. In msgFenced it is the address of the writer's mapping. Only a
+	// few parts of a large region are writable at a time. So in msgRegion it is the size of such a
+	// part, or 0 if the region is not divided. In msgMore it encodes the part that the writer
+	// needs.
 	address uint64
-	size    uint64 // a size in bytes; in msgMore, the count of acknowledged revocations
+	size    uint64 // a size in bytes; in msgMore, how many revocations the writer has acknowledged
 	cluster clusterHash
 }
 

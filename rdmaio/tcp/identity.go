@@ -8,12 +8,13 @@ import (
 	"net"
 )
 
-// A process that knows its cluster's id sends the id before its hello. The id is encoded as a hello
-// to member 0, with the id in place of the cluster's name. The answer is sameCluster, or
-// otherCluster with a reason. An older release refuses that frame and closes the connection. The
-// process then dials again, and sends only the hello.
+// A process that knows its cluster's id sends the id before its hello, the frame that opens a
+// connection. The id is encoded as a hello to member 0, with the id in place of the cluster's name.
+// The answer is sameCluster, or otherCluster with a reason. An older release refuses that frame and
+// closes the connection. The process then dials again, and sends only the hello.
 
-// These are the verdicts on a cluster id. Their values continue after the verdicts on a hello.
+// These are the answers to a cluster id. Their values continue after those of the answers to a
+// hello frame.
 const (
 	sameCluster = refused + 1 + iota
 	otherCluster

@@ -10,16 +10,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stream is a non-blocking connection for the owner loop. tryRead and tryWrite return 0 and a nil
-// error if they would have to wait.
+// stream is a non-blocking connection for the goroutine that polls the Provider. tryRead and
+// tryWrite return 0 and a nil error if they would have to wait.
 type stream interface {
 	tryRead(b []byte) (int, error)
 	tryWrite(b []byte) (int, error)
 	close()
 }
 
-// socket is a stream over plain TCP, which the owner loop reads and writes directly. The callbacks
-// for syscall.RawConn are created once, so that a call allocates nothing.
+// socket is a stream over plain TCP, which the polling goroutine reads and writes directly. The
+// callbacks for syscall.RawConn are created once, so that a call allocates nothing.
 type socket struct {
 	conn           *net.TCPConn
 	raw            syscall.RawConn
@@ -75,7 +75,7 @@ func (s *socket) outcome(err error) (int, error) {
 func (s *socket) close() { s.conn.Close() }
 
 // pump is a stream over a connection that has only blocking calls, such as TLS. One goroutine reads
-// and another writes. They exchange data with the owner loop through two bounded buffers.
+// and another writes. They exchange data with tryRead and tryWrite through two bounded buffers.
 type pump struct {
 	conn      net.Conn
 	mu        sync.Mutex

@@ -22,7 +22,7 @@ func (p *Provider) SetPeer(id rdmaio.NodeID, address string) error {
 	return nil
 }
 
-// RemovePeer fails the pairs to a peer, and refuses its new connections. It implements
+// RemovePeer fails the queue pairs to a peer, and refuses its new connections. It implements
 // rdmaio.Directory.
 func (p *Provider) RemovePeer(id rdmaio.NodeID) {
 	if id <= rdmaio.MaxNodes && p.peers[id] != nil && !p.closing.Load() {
@@ -31,7 +31,8 @@ func (p *Provider) RemovePeer(id rdmaio.NodeID) {
 }
 
 // readdress sets a peer's address, where "" removes the peer. If the address has changed, it stops
-// the peer's caller goroutine, fails the ready pairs, and starts a caller for the new address.
+// the goroutine that dials the peer, and fails the ready queue pairs. It then starts to dial the
+// new address, if there is one.
 func (p *Provider) readdress(r *peer, address string) {
 	if r.listed() == address {
 		return

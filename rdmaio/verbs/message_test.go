@@ -143,8 +143,8 @@ func TestPiecesCoverWords(t *testing.T) {
 	}
 }
 
-// TestPiecesOfALongRequest checks the number of pieces for requests at and above the card's maximum
-// message size.
+// TestPiecesOfALongRequest checks into how many work requests a transfer is split, at and above the
+// card's maximum message size.
 func TestPiecesOfALongRequest(t *testing.T) {
 	for _, c := range []struct {
 		lengths []int

@@ -49,7 +49,8 @@ func (k *kernelState) preemption() string {
 }
 
 // checkPreemption returns an error unless the kernel finishes copying a packet before it lets
-// another thread run on that CPU. quiesce depends on that.
+// another thread run on that CPU. The method port.quiesce depends on that to wait for Soft-RoCE's
+// writes after a revocation.
 func (k *kernelState) checkPreemption() error {
 	const remedy = "Soft-RoCE could go on writing after a right was taken: boot with preempt=voluntary, or use the " +
 		"transport tcp"

@@ -90,7 +90,7 @@ func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
 	const size, atOnce = 1 << 20, 5000
 	s := NewStore(size, new(Store))
 	s.Spare(NewTable(size, nil))
-	var ahead table.Ahead // collects the spans of all calls, because Ahead lists each span only once
+	var ahead table.Ahead // collects the memory ranges of all calls; Ahead lists each range only once
 	for first := 1; first < 30*atOnce; first += atOnce {
 		ahead = s.Ahead(ahead)
 		if first == 1+20*atOnce {

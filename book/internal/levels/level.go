@@ -1,8 +1,9 @@
 package levels
 
-// Level is the queue of the orders at one price in one ladder, in order of priority. In the InBook
-// ladders, the visible orders come before the hidden orders. In the other ladders, all orders count
-// as visible.
+// Level is the queue of the orders at one price, in order of priority. It belongs to a ladder,
+// which is a list of levels sorted by price, such as one side of the book. In the InBook ladders,
+// the visible orders come before the hidden orders. In the other ladders, all orders count as
+// visible.
 //
 // Invariants:
 //   - A level has at least one order.
@@ -21,11 +22,11 @@ type Level struct {
 	// Worse also links the free levels.
 	Better, Worse uint32
 	Ladder        uint8 // the number of the ladder that the level is in, such as InBook+side
-	hidden        bool  // true if the level is counted in Ladder.hidden (shown.go)
+	hidden        bool  // true if Ladder.hidden counts this level as having only hidden orders
 }
 
-// These constants number an instrument's ladders. The first five are pairs: add the side (0 for
-// buy, 1 for sell) to get the number of a ladder.
+// These constants number an instrument's ladders, which are its lists of price levels. The first
+// five are pairs: add the side (0 for buy, 1 for sell) to get the number of a ladder.
 //   - InBook has the order book.
 //   - AllOrNones has the all-or-none orders, which an incoming order may skip.
 //   - Stopped has the stops that have not triggered, by stop price.
@@ -50,9 +51,9 @@ const (
 	Ladders    = 13
 )
 
-// KeyOf converts a price to its sort key in a ladder. A lower key means a better price. In a ladder
-// of stops, the best price is the one that triggers first: the lowest for buys, and the highest for
-// sells.
+// KeyOf converts a price to its sort key in a ladder (a sorted list of price levels). A lower key
+// means a better price. In a ladder of stops, the best price is the one that triggers first: the
+// lowest for buys, and the highest for sells.
 func KeyOf(ladder uint8, price int64) uint64 {
 	key := uint64(price) ^ 1<<63
 	if (ladder^ladder>>2)&1 == 0 {
@@ -68,7 +69,7 @@ func (s *Store) LevelAt(instrument uint16, ladder uint8, price int64) uint32 {
 
 // Enqueue adds an order to the level at a price, and creates the level if necessary. A visible
 // order goes after the last visible order, and a hidden order goes to the end. If the level's
-// displayed quantity changes, stamp becomes its Stamp.
+// displayed quantity changes, Level.Stamp is set to the argument stamp.
 func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	o := &s.orders[slot]
 	l, key := &s.ladders[o.Instrument][ladder], KeyOf(ladder, price)
@@ -90,8 +91,8 @@ func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	}
 }
 
-// shown returns how much an order adds to its level's Shown. Outside the InBook ladders, this is
-// always the whole open quantity.
+// shown returns how much an order adds to Level.Shown, the displayed quantity. For an order outside
+// the book proper, such as a stop, this is always the whole open quantity.
 func (s *Store) shown(slot uint32, o *Order, lv *Level) uint32 {
 	switch {
 	case lv.Ladder >= AllOrNones:
@@ -133,7 +134,8 @@ func (s *Store) remove(slot uint32, o *Order, lv *Level) {
 }
 
 // Dequeue removes an order from its level, and removes the level if it becomes empty. The order's
-// fields do not change. If the level's displayed quantity changes, stamp becomes its Stamp.
+// fields do not change. If the level's displayed quantity changes, Level.Stamp is set to the
+// argument stamp.
 func (s *Store) Dequeue(slot uint32, stamp uint64) {
 	o := &s.orders[slot]
 	lv := &s.levels[o.Level]
@@ -154,8 +156,8 @@ func (s *Store) Dequeue(slot uint32, stamp uint64) {
 
 // Lower reduces an order's open quantity by the given number of lots, and the order keeps its place
 // in the queue. For an iceberg, a fill reduces the displayed part, and any other reduction takes
-// the hidden part first. Lower returns how much the level's Shown fell. If it fell, stamp becomes
-// the level's Stamp.
+// the hidden part first. Lower returns how much the level's displayed quantity fell. If it fell,
+// Level.Stamp is set to the argument stamp.
 func (s *Store) Lower(slot, off uint32, fill bool, stamp uint64) (seen uint32) {
 	o := &s.orders[slot]
 	lv := &s.levels[o.Level]
@@ -224,8 +226,8 @@ func (s *Store) addLevel(l *Ladder, key uint64, ladder uint8, price int64) (inde
 	return index
 }
 
-// queueLevel returns the single level of the ladder Paused, Elected or Arrived. It creates that
-// level if the ladder is empty.
+// queueLevel returns the single level of one of the queues of incoming orders: Paused, Elected or
+// Arrived. It creates that level if the queue is empty.
 func (s *Store) queueLevel(l *Ladder, ladder uint8) uint32 {
 	if l.Best == 0 {
 		l.Best, s.freeLevel = s.freeLevel, s.levels[s.freeLevel].Worse

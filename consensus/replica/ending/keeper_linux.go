@@ -37,14 +37,15 @@ var (
 var (
 	deathSignal = uint64(1) << (unix.SIGCONT - 1)
 	signalInfo  unix.Siginfo
-	// grace is about how long the next leader needs until it listens. Clients that reconnected
-	// sooner would be refused by every replica, and would then pause.
+	// grace is the watchdog's pause before it resets the sockets. It is about how long the next
+	// leader needs until it listens. Clients that reconnected sooner would be refused by every
+	// replica, and would then pause.
 	grace      = unix.Timespec{Nsec: 300_000}
 	noAddress  = unix.RawSockaddr{Family: unix.AF_UNSPEC}
 	parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
-	// linger is how long the watchdog outlives its parent. Its exit frees the memory, which
-	// occupies a processor for tens of milliseconds. The next leader and its clients may need that
-	// processor first.
+	// linger is how long the watchdog outlives its parent. The watchdog's exit frees the shared
+	// memory, and that occupies a processor for tens of milliseconds. The next leader and its
+	// clients may need the processor first.
 	linger = unix.Timespec{Nsec: 40_000_000}
 )
 

@@ -5,8 +5,9 @@ import (
 	"exchange/internal/planted"
 )
 
-// operatorRequest is an operator's request to continue from this member, or to take over. It is
-// valid only for one outage, and only while the members are as the operator saw them.
+// operatorRequest is an operator's request to continue the cluster from this member's journal, or
+// to replace the voters (a takeover). It is valid only for one outage, and only while the members
+// are as the operator saw them.
 type operatorRequest struct {
 	until int // the tick at which the request expires
 	// seen is true for each member that answered when the request was made, and has answered ever
@@ -23,8 +24,9 @@ type operatorRequest struct {
 
 // Continue passes an operator's request to the member: the cluster is to continue from this
 // member's journal. Entries that only other members have are given up. The request ends when an
-// epoch begins, when the cluster turns out to be live, when a member that was down returns with
-// more entries, or after two minutes.
+// epoch begins, or when the cluster turns out to be running. Until the next epoch's starting point
+// is chosen, it also ends after two minutes, or when a member that was down returns with more
+// entries.
 func (m *Member) Continue() {
 	m.request = &operatorRequest{until: m.tick + requestTimeout, seen: map[int]bool{}}
 	for id, p := range m.peers {
@@ -62,9 +64,9 @@ func (m *Member) checkRequest() {
 	}
 }
 
-// acceptedOperatorsBase reports whether this member has accepted a base that an operator chose.
-// That epoch may have begun without any member knowing it, so any majority of journals may complete
-// the agreement.
+// acceptedOperatorsBase reports whether this member has accepted a proposal for the next epoch
+// whose starting position an operator chose. That epoch may have begun without any member knowing
+// it, so any majority of members with journals may complete the agreement.
 func (m *Member) acceptedOperatorsBase() bool {
 	r := &m.record
 	return r.Accepted != 0 && r.Begun.Number > 0 && r.History != r.Begun.History

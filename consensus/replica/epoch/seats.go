@@ -30,8 +30,9 @@ func (m *Member) votes() bool {
 	return seats.Has(m.cfg.ID)
 }
 
-// answerNonVoter answers a message from a non-voter. It also records how far the non-voter's
-// journal goes, so that the host can keep entries for it.
+// answerNonVoter answers a message from a non-voter. If both have the same epoch, it also records
+// how far the non-voter's journal goes, so that this replica can keep the entries that the
+// non-voter lacks.
 func (m *Member) answerNonVoter(in Message) {
 	delete(m.nonVoters, in.From)
 	if in.Info.Begun == m.record.Begun {
@@ -43,8 +44,8 @@ func (m *Member) answerNonVoter(in Message) {
 }
 
 // sameSeats reports whether the sender is configured with the same voters as this member. After a
-// change of members it always returns true. Earlier versions of the program send no voters, and
-// count all their members as voters.
+// change of members it always returns true. An earlier release sends no voters, and counts all its
+// members as voters. Such a sender matches if this member has no non-voters configured.
 func (m *Member) sameSeats(from int, i *Info) bool {
 	_, list := m.ownVoters()
 	membersChanged := list > 0 || i.List > 0
@@ -56,8 +57,8 @@ func (m *Member) sameSeats(from int, i *Info) bool {
 	return false
 }
 
-// whySeats returns the reason for Why if a member has other voters, or if this member is a
-// non-voter. Otherwise it returns "".
+// whySeats returns an explanation for Member.Why if another member is configured with different
+// voters, or if this member is a non-voter. Otherwise it returns "".
 func (m *Member) whySeats() string {
 	for _, id := range m.cfg.Members {
 		switch theirs, differ := m.otherSeats[id]; {

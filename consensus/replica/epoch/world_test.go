@@ -46,7 +46,7 @@ type host struct {
 	member   *Member // nil while the process is dead
 	runs     uint64  // the epoch in which it runs consensus; 0 if none
 	voter    bool    // set if it counts towards the majority in that epoch
-	state    bool    // set if it has a state, which a learner must fetch first
+	state    bool    // set if it has the replicated state, which a learner must fetch first
 	admitted int     // how many entries were committed when it became a voter
 	isolated bool
 	until    int // the tick at which the process restarts, or the network heals
@@ -134,13 +134,13 @@ func (w *world) boot(h *host) {
 	h.runs, h.voter, h.state = 0, false, false
 }
 
-// act does the work that a host must do after each call of its Member, such as storing the record
-// and sending the messages.
+// act does the work that a host must do after each call of its Member, such as storing the Member's
+// persistent state and sending its messages.
 func (w *world) act(h *host) {
 	if record, changed := h.member.Save(); changed {
 		h.record = record
 		if w.chance(0.05) && !w.quiet {
-			w.kill(h, false) // crash after the record is stored, but before anything is sent
+			w.kill(h, false) // crash after the state is stored, but before anything is sent
 			return
 		}
 	}
@@ -176,7 +176,8 @@ func (w *world) act(h *host) {
 	}
 }
 
-// provide makes the journal reach the base, with entries from another member.
+// provide makes the host's journal reach the position at which the next epoch begins, with entries
+// from another member.
 func (w *world) provide(h *host, base consensus.Position) {
 	for _, other := range w.shuffled() {
 		if n := int(base.Index); other.member != nil && len(other.journal) >= n && positionOf(other.journal[:n]) == base {
@@ -405,7 +406,7 @@ func (w *world) faults() {
 	}
 }
 
-// othersCount reports whether the cluster can currently survive the loss of this member's
+// othersCount reports whether the cluster can currently survive the loss of this member's journal
 // directory.
 func (w *world) othersCount(h *host) bool {
 	lost := 1
@@ -463,7 +464,8 @@ func (w *world) step() {
 	}
 }
 
-// possible reports whether the policy allows the members to continue without an operator.
+// possible reports whether the durability policy allows the members to continue without an
+// operator.
 func (w *world) possible() bool {
 	counting, unbroken := 0, 0
 	for _, h := range w.all() {

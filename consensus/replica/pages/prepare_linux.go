@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// guards are allocations that lie after the memory that prepare has freed, and are never touched.
-// Without them, a table that is too large for the freed memory would still begin in it. The runtime
-// treats that memory as used, so it would clear the whole table.
+// guards has one allocation after each range that prepare has freed. These allocations are never
+// touched. Without them, a table that is too large for a freed range would still begin in that
+// range. The Go runtime treats freed memory as dirty, so it would then clear the whole table.
 var guards [][]byte
 
 // prepared has the start and end of each address range that Prepare has marked.
@@ -31,8 +31,8 @@ func endPrepared() {
 // Call Prepare once, when the process starts. Later the heap contains used memory, which the
 // runtime would clear first. Gather ends the effect of Prepare.
 func Prepare(size int) {
-	// The first range leaves room for the garbage collector's own memory, which must not lie after
-	// the last guard.
+	// The first, small range leaves room for the garbage collector's own memory. That memory must
+	// not lie after the last allocation in the slice guards.
 	prepare(size / 16)
 	prepare(size)
 }

@@ -21,8 +21,9 @@ func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
 	}
 }
 
-// handle is the handler of the port http. It serves the market to everybody, and the replica's own
-// routes to the clients that access.atPlainPort admits.
+// handle is the handler of the plain HTTP port (the setting "http"). It serves market data and
+// orders to everybody. It serves the replica's own routes, such as status and metrics, only to the
+// clients that access.atPlainPort admits.
 func (h *Server) handle(c *fasthttp.RequestCtx) {
 	if !web.IsInner(c.Path()) {
 		h.answerPublic(c, ports.PlainPage)
@@ -37,8 +38,8 @@ func (h *Server) handle(c *fasthttp.RequestCtx) {
 	h.own(c, string(c.Path()))
 }
 
-// own answers a request for one of the replica's own routes. The caller must have checked the
-// client's access.
+// own answers a request for one of the replica's own routes, such as status, metrics or an
+// operator's action. The caller must have checked the client's access.
 func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 	operation := admin.At(path)
 	changes := operation != nil && !operation.ReadOnly

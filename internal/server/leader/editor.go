@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// commitPollEvery is how often Decide checks whether its records have been applied.
-	// commitTimeout is how long it waits for that.
+	// commitPollEvery is how often Decide checks whether its changes of the reference data have
+	// been applied. commitTimeout is how long Decide waits for that.
 	commitPollEvery = 200 * time.Microsecond
 	commitTimeout   = time.Minute
 )
 
-// Editor implements admin.Editor, the exclusive right to change the reference data. It is valid
-// until it is closed or the leadership ends. The fields first, records and events belong to the
-// loop.
+// Editor implements admin.Editor, the exclusive right to change the reference data. Each change is
+// a book.Record. An Editor is valid until it is closed or the leadership ends. Only the replica's
+// loop may use the fields first, records and events.
 type Editor struct {
 	l *Leader
 	// do runs a function on the loop, and returns false if the loop is not running.
@@ -31,12 +31,13 @@ type Editor struct {
 	events  []book.Event
 }
 
-// unapplied returns the records that have been proposed but not yet applied.
+// unapplied returns the changes of the reference data that have been proposed but not yet applied.
 func (e *Editor) unapplied() []book.Record { return e.records[len(e.events):] }
 
 // Edit waits until no other Editor is open, and returns a new one. It returns ErrNotLeader if this
-// replica is not a leader that takes requests. It must not be called on the loop. The first
-// argument must run a function on the loop, and the second must return a new request id.
+// replica is not a leader that accepts requests, and admin.ErrStopping if the replica's loop is not
+// running. It must not be called on that loop. The argument do must run a function on the loop, and
+// the argument request must return a new request id.
 func (l *Leader) Edit(do func(func()) bool, request func() uint64) (*Editor, error) {
 	l.editing.Lock()
 	e, leads := &Editor{l: l, do: do, request: request}, false
@@ -82,8 +83,8 @@ func (e *Editor) Look(f func(*book.Market)) (err error) {
 	return err
 }
 
-// Decide proposes the records, and waits until they are applied. It returns one event for each
-// record, which says whether the market has accepted that record.
+// Decide proposes changes of the reference data, and waits until they are applied. It returns one
+// event for each change, which says whether the market has accepted that change.
 func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) {
 	proposed := false
 	for until := time.Now().Add(commitTimeout); len(events) < len(records); time.Sleep(commitPollEvery) {
@@ -105,8 +106,9 @@ func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) 
 	return events, nil
 }
 
-// Propose queues the commands that carry the records. While the day is changing, it queues nothing
-// and returns false. Only the loop calls it.
+// Propose queues the commands that make the given changes of the reference data. While a new
+// trading day is being started, it queues nothing and returns false. Only the replica's loop calls
+// it.
 func (e *Editor) Propose(records []book.Record) (proposed bool, err error) {
 	l, m := e.l, e.l.r.Market()
 	if l.DayIsChanging() {
@@ -126,15 +128,15 @@ func (e *Editor) Propose(records []book.Record) (proposed bool, err error) {
 	return true, nil
 }
 
-// DayIsChanging reports whether a change of day is in progress. Change records must wait until it
-// is complete.
+// DayIsChanging reports whether a new trading day is being started. Changes of the reference data
+// must wait until that is complete.
 func (l *Leader) DayIsChanging() bool {
 	m := l.r.Market()
 	return l.changesDay || m.Opening() || m.NextDay() != "" && l.ready
 }
 
-// follow looks among a command's events for the result of the next proposed record, and stores it
-// for Decide.
+// follow searches a command's events for the result of the next change that this Editor has
+// proposed. It stores that event for Decide.
 func (e *Editor) follow(events []book.Event) {
 	for i := range events {
 		if event := &events[i]; (event.Kind == book.RecordDone || event.Kind == book.RecordRefused) &&

@@ -52,6 +52,6 @@ func TestTheCertificatesInUseExpire(t *testing.T) {
 	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{ending(2000), ending(1000)}})
 	expect(1000) // the intermediate certificate expires first
 	cfg.Gateway.Shown.Replace(tls.Certificate{Certificate: [][]byte{ending(3000)}})
-	writeAuthority(9000) // a new authority is not used until a restart
+	writeAuthority(9000) // a new CA certificate is not used until a restart
 	expect(3000)
 }

@@ -2,18 +2,18 @@ package metrics
 
 import "sync/atomic"
 
-// OrderTimes measures the latency of orders at the leader. The time starts with the turn of the
-// loop that takes the orders from the inbox. It ends with the turn that has matched them and passed
-// their reports on. It includes replication, but not the wait for the durability policy.
+// OrderTimes measures the latency of orders at the leader. The time starts with the iteration of
+// the replica's loop that proposes the orders. It ends with the iteration that has matched them and
+// passed their reports on. It includes replication, but not the wait for the durability policy.
 //
-// OrderTimes counts each log entry once, however many orders the entry has. It uses only times that
-// the loop has already read, so it adds almost no cost to an order.
+// OrderTimes counts each proposed batch of commands once, however many orders it has, even none. It
+// uses only times that the loop has already read, so it adds almost no cost to an order.
 type OrderTimes struct {
-	// begun is a ring buffer with the start time of each proposed entry's turn, in monotonic ns.
-	// Only the loop uses it.
+	// begun is a ring buffer. For each proposed entry, it has the start time of the loop iteration
+	// that proposed the entry, in monotonic ns. Only the loop uses it.
 	begun [orderTimesKept]int64
-	// These count the entries of this leadership that were proposed, applied, and added to the
-	// histogram.
+	// These fields count the entries since this replica became the leader: those that were
+	// proposed, those that were applied, and those that Turn has processed.
 	proposed, applied, settled uint64
 
 	counts [len(orderBounds) + 1]atomic.Uint64
@@ -31,8 +31,8 @@ var orderBounds = [...]int64{5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 50
 // Begin is called when a leadership begins. It forgets the entries that are in flight.
 func (t *OrderTimes) Begin() { t.proposed, t.applied, t.settled = 0, 0, 0 }
 
-// Propose notes that an entry was proposed. The argument is the start time of the current turn, in
-// monotonic ns.
+// Propose notes that an entry was proposed. The argument is the start time of the current loop
+// iteration, in monotonic ns.
 func (t *OrderTimes) Propose(now int64) {
 	t.begun[t.proposed%orderTimesKept] = now
 	t.proposed++
@@ -46,8 +46,8 @@ func (t *OrderTimes) Apply() {
 	}
 }
 
-// Turn adds the latencies of the entries that were applied since its last call to the histogram.
-// The leader calls it when a turn begins.
+// Turn updates the histogram with the entries that were applied since its last call. The replica
+// calls it once in each iteration of its loop.
 func (t *OrderTimes) Turn(now int64) {
 	for ; t.settled < t.applied; t.settled++ {
 		if t.proposed-t.settled > orderTimesKept {

@@ -7,15 +7,16 @@ import (
 	"exchange/internal/schedule"
 )
 
-// The schedule in the log follows the configuration files of a majority of the voters. So a single
-// edited or outdated file changes nothing, whichever replica leads.
+// The schedule says when a trading day begins, and when sequence numbers are reset. The leader
+// takes the schedule on which the configuration files of a majority of the voters agree. So a
+// single edited or outdated file changes nothing, whichever replica leads.
 
 // Plan is the schedule in a replica's configuration file.
 type Plan struct {
 	schedule.Plan
 	Hash string
-	// Silent is true if the file has neither reference data nor a [day] table. Such a file does not
-	// count towards a majority.
+	// Silent is true if the file has no reference data, and leaves the schedule in its [day] table
+	// at the defaults. Such a file does not count towards a majority.
 	Silent bool
 }
 
@@ -27,12 +28,13 @@ func PlanOf(c *config.Config) *Plan {
 }
 
 func hashPlan(p schedule.Plan) *Plan {
-	schedule.LoadZone(p.TimeZone) // load the zone now, so that the loop finds it in the cache
+	schedule.LoadZone(p.TimeZone) // cache the zone now, so that the replica's loop need not read it
 	return &Plan{Plan: p, Hash: p.Hash()}
 }
 
-// notePlan stores the schedule from another replica's answer. The answer leaves the schedule out if
-// it equals this replica's, or if the other replica's file has no schedule.
+// notePlan stores the schedule that replica id has reported in its answer to a state comparison.
+// The answer leaves the schedule out if it equals this replica's, or if the sender's file has no
+// schedule.
 func (s *Monitor) notePlan(id int, answer *replicaapi.StateHash) {
 	var plan *Plan // stays nil if the answer names no schedule, as with an older program
 	if answer.Schedule != nil {
@@ -54,7 +56,7 @@ func (s *Monitor) PlanOfMajority() (plan *Plan, agreed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seats := s.cfg.Seats()
-	managed := s.managed() // if so, ignore the sessions' reset rules, which are reference data then
+	managed := s.managed() // if true, the sessions' reset rules are in the state and are not compared
 	for _, plan := range s.plans {
 		votes := 0
 		for id, other := range s.plans {

@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// The list of members may have a TLS port for which the replica's own file has no certificate. That
-// port must stay closed.
+// The cluster's list of members may give this replica a TLS port, although its own configuration
+// file has no certificate. That port must stay closed.
 func TestATLSPortIsNeverPlain(t *testing.T) {
 	cfg := config.Default()
 	for _, setting := range []string{"itch_tls", "glimpse_tls", "http_tls"} {

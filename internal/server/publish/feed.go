@@ -47,11 +47,11 @@ type Replica struct {
 // Feed serves the feed sessions, one after the other. The state machine begins a new session with
 // each new day, at the same message on every replica. Feed then takes these steps:
 //
-//  1. The old session's ports stop accepting connections. Its MoldUDP64 line sends the remaining
-//     messages, and then the end of the session.
-//  2. The ports and the line are opened for the new session, whose first feed number is 1.
-//  3. The old session lingers for a while. Its clients can read to the end, its line repeats the
-//     end of the session, and requests and logins that name it are still served.
+//  1. The old session's ports stop accepting connections. Its MoldUDP64 publisher sends the
+//     remaining messages, and then the end of the session.
+//  2. The ports and the publisher are opened for the new session, whose first feed number is 1.
+//  3. The old session lingers for a while. Its clients can read to the end, its publisher repeats
+//     the end of the session, and requests and logins that name it are still served.
 //  4. The old session is closed, which frees its memory.
 //
 // A replica that has copied a later state from another replica lacks the old session's last
@@ -71,7 +71,7 @@ type Feed struct {
 	mu      sync.Mutex // held while ports are opened, started or closed
 	started bool       // Start has been called
 	closed  bool
-	ended   []endedSession // the sessions that linger, the oldest first
+	ended   []endedSession // the sessions that have ended but are still served, the oldest first
 }
 
 // Session is one feed session: its id, its messages, the trades and candles from before it, and its
@@ -81,25 +81,26 @@ type Session struct {
 	Store   *feed.Store
 	Earlier *ws.EarlierFigures
 	Cancels *ws.TradeCancels
-	// NeedsName is true if readers may have seen the same sequence numbers in another session, at a
-	// lost site or in a demo before its reset. A reader that resumes must then name its session.
+	// NeedsName is true if the same sequence numbers may have been used for other events: by a site
+	// that was lost in a takeover, or by a demo before its reset. A WebSocket client that resumes
+	// must then name its session.
 	NeedsName bool
 }
 
 // endedSession is a session that is still served after its end. The session is closed when
-// Feed.linger has passed, or earlier if the channel cut is closed.
+// Feed.linger has passed, or earlier if the Go channel in the field cut is closed.
 type endedSession struct {
 	ports *sessionPorts
 	cut   chan struct{}
 }
 
 const (
-	// An ended session is served for lingerHeartbeats heartbeat intervals of its line, but at least
-	// for lingerAtLeast.
+	// An ended session is normally served for lingerHeartbeats MoldUDP64 heartbeat intervals, or
+	// for lingerAtLeast if that is longer.
 	lingerAtLeast    = 10 * time.Second
 	lingerHeartbeats = 5
-	// sessionsAtMost is how many ended sessions may linger, and also how many new sessions may wait
-	// to be served.
+	// sessionsAtMost is how many ended sessions may still be served, and also how many new sessions
+	// may wait to be served. Beyond that, the oldest one is dropped.
 	sessionsAtMost = 4
 	// reopenEvery is the pause between two attempts to open the ports for a new session.
 	reopenEvery = 100 * time.Millisecond
@@ -138,8 +139,8 @@ func (f *Feed) Wake() {
 // Serve starts to accept connections.
 func (f *Feed) Serve() { f.now().serve() }
 
-// Start starts the MoldUDP64 line and the checks against the other replicas. It is called once the
-// replica has a state.
+// Start starts the MoldUDP64 publisher, and the comparison of the feed with the other replicas. It
+// is called once the replica has loaded the replicated state.
 func (f *Feed) Start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -163,9 +164,10 @@ func (f *Feed) Begin(s Session) {
 	f.changes.Go(s.Earlier.Pack)
 }
 
-// Await returns when the session of the last Begin is being served. It is called when a new history
-// begins. The new session then uses the same store as the previous session, so the previous
-// session's ports must be closed before new messages are added.
+// Await completes the change to the session of the last Begin before it returns, unless the replica
+// is stopping. It is called when the cluster continues after a possible loss of entries. The new
+// session then uses the same store as the previous session, so the previous session's ports must be
+// closed before new messages are added.
 func (f *Feed) Await() {
 	for range sessionsAtMost {
 		f.change()
@@ -252,8 +254,8 @@ func (f *Feed) nameSessions() {
 	}
 }
 
-// letLinger starts a goroutine that closes an ended session after f.linger. If too many sessions
-// linger, it closes the oldest one at once. The caller must hold f.mu.
+// letLinger starts a goroutine that closes an ended session after f.linger. If too many ended
+// sessions are still served, it closes the oldest one at once. The caller must hold f.mu.
 func (f *Feed) letLinger(e endedSession) {
 	if len(f.ended) > sessionsAtMost {
 		f.cutOldest()
@@ -277,7 +279,7 @@ func (f *Feed) letLinger(e endedSession) {
 	})
 }
 
-// cutOldest makes the oldest lingering session close now. The caller must hold f.mu.
+// cutOldest makes the oldest of the ended sessions close now. The caller must hold f.mu.
 func (f *Feed) cutOldest() {
 	close(f.ended[0].cut)
 	f.ended = slices.Delete(f.ended, 0, 1)
@@ -300,8 +302,8 @@ func (f *Feed) Close() {
 	f.changes.Wait()
 }
 
-// finish ends the session, and frees its ports, its line and the archive for the next session.
-// Connected clients can still read to the end of this session.
+// finish ends the session, and frees its ports, its MoldUDP64 publisher and the archive for the
+// next session. Connected clients can still read to the end of this session.
 func (f *sessionPorts) finish() {
 	f.closeListeners()
 	f.store.UseArchive(memoryOnly{f.store})
@@ -319,9 +321,9 @@ func (memoryOnly) Read(uint64) ([][]byte, uint64) { return nil, 0 }
 // Store returns the feed store of the session that is currently served.
 func (f *Feed) Store() *feed.Store { return f.now().store }
 
-// EndSession tells all subscribers that the session in store has published its last message. It
-// does nothing unless that session is the one being served. Only the loop calls it, and it may do
-// so repeatedly.
+// EndSession notifies all subscribers that the session of the given store has published its last
+// message. It does nothing unless that session is the one being served. Only the replica's loop
+// calls it, and it may do so repeatedly.
 func (f *Feed) EndSession(store *feed.Store) {
 	if s := f.now(); s.store == store {
 		s.endSession()
@@ -334,6 +336,7 @@ func (f *Feed) Handle(c *fasthttp.RequestCtx) { f.now().web.Handle(c) }
 // WebClients returns how many clients are connected over WebSocket.
 func (f *Feed) WebClients() int { return f.now().web.Clients() }
 
-// OutOfDate returns an error while this replica has no contact with a majority, unless the feed
-// session has ended.
+// OutOfDate returns an error if this replica has had no contact with a majority for the time
+// lostAfter. It returns nil if the replica has not applied any entry yet, or if the feed session
+// has ended.
 func (f *Feed) OutOfDate() error { return f.now().contact.lost() }

@@ -32,7 +32,7 @@ func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 	return s
 }
 
-// status fills in the counters of the MoldUDP64 line.
+// status fills in the counters of this replica's MoldUDP64 publisher, if there is one.
 func (l *moldLine) status(s *replicaapi.FeedStatus) {
 	if p := l.publisher.Load(); p != nil {
 		sent := p.Status()

@@ -52,8 +52,9 @@ func (b *balancer) replica(id, port int) string {
 	return fmt.Sprint(clientHost, ":", b.port(port)+id-1)
 }
 
-// startBalancer reconfigures the demo cluster for a proxy, and starts HAProxy in front of it.
-// manual is the path of the manual's haproxy.cfg, and file is the path of the demo's cluster.json.
+// startBalancer reconfigures the demo cluster for a proxy, and starts HAProxy in front of it. The
+// argument manual is the path of the documented haproxy.cfg. The argument file is the path of the
+// demo's cluster.json.
 func startBalancer(manual, file string, base int) (*balancer, error) {
 	b := &balancer{base: base}
 	text, err := os.ReadFile(manual)
