@@ -178,6 +178,9 @@ func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
 	if m.opening.busy && m.rules.keepsPastOutcomes() {
 		m.ids.EndDay(&m.past, m.opening.kept)
+		if m.rules.adjustsAllOutcomes() {
+			m.venue.trades.KeepAdjustments(m.past.Len())
+		}
 	}
 	m.ids.NewDay()
 	m.carrying = pass{}

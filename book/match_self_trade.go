@@ -75,6 +75,7 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	if off == rest.Open {
 		m.end(resting, SelfTradePrevented, nil)
 	} else {
+		m.markResized(rest)
 		e := m.shrink(resting, off)
 		e.Reason = SelfTradePrevented
 		m.orders.flagIfAmended(m.rules, e, resting)
@@ -84,6 +85,7 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	if off == in.Open {
 		return SelfTradePrevented
 	}
+	m.markResized(in)
 	in.Qty -= off
 	in.Open -= off
 	e := m.orderEvent(Reduced, incoming)

@@ -116,7 +116,8 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 
 // repeatsPastOrder reports whether an Enter with PossResend repeats an order that was accepted on
 // an earlier day. A client may reuse its ids on a new day, so the instrument and side must match
-// too. So must the quantity and the limit price, unless the earlier order was amended.
+// too. So must the quantity and the limit price, unless the earlier order was amended. The
+// quantity is not compared either if the exchange has changed it (markResized).
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
 	if r == nil || r.ID == 0 {
@@ -135,7 +136,16 @@ func (m *Market) repeatsPastOrder() bool {
 	}
 	samePrice := same(r.Price*was.Tick*old.Tick, c.Price, is.Tick*now.Tick) || c.Type != Limit ||
 		c.Conditions&PostOnlySlide != 0
-	return amendedFlag(r.Number) != 0 || same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) && samePrice
+	sameQty := same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) || r.Number&clientid.Resized != 0
+	return amendedFlag(r.Number) != 0 || sameQty && samePrice
+}
+
+// markResized records that the exchange has changed an order's total quantity without a request.
+// The order's outcome then no longer has the quantity that a resent Enter would have.
+func (m *Market) markResized(o *order) {
+	if o.Number != 0 && m.rules.knowsResizedOrders() {
+		o.Number |= clientid.Resized
+	}
 }
 
 // sendTold completes a status report (an event of the kind Told) with the request's sequence number

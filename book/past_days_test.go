@@ -162,3 +162,86 @@ func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
 		}
 	}
 }
+
+// playAtNewest is like afterResets, but at the newest cluster version.
+func playAtNewest(t *testing.T) (*story, func(lines string) []Event) {
+	s, play := afterResets(t, 2)
+	s.apply(Command{Kind: RaiseBehaviour, Code: KnownBehaviour()})
+	return s, play
+}
+
+func cancelTrade(s *story, r TradeCancel) {
+	parts, _ := s.m.AppendRecord(nil, r, 0)
+	for _, part := range parts {
+		s.apply(part)
+	}
+}
+
+// The status of an ended order includes its trade cancels and corrections for as long as the market
+// knows the order.
+func TestPastOrdersKeepTheirTradeCancels(t *testing.T) {
+	s, play := playAtNewest(t)
+	play("B enter s sell 20@1000; A enter a buy 10@1000; A enter b buy 10@1005")
+	cancelTrade(s, TradeCancel{Match: 1})
+	cancelTrade(s, TradeCancel{Match: 2, Qty: 4, Price: 100_200})
+	for day := range 7 {
+		play(fmt.Sprintf("new-day NEXT%d", day))
+		s.m = restored(t, s.limits, s.m)
+		for id, want := range map[string][2]int64{"a": {0, 0}, "b": {4, 4008}} {
+			e := play("A status - " + id)[0]
+			if e.OrderID == 0 || e.Qty != want[0] || e.Cum != want[0] || e.Notional != want[1] {
+				t.Errorf("after %d days: %s", day+1, s.event(&e))
+			}
+		}
+	}
+	play("new-day LAST")
+	if !s.m.venue.trades.EarlierSection().Empty {
+		t.Error("the adjustments outlive their orders")
+	}
+}
+
+// A trade cancel also counts for an order whose outcome has moved to disk.
+func TestRecalledOrdersHaveTheirTradeCancels(t *testing.T) {
+	s, play := playAtNewest(t)
+	play("B enter s sell 10@1000; A enter a buy 10@1000")
+	status := s.command(strings.Fields("A status - a"))
+	_, over := s.m.lookUpClientID(status.Session, &status.OrigID)
+	stored := *over
+	s.apply(Command{Kind: SealIDs})
+	s.apply(Command{Kind: ForgetIDs, InSeq: s.m.Sealed().Mark()})
+	if s.m.ids.OfOrder(stored.ID) != nil {
+		t.Fatal("the outcome is still in memory")
+	}
+	cancelTrade(s, TradeCancel{Match: 1, Qty: 4})
+	var e Event
+	s.m.venue.aboutEnded(&e, &stored)
+	if e.Qty != 4 || e.Cum != 4 || e.Notional != 4000 {
+		t.Errorf("the status is %s", s.event(&e))
+	}
+}
+
+// A resent order of yesterday is not entered again, even if the exchange has lowered its quantity.
+func TestARepeatedOrderIsKnownAfterItWasResized(t *testing.T) {
+	for name, lines := range map[string]string{
+		"trade cancel":        "A enter a buy 10@1000; B enter s sell 4@1000",
+		"resting self-trade":  "A enter a buy 10@1000; A enter s sell 4@1000 stp=decrement",
+		"incoming self-trade": "A enter s sell 4@1000; A enter a buy 10@1000 stp=decrement",
+	} {
+		for _, seals := range []bool{false, true} {
+			s, play := playAtNewest(t)
+			play(lines)
+			if name == "trade cancel" {
+				cancelTrade(s, TradeCancel{Match: 1})
+			}
+			if seals {
+				s.apply(Command{Kind: SealIDs})
+			}
+			s.m = restored(t, s.limits, s.m)
+			play("A cancel c a; new-day DAY2")
+			s.m = restored(t, s.limits, s.m)
+			if e := play("A enter a buy 10@1000 possresend")[0]; e.Kind != Told || e.Qty != 6 {
+				t.Errorf("%s, sealed %v: %s", name, seals, s.event(&e))
+			}
+		}
+	}
+}

@@ -283,3 +283,11 @@ func (rules rulesVersion) knowsPersons() bool { return rules >= TurnsBehaviour }
 // continuesWebSessions reports whether a participant that comes back as the same customer gets its
 // earlier web session again. In earlier versions, it gets a new web session with empty lists.
 func (rules rulesVersion) continuesWebSessions() bool { return rules >= TurnsBehaviour }
+
+// adjustsAllOutcomes reports whether the status of an ended order includes its trade cancels and
+// corrections on later days too, and also if the order's outcome is only on disk.
+func (rules rulesVersion) adjustsAllOutcomes() bool { return rules >= TurnsBehaviour }
+
+// knowsResizedOrders reports whether a resent order of an earlier day is recognized even if a trade
+// cancel or self-trade prevention has lowered that order's quantity.
+func (rules rulesVersion) knowsResizedOrders() bool { return rules >= TurnsBehaviour }

@@ -119,6 +119,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.sharesSection(),
 		m.ref.PersonsSection(),
 		m.operations.routineSection(),
+		m.venue.trades.EarlierSection(),
 		m.ledger.lasting.section(), // must stay last, because appendSection writes it after all others
 	)
 }

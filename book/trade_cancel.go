@@ -328,11 +328,16 @@ func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *
 		o := m.order(slot)
 		o.Qty = uint32(int64(o.Qty) + qty)
 		o.Notional += qty * t.Price
+		m.markResized(o)
 		return m.orderEvent(kind, slot)
 	}
 	e := m.event(kind)
-	if over := m.ids.OfOrder(id); over != nil && levels.KindOf(over.Kind).Session == session {
+	over := m.ids.OfOrder(id)
+	known := over != nil && levels.KindOf(over.Kind).Session == session
+	if known || m.rules.adjustsAllOutcomes() { // a status request can still find an outcome on disk
 		m.venue.trades.Adjust(id, qty, qty*t.Price)
+	}
+	if known {
 		m.venue.aboutEnded(e, over)
 		e.setEnded(NoReason)
 		e.Flags = 0

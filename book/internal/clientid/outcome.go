@@ -39,6 +39,11 @@ const (
 	// Amended is a flag in an order's Entry.Number. It means that a request has changed the order's
 	// client order id, price or quantity.
 	Amended = 1 << 31
+	// Resized is a flag in an order's Entry.Number. It means that the exchange has changed the
+	// order's total quantity without a request, by a trade cancel or by self-trade prevention.
+	Resized = 1 << 28
+	// changes has the flags that stay with an order when it gets another Entry.Number.
+	changes = Amended | Resized
 	// The value forwarded, as the Number of an Outcome, means that the order is still open and has
 	// moved to the next table of ids. The Outcome then only holds the key of the order's id
 	// (forwardTo).
@@ -47,7 +52,8 @@ const (
 	// of ids.
 	elsewhere = 1 << 29
 	// numberMask removes the flags "ended", "located" and Amended from a value. The result is an
-	// index in Table.leads, an order's slot, or an index in Table.outcomes.
+	// index in Table.leads, an order's slot, or an index in Table.outcomes. A slot may use the bit
+	// of Resized, so an order's Entry.Number must lose that flag separately.
 	numberMask = 1<<30 - 1
 )
 
@@ -60,7 +66,7 @@ type Outcome struct {
 	Notional  int64
 	Open, Qty uint32
 	Details   uint32 // the number under which package book stores the order's optional fields
-	Number    uint32 // the order's Entry.Number, possibly with Amended; 0 in the answer to a mass cancel
+	Number    uint32 // the order's Entry.Number with its flags; 0 in the answer to a mass cancel
 	// Why is the book.Reason for which the order ended or was rejected. It is 0 if the order was
 	// filled, or was cancelled at its owner's request.
 	Why  uint64
@@ -71,7 +77,7 @@ type Outcome struct {
 // t.leads. addOutcome returns the outcome, and the caller must set all its fields.
 func (t *Table) addOutcome(number uint32) *Outcome {
 	n := len(t.outcomes)
-	t.outcomes, t.leads[number&numberMask].order = t.outcomes[:n+1], uint32(n)|ended
+	t.outcomes, t.leads[number&MostIDs].order = t.outcomes[:n+1], uint32(n)|ended
 	return &t.outcomes[n]
 }
 
@@ -108,7 +114,7 @@ func (r *Outcome) Next() (k Key, ok bool) {
 func (r Outcome) foreign() Outcome {
 	r.Why &= 0xff
 	if r.Number != 0 && r.Number != forwarded {
-		r.Number = r.Number&Amended | elsewhere
+		r.Number = r.Number&changes | elsewhere
 	}
 	return r
 }

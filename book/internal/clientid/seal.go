@@ -123,9 +123,9 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	}
 	*s.sealed.addOutcome(e.Number) = forwardTo(MakeKey(session, &e.Name))
 	s.sealed.keepIndexed()
-	amended := e.Number & Amended
+	flags := e.Number & changes
 	s.TakeOver(session, e)
-	e.Number |= amended
+	e.Number |= flags
 	s.carried++
 	if e.Name[0] == Numbered {
 		s.present.numbered++

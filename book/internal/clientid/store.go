@@ -23,7 +23,8 @@ type Entry struct {
 	// not reset when a slot is reused, so the value may come from an earlier order.
 	carriedFrom uint64
 	// Number is the table number of the order's first id, under which the order's outcome will be
-	// stored. It may have the flag Amended. It is 0 if the table has no id of the order.
+	// stored. It may have the flags Amended and Resized. It is 0 if the table has no id of the
+	// order.
 	Number uint32
 }
 
@@ -128,7 +129,7 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 	number := s.present.add(p.block, p.key, NotOrder, newOrder)
 	r := s.present.addOutcome(number)
 	*r = *over
-	r.Number = over.Number&Amended | number
+	r.Number = over.Number&changes | number
 	s.present.keepIndexed()
 }
 
@@ -158,7 +159,7 @@ func (s *Store) Numbers() int { return s.present.numbered + s.numbersToCarry() }
 // Locate records an open order's slot, so that Lead finds the order by any of its ids. Without
 // Locate, only package levels can find the order, and only by its current id.
 func (s *Store) Locate(e *Entry, slot uint32) {
-	if number := e.Number & numberMask; number != 0 {
+	if number := e.Number & MostIDs; number != 0 {
 		s.present.leads[number].order = slot | located
 	}
 }

@@ -4,9 +4,7 @@
 package trades
 
 import (
-	"cmp"
 	"math"
-	"slices"
 	"sort"
 	"unsafe"
 
@@ -98,6 +96,8 @@ type Store struct {
 	count       uint64 // counts all of the day's trades, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
+	// earlier has the Adjustments of past days, newest first. Its last element is never empty.
+	earlier [][]Adjustment
 	// changeOf maps a match number to an index in the slice changes. An original trade maps to its
 	// newest change, and a correction's trade maps to the change that created it. The map is
 	// derived from that slice, and is not stored in snapshots.
@@ -169,30 +169,6 @@ func (s *Store) PricesOf(instrument uint16) Prices {
 	return p
 }
 
-// Adjust adds a quantity and a value, which may be negative, to the Adjustment of the order with an
-// order id.
-func (s *Store) Adjust(order uint64, qty, notional int64) {
-	i, found := s.adjustmentOf(order)
-	if !found {
-		s.Adjustments = slices.Insert(s.Adjustments, i, Adjustment{Order: order})
-	}
-	a := &s.Adjustments[i]
-	a.Qty, a.Notional = a.Qty+qty, a.Notional+notional
-}
-
-// AdjustmentOf returns the totals that Adjust has recorded for an order id. The result is zero if
-// there are none.
-func (s *Store) AdjustmentOf(order uint64) Adjustment {
-	if i, found := s.adjustmentOf(order); found {
-		return s.Adjustments[i]
-	}
-	return Adjustment{}
-}
-
-func (s *Store) adjustmentOf(order uint64) (int, bool) {
-	return sort.Find(len(s.Adjustments), func(i int) int { return cmp.Compare(order, s.Adjustments[i].Order) })
-}
-
 // CodeHead writes or reads the snapshot data that comes before the trades: the counters, and the
 // fields Older, Cancels and Adjustments. Before a read, the caller must give s.Older an element for
 // each instrument number.
@@ -204,9 +180,7 @@ func (s *Store) CodeHead(c *state.Codec) {
 	for i := range state.Each[uint32](c, len(s.Cancels), MaxCancels, "cancelled trades") {
 		state.Value(c, state.Element(c, &s.Cancels, i-1))
 	}
-	for i := range state.Each[uint32](c, len(s.Adjustments), 2*MaxCancels, "adjusted orders") {
-		state.Value(c, state.Element(c, &s.Adjustments, i-1))
-	}
+	codeAdjustments(c, &s.Adjustments)
 }
 
 // Code writes the trades in memory to a snapshot, or reads them from it, without their fees. It
