@@ -76,6 +76,30 @@ func TestTwoTeamsCannotTradeFarFromTheMarket(t *testing.T) {
 	}
 }
 
+// The flow of DEF almost stands still, so it cannot renew a backstop that has ended.
+func TestClassKeepsItsBackstops(t *testing.T) {
+	market := classFile(t, "speed = 0.5", "speed = 0.001")
+	dir, f, _ := startMarket(t, "--market", market, "--replicas", "1")
+	team := rest.New(rest.KeyOf(f.APIKeys[0]), "http://"+f.Replicas[0].HTTP)
+	for _, commands := range [][]string{
+		{"phase DEF closed", "phase DEF continuous"},
+		{"new-day"},
+		{"halt DEF", "resume DEF", "phase DEF continuous"},
+	} {
+		for _, command := range commands {
+			succeeds(t, "", strings.Fields("admin "+command+" --dir "+dir)...)
+		}
+		// The close has ended the quotes, so only a backstop can fill these orders.
+		for side, prices := range map[string][2]string{"buy": {"25.50", "25.21"}, "sell": {"24.50", "24.79"}} {
+			o, err := team.Create(t.Context(), rest.NewOrder{ProductID: "DEF-USD", Side: side, Size: "1",
+				Price: prices[0], TimeInForce: "IOC"})
+			if err != nil || strings.TrimRight(o.ExecutedValue, "0") != prices[1] {
+				t.Errorf("after %q, a %s should trade at %s: %+v, %v", commands, side, prices[1], o, err)
+			}
+		}
+	}
+}
+
 // squeezed returns the lines of a table, with one blank between the columns.
 func squeezed(table string) (lines []string) {
 	for line := range strings.Lines(table) {

@@ -58,7 +58,9 @@ func (c *Cluster) beginOpening() error {
 	c.opening.Store(true)
 	c.offer.Store(&offer{keys: c.options.DemoMarket.Keys(c.keySeed)})
 	c.removeOwn(openingName)
-	err := localcluster.WriteNew(filepath.Join(c.dir, openingName), []byte(strings.Join(c.builders, "\n")+"\n"))
+	// The flows enter their backstops over REST, so their key builds the opening book too.
+	builders := append(slices.Clone(c.builders), c.KeyOf(PlayerFirm).Key)
+	err := localcluster.WriteNew(filepath.Join(c.dir, openingName), []byte(strings.Join(builders, "\n")+"\n"))
 	if err != nil {
 		return fmt.Errorf("directory %s: %w", c.dir, outfile.Reason(err))
 	}

@@ -25,8 +25,8 @@ func (c *changes) apply() error {
 		member := c.record.Member(name)
 		member.Standing, member.Person = market.Leaving, c.now.persons[name].Since
 	}
-	for _, step := range []func([]admin.Change) error{c.saveIntent, c.removeKeys, c.emptyBooks, c.makeChanges,
-		c.setPrices, c.setCover} {
+	for _, step := range []func([]admin.Change) error{c.saveIntent, c.removeKeys, c.emptyBooks, c.dropBackstops,
+		c.makeChanges, c.setPrices, c.setCover} {
 		err = step(planned)
 		if err != nil {
 			return err

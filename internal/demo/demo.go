@@ -4,6 +4,7 @@
 //	demo.go       start, run, reset, stop
 //	round.go      one market, from its opening to a reset: flows, traders and counterparties
 //	prices.go     the seeds of generated flows
+//	backstops.go  the backstops of generated flows
 //	funds.go      the firms' deposits and keys
 //	setup.go      the market's configuration, and the record that a lasting demo keeps
 //	changes.go    the edits of a file between two starts; merge.go and apply.go are its steps

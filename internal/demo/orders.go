@@ -105,11 +105,15 @@ func (r *orderRoutes) send(request func(context.Context)) error {
 
 // products returns the symbols of the instruments by their product ids.
 func (r *orderRoutes) products(ctx context.Context) (map[string]string, error) {
+	return productsOf(ctx, r.client)
+}
+
+func productsOf(ctx context.Context, client *rest.Client) (map[string]string, error) {
 	var all []struct {
 		ID, Symbol string
 		Base       string `json:"base_currency"`
 	}
-	_, err := r.client.Do(ctx, "GET", "/products", nil, &all)
+	_, err := client.Do(ctx, "GET", "/products", nil, &all)
 	symbols := map[string]string{}
 	for _, p := range all {
 		base, _ := url.PathUnescape(p.Base) // the exchange has escaped it

@@ -144,6 +144,13 @@ func (r *round) play(index int, opened chan<- error) {
 		return
 	}
 	defer flow.Close()
+	err = r.addPlayerKey(spec)
+	if err != nil {
+		opened <- fmt.Errorf("the key for its backstops: %w", err)
+		return
+	}
+	keeper := &backstopKeeper{client: r.playerClient(), symbol: spec.Symbol, decimals: spec.Decimals()}
+	defer keeper.client.HTTP.CloseIdleConnections()
 	isOpen := false
 	// A flow whose orders are refused would otherwise leave a market empty without a word.
 	var warned sync.Map
@@ -155,7 +162,8 @@ func (r *round) play(index int, opened chan<- error) {
 		}
 	}
 	result, err := play.Run(r.ctx, flow, play.Options{Session: r.account(r.logons.Flows[index]), Speed: spec.Pace,
-		Loop: spec.Loop, Progress: func(p play.Progress) { warn(p.Result) },
+		Loop: spec.Loop, Progress: func(p play.Progress) { warn(p.Result) }, MoveBackstops: keeper.move,
+		OnBackstopsRefused: func(err error) { notice("its backstops are rejected: " + err.Error()) },
 		Opened: func() {
 			opened <- nil
 			isOpen = true

@@ -15,19 +15,17 @@ func TestEachSideAlwaysHasABackstopNearTheQuotes(t *testing.T) {
 	in := Instrument{Tick: 100, Lot: 1}
 	enough := errors.New("enough")
 	for _, price := range []int64{25_0000, 100_0000} {
-		open := map[uint64]step{}
+		open := map[book.Side]step{}
 		err := GenerateWithBackstops(in, price, 1, quantity).read(func(s step) error {
 			switch {
 			case s.time > 2*time.Hour:
 				return enough
-			case s.op == opSweep:
-				delete(open, s.id)
-			case s.qty == quantity:
-				open[s.id] = s
+			case s.op == opBackstop && s.qty == quantity:
+				open[s.side] = s
 			case s.op == orderflow.IOC:
 				checkBackstops(t, open, s, price)
 			}
-			if s.time > 0 && (len(open) < 2 || len(open) > 3) {
+			if s.time > 0 && len(open) != 2 {
 				t.Fatalf("the backstops are %+v", open)
 			}
 			return nil
@@ -39,7 +37,7 @@ func TestEachSideAlwaysHasABackstopNearTheQuotes(t *testing.T) {
 }
 
 // checkBackstops compares the open backstops with an order that takes liquidity.
-func checkBackstops(t *testing.T, open map[uint64]step, taker step, start int64) {
+func checkBackstops(t *testing.T, open map[book.Side]step, taker step, start int64) {
 	var prices [2]int64
 	for _, s := range open {
 		prices[s.side] = s.price

@@ -15,7 +15,7 @@
 //	recorded.go   the recorded book, which the readers keep; ladder.go its queues
 //	placing.go    keeps recorded orders from trading where the file has no trade
 //	executions.go turns executions into orders that take liquidity
-//	generated.go  an endless flow from a seed
+//	generated.go  an endless flow from a seed; backstops.go when its backstops move
 //	player.go     the pace and the connection; requests.go the requests for each step
 //	session.go    what the player does at a report, a new day or a refused login
 //	orders.go     the player's open orders and its Result, from reports

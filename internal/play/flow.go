@@ -33,6 +33,8 @@ type Flow struct {
 	done func() float64
 	// notice gets the warnings of the Result; it may be nil.
 	notice func(string)
+	// hasBackstops is set if the flow has steps with opBackstop.
+	hasBackstops bool
 }
 
 // Close releases the flow's file.
@@ -75,6 +77,8 @@ const (
 	// opLevel gives the order that stands for a price level its open quantity, which is not above
 	// the recorded one. If other traders have taken too much of the order, it is entered again.
 	opLevel
+	// opBackstop gives the backstop of a side its price and quantity; see backstops.go.
+	opBackstop
 	// opRewind ends one pass of a loop.
 	opRewind
 )

@@ -30,8 +30,7 @@ type generator struct {
 	now         time.Duration
 	resting     []uint64 // the ids of the quotes, the oldest first
 
-	backstop    int64     // the quantity of a backstop, in units; 0: the flow has none
-	backstopIDs [2]uint64 // by side
+	backstop    int64 // the quantity of a backstop, in units; 0: the flow has none
 	backstopDue time.Duration
 }
 
@@ -43,7 +42,8 @@ func Generate(in Instrument, price int64, seed uint64) *Flow {
 
 // GenerateWithBackstops is Generate with a backstop on each side: an order of a quantity, in units,
 // just behind the quotes. While nobody can afford to fill a backstop, no trade and no auction has a
-// price beyond it, whatever other traders agree among themselves.
+// price beyond it, whatever other traders agree among themselves. Run needs
+// Options.MoveBackstops for such a flow.
 func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int64) *Flow {
 	read := func(emit func(step) error) error {
 		var key [32]byte
@@ -63,7 +63,7 @@ func GenerateWithBackstops(in Instrument, price int64, seed uint64, quantity int
 			}
 		}
 	}
-	return &Flow{instruments: []Instrument{in}, read: read}
+	return &Flow{instruments: []Instrument{in}, read: read, hasBackstops: quantity != 0}
 }
 
 // next returns the flow's next order or cancel. Time passes only while the book is full.
@@ -85,22 +85,16 @@ func (g *generator) next() step {
 	return s
 }
 
-// moveBackstops returns the steps that renew the backstops, if that is due. A new backstop comes
-// before the cancel of the old one, so that a side is never without one. The renewal also brings
-// the backstops back after a halt or a close.
+// moveBackstops returns the steps that give the backstops their new prices, if that is due.
 func (g *generator) moveBackstops() (steps []step) {
 	if g.backstop == 0 || g.now < g.backstopDue {
 		return nil
 	}
 	g.backstopDue = g.now + backstopEvery
-	for side, old := range g.backstopIDs {
-		s := g.orderOn(book.Side(side), orderflow.Add, generatedDepth+1)
+	for _, side := range []book.Side{book.Buy, book.Sell} {
+		s := g.orderOn(side, opBackstop, generatedDepth+1)
 		s.qty = g.backstop
-		g.backstopIDs[side] = s.id
 		steps = append(steps, s)
-		if old != 0 {
-			steps = append(steps, step{op: opSweep, time: g.now, id: old})
-		}
 	}
 	return steps
 }

@@ -30,6 +30,11 @@ type Options struct {
 	Opened func()
 	// Progress is called every second; it may be nil.
 	Progress func(Progress)
+	// MoveBackstops puts the backstops of a flow at prices, by side. It returns the prices at which
+	// the book has backstops afterwards, even with an error; 0 stands for none. All are in units.
+	MoveBackstops func(ctx context.Context, prices [2]int64, qty int64) (standing [2]int64, err error)
+	// OnBackstopsRefused is called once if the moves keep failing in an open market; it may be nil.
+	OnBackstopsRefused func(error)
 }
 
 // Progress is how far a player has come.
@@ -64,6 +69,8 @@ type player struct {
 	// The step with the time origin is due at the time began. Only Run's goroutine uses them.
 	began  time.Time
 	origin time.Duration
+	// Only Run's goroutine uses the backstops.
+	backstops backstops
 
 	// The session's lock guards the rest.
 	orders
@@ -174,13 +181,24 @@ func (p *player) play(ctx context.Context, steps <-chan step) error {
 			if s.op == opRewind {
 				next, err = false, p.rewind(ctx)
 			} else if err = p.awaitTime(ctx, &s); err == nil {
-				next, err = p.sendBatch(ctx, &s, steps)
+				next, err = p.playDue(ctx, &s, steps)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
+}
+
+// playDue plays a step that is due. It returns true if it has left a further step in s.
+func (p *player) playDue(ctx context.Context, s *step, steps <-chan step) (next bool, err error) {
+	if !p.flow.hasBackstops {
+		return p.sendBatch(ctx, s, steps)
+	}
+	if !p.followBackstops(ctx, s) {
+		return false, nil
+	}
+	return p.sendBatch(ctx, s, nil) // there is no batch, because each step must pass followBackstops
 }
 
 func (p *player) rewind(ctx context.Context) error {

@@ -11,7 +11,7 @@ import (
 // exampleSeed is in a comment of the sample class, so every student can know it.
 const exampleSeed = "a long random text"
 
-// backstopLots is the most that an OUCH order for shares may have.
+// backstopLots is far more than the teams of a class can afford.
 const backstopLots = 999_999
 
 // sizeBackstop gives a generated flow its backstops, if the firms compete in a ranking. Price bands
@@ -43,3 +43,9 @@ func (f *File) sizeBackstop(flow *Flow) error {
 	flow.backstop = min(units/in.Lot, backstopLots) * in.Lot
 	return nil
 }
+
+// HasBackstops reports whether the flow keeps backstops in the book.
+func (flow *Flow) HasBackstops() bool { return flow.backstop != 0 }
+
+// Decimals returns the decimals of the flow's instrument.
+func (flow *Flow) Decimals() book.Decimals { return flow.instrument.Decimals }

@@ -12,8 +12,9 @@ import (
 )
 
 // Opening keeps clients waiting while a demo gives its firms their funds and keys, and builds the
-// opening book. The demo keeps a file for that time, which names the OUCH accounts that build the
-// book. Every question looks for the file, so all replicas open at the moment of its removal.
+// opening book. The demo keeps a file for that time, which names the OUCH accounts and the API
+// key that build the book. Every question looks for the file, so all replicas open at the moment of
+// its removal.
 //
 // A nil Opening is open. Any goroutine may call the methods.
 type Opening struct {
@@ -49,7 +50,7 @@ func (o *Opening) IsOpen() bool {
 	return o.open.Load()
 }
 
-// Holds reports whether the login of an OUCH account has to wait.
+// Holds reports whether the login of an OUCH account, or a request with an API key, has to wait.
 func (o *Opening) Holds(username string) bool {
 	return !o.IsOpen() && !slices.Contains(o.builders, username)
 }

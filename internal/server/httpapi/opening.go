@@ -13,9 +13,10 @@ const openingTimeout = 5 * time.Second
 const notOpenYet = "the demo is still opening its market"
 
 // awaitOpening delays a client's request until a demo has built its market. If that takes too long,
-// it answers the request with status 503 and returns false.
+// it answers the request with status 503 and returns false. A request with the key that
+// builds the opening book does not wait.
 func (h *Server) awaitOpening(c *fasthttp.RequestCtx) bool {
-	if h.r.Opening.IsOpen() {
+	if h.r.Opening.IsOpen() || !h.r.Opening.Holds(string(c.Request.Header.Peek("CB-ACCESS-KEY"))) {
 		return true
 	}
 	deadline := time.Now().Add(openingTimeout)
