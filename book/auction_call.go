@@ -16,7 +16,8 @@ import (
 func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
 // bindsToAuction is like forAuction, but for the time in force in a request, which has not been
-// validated. So it is also true for all unknown values. Before VenueBehaviour, it is always false.
+// validated. So it is also true for all unknown values. Before the cluster version VenueBehaviour,
+// it is always false.
 func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
 	return tif >= OnOpen && rules.hasAuctionOrders()
 }
@@ -33,8 +34,9 @@ func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 }
 
 // phaseReason returns the reject reason if the instrument's phase does not accept an order or
-// replacement with these terms. While a change of phase is deferred, new requests are rejected.
-// Requests that were already waiting for the busy instrument (match_turn.go) are still accepted.
+// replacement with these terms. A change of phase is deferred while a large order is being matched
+// over several commands. New requests are then rejected, but not the requests that were already
+// queued for that instrument (match_turn.go).
 func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
 	case v.frozen() || v.deferred.due && m.turn.request == nil:
@@ -99,10 +101,11 @@ func (m *Market) collect(slot uint32) {
 	}
 }
 
-// release takes an order that was held outside the book, and collects it again as the newest order
-// at the given price. It cancels the order instead if a new price makes it exceed a value limit, or
-// if it has expired. It also cancels an order that a sweep (such as a mass cancel) selects, because
-// the sweep may already have passed the order's new position.
+// release takes an order that has waited for an auction outside the book, and passes it to collect
+// again as the newest order at the given price. It cancels the order instead if it has expired, or
+// if a new price makes it exceed a value limit. It also cancels an order that an unfinished request
+// such as a mass cancel selects, because that request's scan may already be past the order's new
+// position.
 func (m *Market) release(slot uint32, price int64) {
 	if why := m.endingReason(slot); why != NoReason {
 		m.end(slot, why, nil)
@@ -154,8 +157,8 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	return r
 }
 
-// collarInAuction returns the collar for the market orders in an auction. Before
-// IsolationBehaviour, it allows any price.
+// collarInAuction returns the range of prices (the collar) at which market orders may trade in an
+// auction. Before the cluster version IsolationBehaviour, it allows any price.
 func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16) risk.Band {
 	if !rules.collarsAuctions() || planted.Bug("market orders pass the collar in an auction") {
 		return risk.Any
@@ -186,7 +189,8 @@ func (m *Market) Indication(instrument uint16) Indication {
 	return Indication(m.venue.of[instrument].indicated)
 }
 
-// indicate publishes an instrument's indicative price if it has changed, at most once a second.
+// indicate publishes an instrument's indicative price if it has changed. The first price of a call
+// phase or of a trading day is published at once, and later prices at most once a second.
 func (m *Market) indicate(number uint16) {
 	v := m.venue.of[number]
 	if !v.indicationDue(m.counters.time) {

@@ -22,11 +22,11 @@ type ledger struct {
 	lasting        lastingIDs
 	rows           newestRows
 	coverRequired  bool
-	// charges is true once any instrument has had fees. checksAll is true once buying power has
-	// been required, or any instrument has had a MinValue. Neither is ever reset. They let a market
-	// that never used these features skip the checks.
+	// The field charges is true once any instrument has had fees. checksAll is true once buying
+	// power has been required, or any instrument has had a MinValue. Neither is ever reset. They
+	// let a market that never used these features skip the checks.
 	charges, checksAll bool
-	// atOnce describes the latest buy that had to trade a quantity at once, such as a fill-or-kill
+	// atOnce describes the latest buy that canPayAtOnce has checked, such as a fill-or-kill market
 	// order. It matters only during that order's command, so snapshots leave it out.
 	atOnce purchase
 }
@@ -65,7 +65,7 @@ type accountState struct {
 	ParticipantLimits
 	traded risk.Sum
 	// The rate limit counts in whole seconds. The field second is the current second since the Unix
-	// epoch, and passed counts the orders that the limit has allowed in it.
+	// epoch. The field passed counts the orders that the limit has allowed in that second.
 	second, passed int64
 }
 

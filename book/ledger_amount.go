@@ -131,7 +131,8 @@ func (u units) lotsIn(a Amount) int64 {
 
 // requiredFunds returns the buying power that an order needs for the given lots at a price. A sell
 // needs its quantity, in the base currency. A buy needs its value plus the fee at the given rate,
-// in the quote currency. For a Budget order, price is the whole budget.
+// in the quote currency. For a buy of type Budget, the argument price is the most that the whole
+// order may cost.
 func (u units) requiredFunds(k levels.Kind, price, lots int64, rate int32) Amount {
 	switch {
 	case Side(k.Side) == Sell:

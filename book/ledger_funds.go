@@ -10,18 +10,20 @@ import (
 	"exchange/internal/planted"
 )
 
-// A participant is pre-funded from its first deposit on (ledger_transfers.go). Names in the code
-// call that "funded", and call buying power "cover". For a pre-funded participant:
+// A participant is pre-funded from its first deposit on, until an operator ends that state
+// (ledger_transfers.go). Names in the code call that "funded", and call buying power "cover". For a
+// pre-funded participant:
 //
 //  1. A new or replaced order needs enough available balance (fundsReason).
 //  2. An open order has that amount on hold. A triggered stop keeps its hold until it starts to
 //     match.
 //  3. A buy without a limit price has no hold while it matches, so each fill is checked (payable).
-//  4. A trade, a trade cancel and a correction move the balances (settle), and each change produces
-//     a ledger row. For a party that is not pre-funded, the currency's Unfunded changes instead.
+//  4. A trade, a trade cancel and a correction move the balances (ledger.settle), and each change
+//     produces a ledger row. For a party that is not pre-funded, the currency's Supply.Unfunded
+//     changes instead.
 //
 // Two invariants hold between commands. In each balance, 0 <= Hold <= Total. In each currency, the
-// sum of all Totals plus Unfunded equals Deposited.
+// sum of all Totals plus Supply.Unfunded equals Supply.Deposited.
 
 // Balance is a participant's amount of one currency. Hold is the part of Total that is reserved for
 // open orders.
@@ -181,9 +183,10 @@ type leg struct {
 // maxLegs is the number of legs of a trade in which both sides have a fee.
 const maxLegs = 8
 
-// appendLegs appends the legs of a trade: the seller delivers the base, the buyer pays the quote,
-// and both pay their fees. The sequence keeps balances from falling below 0. In particular, the
-// payee receives a fee before it pays a rebate.
+// appendLegs appends the balance changes of a trade: the seller delivers the base currency, the
+// buyer pays the quote currency, and both pay their fees. The sequence keeps balances from falling
+// below 0. In particular, the participant that collects the fees (the payee) receives a fee before
+// it pays a rebate.
 func appendLegs(legs []leg, p *product, s *settlement) []leg {
 	qty, value := p.quantity(s.lots), p.value(uint64(s.price)*uint64(s.lots))
 	base, quote, buyer, seller := p.paidWith[Sell], p.paidWith[Buy], s.parties[Buy], s.parties[Sell]
@@ -205,7 +208,7 @@ func appendLegs(legs []leg, p *product, s *settlement) []leg {
 }
 
 // movedBy reports whether the trade with this match number moves the wallet's balances. If it does
-// not, the trade changes the currencies' Unfunded instead.
+// not, the trade changes Supply.Unfunded of its currencies instead.
 func (w *wallet) movedBy(match uint64) bool { return w.funded && match > w.since }
 
 // involvesFunds reports whether a trade between the parties may move any balance. That is so if
@@ -248,8 +251,8 @@ func (l *ledger) settle(p product, s settlement, sign int64) {
 	}
 }
 
-// reversalLegs returns the legs that undo a trade, followed by the legs of a corrected trade of
-// lots at price. For a trade cancel, lots is 0.
+// reversalLegs returns the balance changes that undo a trade, followed by those of the corrected
+// trade. The arguments price and lots are the corrected values. For a trade cancel, lots is 0.
 func reversalLegs(p product, s settlement, price, lots int64) []leg {
 	legs := appendLegs(nil, &p, &s)
 	for i := range legs {
@@ -260,7 +263,7 @@ func reversalLegs(p product, s settlement, price, lots int64) []leg {
 }
 
 // reversalReason returns the reject reason if the balances do not allow a trade to be corrected to
-// lots at price. For a trade cancel, lots is 0.
+// the given price and number of lots. For a trade cancel, the argument lots is 0.
 func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reason {
 	for _, participant := range s.parties {
 		if w := &l.accounts[participant].wallet; lots != 0 && w.funded && s.match <= w.since {
@@ -270,8 +273,8 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 	legs := reversalLegs(p, s, price, lots)
 	for _, one := range legs {
 		var need Amount
-		// Net all legs of this balance, because buyer, seller and payee may be the same
-		// participant.
+		// Net all changes of this balance, because the buyer, the seller and the collector of the
+		// fees may be the same participant.
 		for _, same := range legs {
 			if same.participant == one.participant && same.currency == one.currency {
 				need = need.Sub(same.amount)
@@ -285,9 +288,9 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 }
 
 // coverReason checks a trade cancel or a correction in a market that requires buying power. If the
-// trade does not move a participant's balances (see movedBy), that participant's legs would change
-// the currency's Unfunded instead. coverReason refuses such a change with NotCovered, except in two
-// cases:
+// trade does not move a participant's balances (see movedBy), that participant's amounts would
+// change the currency's Supply.Unfunded instead. coverReason refuses such a change with NotCovered,
+// except in two cases:
 //
 //   - The participant is exempt from required buying power.
 //   - The participant has become pre-funded since the trade, and Unfunded moves towards 0.
@@ -313,8 +316,8 @@ func (l *ledger) coverReason(legs []leg, match uint64) Reason {
 	return NoReason
 }
 
-// fundsSection returns the snapshot section with the balances and supplies. The state hash includes
-// this section.
+// fundsSection returns the snapshot section with the balances and with each currency's totals
+// (Supply). The state hash includes this section.
 func (l *ledger) fundsSection(participants int) state.Section {
 	return state.Section{Name: "funds", Empty: !l.inUse(), Code: func(c *state.Codec) { l.codeFunds(c, participants) }}
 }

@@ -56,8 +56,8 @@ func (m *Market) rest(slot uint32) {
 	m.place(slot, restingLadder(o), o.Price)
 }
 
-// place puts an order into a ladder at the given price. It adds the order to the counts of open
-// orders and to its participant's exposure.
+// place puts an order into one of its instrument's sorted lists of orders (a ladder), at the given
+// price. It adds the order to the counts of open orders and to its participant's exposure.
 func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.orders.Enqueue(slot, ladder, price, m.counters.index)
 	o := m.order(slot)
@@ -66,8 +66,8 @@ func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.expose(o, 1)
 }
 
-// withdraw undoes place: it takes an order out of its ladder and out of the counts of open orders.
-// The order keeps its slot.
+// withdraw undoes Market.place: it takes an order out of its sorted list (its ladder) and out of
+// the counts of open orders. The order keeps its slot.
 func (m *Market) withdraw(slot uint32) {
 	o := m.order(slot)
 	if trailing.has(o.typ()) && m.orders.waiting(slot) {
@@ -81,8 +81,9 @@ func (m *Market) withdraw(slot uint32) {
 	m.sessions.All[o.Session].OpenOrders--
 }
 
-// dequeue takes an order out of its ladder and out of its participant's exposure. If a scan of the
-// open orders would visit this order next, dequeue first moves the scan to the following order.
+// dequeue takes an order out of its sorted list (its ladder) and out of its participant's exposure.
+// If a scan of the open orders would visit this order next, dequeue first moves the scan to the
+// following order.
 func (m *Market) dequeue(slot uint32) {
 	if len(m.sweeps.asked)|m.ids.Uncarried() != 0 {
 		m.skipInPasses(slot)
@@ -91,7 +92,8 @@ func (m *Market) dequeue(slot uint32) {
 	m.orders.Dequeue(slot, m.counters.index)
 }
 
-// drop cancels an order that is not in any ladder, such as the remainder of an incoming order.
+// drop cancels an order that is in no list of resting or waiting orders, such as the remainder of
+// an incoming order.
 func (m *Market) drop(slot uint32, why Reason) {
 	o := m.order(slot)
 	e := m.orderEvent(Cancelled, slot)
@@ -104,9 +106,9 @@ func (m *Market) drop(slot uint32, why Reason) {
 	m.forget(slot, why)
 }
 
-// end cancels an order that is in a ladder. If the cancel answers a request for this one order, the
-// argument request is that request's client order id, which may be empty. In all other cases, such
-// as an expiry or a mass cancel, it is nil.
+// end cancels an order that rests in the book or waits outside it, such as a stop. If the cancel
+// answers a request for this one order, the argument request is that request's client order id,
+// which may be empty. In all other cases, such as an expiry or a mass cancel, it is nil.
 func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	o := m.order(slot)
 	visible := m.orders.visible(slot)
@@ -128,8 +130,8 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	m.forget(slot, why)
 }
 
-// forget frees the slot of an order that has ended. It first calls keepOutcome, which stores the
-// order's final state and the reason for later requests about the order.
+// forget frees the slot of an order that has ended. It first passes the order and the reason to
+// keepOutcome, which may store the order's final state for later requests about the order.
 func (m *Market) forget(slot uint32, why Reason) {
 	m.keepOutcome(slot, why)
 	if o := m.order(slot); trailing.has(o.typ()) {

@@ -10,9 +10,10 @@ import (
 	"strconv"
 )
 
-// This file has the naive market's limits, funds and trade cancels, written from docs/book.md and
-// docs/funds.md. It keeps no running totals: each check goes through all open orders and all trades
-// of the day. Values are in 1/10,000 of a dollar, so a tick is worth 100.
+// The naive market is a simple second implementation, against which the tests compare Market. This
+// file has its limits, funds and trade cancels, written from docs/book.md and docs/funds.md. It
+// keeps no running totals: each check goes through all open orders and all trades of the day.
+// Values are in 1/10,000 of a dollar, so a tick is worth 100.
 
 const naiveTick = 100
 
@@ -227,8 +228,8 @@ func (n *naive) covered(o, old *naiveOrder) bool {
 	return amount <= n.availableTo(n.firmOf(o), currency, old)
 }
 
-// record applies a change record. It supports only the kinds of record that the random flow
-// generates.
+// record applies a command that carries an encoded change (see Record), such as a deposit. It
+// supports only the kinds of change that the tests generate at random.
 func (n *naive) record(c *Command) {
 	record, last := n.records.Read(c)
 	if !last {

@@ -104,8 +104,9 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 	}
 }
 
-// The reject of a request may crash the replicas too. If that reject is set aside, the request's
-// sequence number must still be consumed.
+// An operator can replace a request that crashes the replicas with its reject (Market.SetAside).
+// That reject may crash them too, and be replaced in the same way. The request's sequence number
+// must then still be consumed.
 func TestARejectThatIsSetAsideRepeatsLess(t *testing.T) {
 	m := asideMarket(knownBehaviour)
 	reject := Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"), Reason: SetAsideByOperator}

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// A day with many client order ids keeps its whole table of ids. Its orders can be found as long as
-// only small days follow it. The next large day makes the market forget all earlier days.
+// After a day with many client order ids, the market keeps that day's whole table of ids. The day's
+// orders can be found as long as all later days have few ids. The next day with many ids makes the
+// market forget all earlier days.
 func TestLargeDaysTakeTurnsWithTheirTables(t *testing.T) {
 	const large = 70_000
 	s, play := afterResets(t, 2)
@@ -200,7 +201,8 @@ func TestPastOrdersKeepTheirTradeCancels(t *testing.T) {
 	}
 }
 
-// A trade cancel also counts for an order whose outcome has moved to disk.
+// The status of an ended order includes a trade cancel even if the order's final state has already
+// moved to disk.
 func TestRecalledOrdersHaveTheirTradeCancels(t *testing.T) {
 	s, play := playAtNewest(t)
 	play("B enter s sell 10@1000; A enter a buy 10@1000")

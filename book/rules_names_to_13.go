@@ -10,14 +10,15 @@ package book
 func (rules rulesVersion) hasNewDay() bool { return rules >= DayBehaviour }
 
 // -------------------------------------------------------------------------------------------------
-// Version 3: shares of the client order ids, and higher bounds.
+// Version 3: each session gets a share of the client order ids, and the limits are higher.
 
-// sharesClientIDs reports whether a session has only a share of the day's client order ids and
-// order details.
+// sharesClientIDs reports whether a session may use only a share of the day's limits on client
+// order ids and on stored optional order fields (details).
 func (rules rulesVersion) sharesClientIDs() bool { return rules >= shareBehaviour }
 
-// hasHigherBounds reports whether the full values of Limits apply, with maxDetails as the bound on
-// order details. In earlier versions, the lower values of Limits.Earlier apply.
+// hasHigherBounds reports whether the full values of Limits apply, with maxDetails as the limit on
+// stored optional order fields (details). In earlier versions, the lower values of Limits.Earlier
+// apply.
 func (rules rulesVersion) hasHigherBounds() bool { return rules >= shareBehaviour }
 
 // -------------------------------------------------------------------------------------------------
@@ -69,10 +70,10 @@ func (rules rulesVersion) flagsUnaskedAsAmended() bool { return rules >= answers
 func (rules rulesVersion) sharesTrailingStops() bool { return rules >= answersBehaviour }
 
 // -------------------------------------------------------------------------------------------------
-// Version 7: the bounds are replicated.
+// Version 7: the limits on orders and client order ids are replicated.
 
-// hasSetBounds reports whether the command SetBounds replaces the bounds of each replica's own
-// Limits.
+// hasSetBounds reports whether the command SetBounds can set the limits on orders and client order
+// ids for all replicas. In earlier versions, each replica takes them from its own Limits.
 func (rules rulesVersion) hasSetBounds() bool { return rules >= BoundsBehaviour }
 
 // -------------------------------------------------------------------------------------------------
@@ -92,8 +93,9 @@ func (rules rulesVersion) keepsOUCHProof() bool { return rules >= ouchProofBehav
 // -------------------------------------------------------------------------------------------------
 // Version 10: change records, and named sections in snapshots.
 
-// hasRecords reports whether the command RecordPart is applied. recordKinds has the first version
-// of each kind of record.
+// hasRecords reports whether the command RecordPart is applied. It carries a part of a Record,
+// which is an encoded change such as a new listing. recordKinds has the first cluster version of
+// each kind of Record.
 func (rules rulesVersion) hasRecords() bool { return rules >= RecordBehaviour }
 
 // -------------------------------------------------------------------------------------------------
@@ -104,11 +106,12 @@ func (rules rulesVersion) hasRecords() bool { return rules >= RecordBehaviour }
 // sends them again after a reset of sequence numbers (session_delivery.go).
 func (rules rulesVersion) carriesReportsOver() bool { return rules >= secondDayBehaviour }
 
-// keepsPastOutcomes reports whether the outcomes of a day's orders stay known after NewDay.
+// keepsPastOutcomes reports whether the final states of a day's ended orders stay known after
+// NewDay.
 func (rules rulesVersion) keepsPastOutcomes() bool { return rules >= secondDayBehaviour }
 
-// keepsDetailsInUse reports whether order details of earlier days stay as long as a report or an
-// outcome refers to them.
+// keepsDetailsInUse reports whether the optional fields (details) of earlier days' orders stay
+// stored as long as a report, or the final state of an order, refers to them.
 func (rules rulesVersion) keepsDetailsInUse() bool { return rules >= secondDayBehaviour }
 
 // copiesExpiriesAtNewDay reports whether drop copies include the orders that expire at the start of
@@ -162,15 +165,16 @@ func (rules rulesVersion) replacesSideField() bool { return rules >= secondDayBe
 // fields.
 func (rules rulesVersion) echoesRequestDetails() bool { return rules >= secondDayBehaviour }
 
-// storesSweepDetails reports whether a snapshot stores the filter of each unfinished mass cancel or
-// other sweep, and the optional fields for its answer.
+// storesSweepDetails reports whether a snapshot stores two more values for each unfinished mass
+// cancel or similar scan of the orders. These are the scan's filter, and the optional fields for
+// its answer.
 func (rules rulesVersion) storesSweepDetails() bool { return rules >= secondDayBehaviour }
 
 // -------------------------------------------------------------------------------------------------
 // Version 12: reference data can change.
 
-// changesReferenceData reports whether records add, change and remove instruments, participants,
-// sessions and operators (reference.go).
+// changesReferenceData reports whether change records (see Record) add, change and remove
+// instruments, participants, sessions and operators (reference.go).
 func (rules rulesVersion) changesReferenceData() bool { return rules >= ReferenceBehaviour }
 
 // countsReferenceChanges reports whether the state counts the changes of reference data.
@@ -192,8 +196,8 @@ func (rules rulesVersion) keepsEndedFeedSilent() bool { return rules >= Referenc
 // market.
 func (rules rulesVersion) haltsWholeMarket() bool { return rules >= ReferenceBehaviour }
 
-// hasActionNotes reports whether the record ActionNote puts any action of an operator into the
-// audit log.
+// hasActionNotes reports whether the change record ActionNote can put any action of an operator
+// into the audit log.
 func (rules rulesVersion) hasActionNotes() bool { return rules >= ReferenceBehaviour }
 
 // keepsLongAuditLog reports whether the audit log keeps actionsKept actions. In earlier versions,

@@ -6,8 +6,8 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// This file applies an OUCH Replace, from secondDayBehaviour on. An order and all its replacements
-// are called a chain.
+// This file applies an OUCH Replace, from the cluster version secondDayBehaviour on. An order and
+// all its replacements are called a chain.
 //
 //  1. An option that the Replace omits gets its value from the chain's Enter. The bits SaidDisplay,
 //     SaidMinQty and SaidConditions (for PostOnly) distinguish an explicit 0 from an omitted
@@ -63,8 +63,8 @@ func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
 }
 
 // replaceChain applies an OUCH Replace to the open order in slot, or returns the reason why it
-// cannot. m.cmd must be a copy of the command, because replaceChain changes it, and its ClientID
-// must be the order's complete new id.
+// cannot. m.cmd must be a copy of the command, because replaceChain changes it. m.cmd.ClientID must
+// be the order's complete new id.
 func (m *Market) replaceChain(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	m.cmd.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)

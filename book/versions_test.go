@@ -41,8 +41,8 @@ func TestReadsWhatTheThirdVersionWrote(t *testing.T) {
 	usesChannels(t, readVersion(t, "v3", keptLimits, len(traits)-1))
 }
 
-// TestReadsWhatTheFourthVersionWrote reads files whose snapshot has the outcomes of the day's
-// orders.
+// TestReadsWhatTheFourthVersionWrote reads files whose snapshot has the final states of the day's
+// ended orders.
 func TestReadsWhatTheFourthVersionWrote(t *testing.T) { doesAsBefore(t, "v4") }
 
 // TestReadsWhatTheFifthVersionWrote reads files of cluster version 2, with two NewDay commands.
@@ -52,8 +52,8 @@ func TestReadsWhatTheFifthVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheSixthVersionWrote reads files in which sessions have shares of the day's client
-// order ids.
+// TestReadsWhatTheSixthVersionWrote reads files in which each session may use only a share of the
+// day's limit on client order ids.
 func TestReadsWhatTheSixthVersionWrote(t *testing.T) {
 	if m := doesAsBefore(t, "v6"); m.Behaviour() != 3 || m.sessions.All[1].Requests() == 0 {
 		t.Errorf("behaviour %d, %d requests of the first session", m.Behaviour(), m.sessions.All[1].Requests())
@@ -68,16 +68,16 @@ func TestReadsWhatTheSeventhVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheEighthVersionWrote reads files in which SetBounds has set bounds below the
-// limits.
+// TestReadsWhatTheEighthVersionWrote reads files in which a SetBounds command has limited the
+// market to less than the table sizes in its Limits.
 func TestReadsWhatTheEighthVersionWrote(t *testing.T) {
 	if b, decided := doesAsBefore(t, "v8").Bounds(); !decided || b != keptBounds {
 		t.Errorf("the bounds are %+v, decided: %v", b, decided)
 	}
 }
 
-// TestReadsWhatTheNinthVersionWrote reads files with forgotten, sealed and recalled client order
-// ids.
+// TestReadsWhatTheNinthVersionWrote reads files with client order ids that have moved to disk, ids
+// that are on their way there, and an id that was read back from disk.
 func TestReadsWhatTheNinthVersionWrote(t *testing.T) {
 	m, morning := doesAsBefore(t, "v9"), name("of the morning")
 	if recalled := m.ids.Look(1, morning.raw()).State; len(m.Forgotten()) != 1 || m.ids.Uncarried() == 0 || recalled != clientid.NotOrder {
@@ -85,7 +85,8 @@ func TestReadsWhatTheNinthVersionWrote(t *testing.T) {
 	}
 }
 
-// TestReadsWhatTheTenthVersionWrote reads files with accepted, refused and unfinished records.
+// TestReadsWhatTheTenthVersionWrote reads files with change records (see Record) that were
+// accepted, refused, or only partly received.
 func TestReadsWhatTheTenthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		keepVersion(t, dir)
@@ -141,8 +142,9 @@ func usesChannels(t *testing.T, m *Market) {
 }
 
 // readVersion decodes the stored files of a version, and returns the market from its snapshot. The
-// last parameter is how many different order features (see traits) the stored orders must at least
-// use. readVersion also calls goesOn, to check that a restored market still works.
+// stored orders must use a minimum number of different order features (see the variable traits),
+// which the last parameter gives. readVersion also calls goesOn, to check that a restored market
+// still works.
 func readVersion(t *testing.T, version string, l Limits, most int) *Market {
 	t.Helper()
 	seen := map[int]bool{}

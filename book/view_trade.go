@@ -8,9 +8,9 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Some fields of Command and Event have a different meaning in each kind, and a view is a method
-// that gives such a field its proper name. This file has the views for fills, for the trade log,
-// and for FIX trade capture.
+// Some fields of Command and Event have a different meaning for each Kind. A view is a method that
+// gives such a field its proper name. This file has the views for fills, for the log of the day's
+// trades, and for FIX trade capture.
 
 // TradeEvents holds the two reports of a trade or of a trade cancel, one for each order. First is
 // the report whose field Resting is true, and At is the index of First in the command's events.
@@ -29,7 +29,8 @@ func (t TradeEvents) Of(side Side) *Event {
 
 // TradesIn yields the trades (Filled) and trade cancels (TradeCancelled) among a command's events,
 // in order. A correction appears as a trade cancel followed by a trade, both with the Code
-// Correction. TradesIn skips drop copies and CarriedOver events.
+// Correction. TradesIn skips drop copies, and reports that are sent again after a reset of sequence
+// numbers (CarriedOver).
 func TradesIn(events []Event) iter.Seq[TradeEvents] {
 	return func(yield func(TradeEvents) bool) {
 		for i := 0; i+1 < len(events); i++ {
@@ -122,9 +123,9 @@ func (e *Event) TradeRequest() TradeRequest {
 		Type: uint8(e.Type), Result: uint8(e.TIF)}
 }
 
-// SetTradeReport stores a report in a CaptureTrades command with the Code CaptureReports. request
-// is the id of the request that the report answers, and position is the report's position in the
-// trade log.
+// SetTradeReport stores a report in a CaptureTrades command with the Code CaptureReports. The
+// argument request is the id of the request that the report answers. The argument position is the
+// report's position in the log of the day's trades.
 func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeReport) {
 	c.ClientID, c.OrigID, c.NextIn = *request, t.ClientID, position
 	c.Price, c.Qty, c.StopPrice, c.Trail = t.Price<<32|t.Qty, int64(t.OutSeq), int64(t.Match), int64(t.Corrects)
@@ -138,8 +139,9 @@ func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeRep
 // reportPosition returns the position in the trade log that SetTradeReport has stored.
 func (c *Command) reportPosition() uint64 { return c.NextIn }
 
-// setSnapshotPlace stores the second and third result of TradeReport: the count of reports in the
-// answer's snapshot of trades, and whether this report is the last of them.
+// setSnapshotPlace stores the second and third result of Event.TradeReport. The answer to a trade
+// capture request begins with a snapshot of the day's trades so far. The argument total is the
+// count of reports in that snapshot, and the argument last is true for the last of them.
 func (e *Event) setSnapshotPlace(total int64, last bool) { e.LastQty, e.Resting = total, last }
 
 // TradeReport returns the report from an event with the Code CaptureReports. The event's ClientID

@@ -9,7 +9,7 @@ import (
 //
 //  1. Propose appends the entry to the leader's own log, and posts a WRITE of it to every confirmed
 //     follower.
-//  2. Each completion raises the follower's acked offset (operation.go).
+//  2. When a WRITE completes, the leader raises that follower's offset peer.acked (operation.go).
 //  3. The leader moves its first undecided offset (FUO) to the offset that a majority has. The
 //     entries before it are committed.
 //  4. The next entry carries that offset to the followers. If none follows, pushCommit writes it.
@@ -89,9 +89,9 @@ func (n *Node) replicate() {
 	n.handOver()
 }
 
-// advanceCommit moves the leader's FUO to the highest offset that a majority of the voters has in
-// memory, counting the leader. The leader steps down if its confirmed followers no longer make a
-// majority.
+// advanceCommit moves the leader's commit offset (FUO) to the highest offset that a majority of the
+// voters has in memory, counting the leader. The leader steps down if it no longer has a majority
+// with the followers that count (see Node.counted).
 func (n *Node) advanceCommit() {
 	if n.role != Leader {
 		return
@@ -129,8 +129,9 @@ func (n *Node) advanceCommit() {
 	}
 }
 
-// quorum reports whether the leader has a majority of voters that meet a condition. It counts
-// itself, and each confirmed and admitted voter for which the function fits returns true.
+// quorum reports whether a majority of the voters meets a condition. It counts the leader, and each
+// follower that counts towards a majority (see Node.counted) and for which the given function
+// returns true.
 func (n *Node) quorum(fits func(*peer) bool) bool {
 	k := 1
 	for _, p := range n.peers {
@@ -154,9 +155,9 @@ func (n *Node) pushCommit() {
 	}
 }
 
-// writeCommit posts a WRITE of the commit offset and its chain checksum to a follower. The follower
-// accepts the offset as soon as its own log has the same chain there. writeCommit returns false if
-// it could not post the WRITE.
+// writeCommit posts a WRITE of the commit offset to a follower, together with the running checksum
+// of the log at that offset. The follower accepts the offset as soon as its own log has the same
+// checksum there. writeCommit returns false if it could not post the WRITE.
 func (n *Node) writeCommit(p *peer) bool {
 	if !n.postLog(p, op{kind: opSmall}, rdmaio.Write, wordCommit, n.inlineWords(n.fuo.Offset, uint64(n.fuo.Chain))) {
 		return false
@@ -165,7 +166,8 @@ func (n *Node) writeCommit(p *peer) bool {
 	return true
 }
 
-// drop stops writing to a follower. If no majority remains without it, this node steps down.
+// drop stops writing to a follower. A leader steps down if no majority remains without that
+// follower. For a candidate, goOnWithout decides what happens.
 func (n *Node) drop(p *peer, why string) {
 	was := p.state
 	if was == unknown {
@@ -186,7 +188,7 @@ func (n *Node) drop(p *peer, why string) {
 }
 
 // cancelLogOps cancels the operations in flight on a peer's log, because this node no longer waits
-// for them. The peer's next grant would not allow those WRITEs anyway.
+// for them. If the peer grants write permission again, that would not cover those WRITEs anyway.
 func (p *peer) cancelLogOps() {
 	if !p.logOps.empty() {
 		_ = p.log.Reset()

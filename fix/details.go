@@ -15,9 +15,9 @@ import (
 // resent reports. The Side of a short sale, the routing fields (routing.go) and a session's echoed
 // tags (listed_tags.go) are stored in the same way.
 //
-//  1. describe collects these fields as a text of tag=value SOH. A repeating group counts as one
-//     field, with groupSeparator between its members. An order is rejected if it has a field that
-//     is neither understood, ignored nor carried.
+//  1. Acceptor.describe collects these fields as a text of tag=value SOH. A repeating group counts
+//     as one field, with groupSeparator between its members. An order is rejected if it has a field
+//     that is neither interpreted, ignored nor carried.
 //  2. submitFields sends the text to the book in Describe commands, just before the order's own
 //     command. The book stores it in the order's "details" (book.Details).
 //  3. To encode a report, detailsOf looks up the details and sorts their fields by tag.
@@ -25,7 +25,7 @@ import (
 //     details into the report in ascending order of tags.
 
 // DetailsSource is an optional interface of a Directory. It gives access to the book's table of
-// order details. Without it, reports do not return carried fields such as Account.
+// orders' optional fields (their details). Without it, reports do not echo fields such as Account.
 type DetailsSource interface {
 	// Details returns an order's optional fields. The argument is the result of book.Event.Details.
 	// The second result is false if the book has dropped these details.
@@ -93,10 +93,11 @@ func currencyOf(market InstrumentTable) string {
 	return "USD"
 }
 
-// describe submits the carried fields of a new order or a replace request, which the order's
-// reports must repeat. It must be called before the request's own command is appended. The first
-// result is book.Described if there are such fields, and 0 otherwise. The second result is the tag
-// of the first field that is unsupported or cannot be stored, or 0.
+// describe queues Describe commands for the fields of a new order or a replace request that its
+// reports must echo, such as Account. It must be called before the request's own command is
+// appended. The first result is book.Described if there are such fields, and 0 otherwise. The
+// second result is the tag of a field that is unsupported or cannot be stored, or 0 if there is
+// none.
 func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int) {
 	v := a.session.Version
 	text, refused := appendRequestFields(appendShortMark(a.carried[:0], m), m)
@@ -119,16 +120,18 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 	return a.submitFields(text), refused
 }
 
-// requestFields returns the routing fields and echoed fields of a request that is not a new order
-// or a replace request. It silently omits a field that cannot be stored, because such a field must
+// requestFields returns the fields that the answer must repeat, for a request that is not a new
+// order or a replace request. These are the routing fields of the header, and the tags in the
+// session's EchoTags. It silently omits a field that cannot be stored, because such a field must
 // not prevent a cancel.
 func (a *Acceptor) requestFields(m *Message) []byte {
 	text, _ := appendRequestFields(a.carried[:0], m)
 	return text
 }
 
-// appendRequestFields appends a request's routing fields and echoed fields to text. refused is the
-// tag of the first field that cannot be stored, or 0.
+// appendRequestFields appends to text a request's routing fields, and its fields that are listed in
+// the session's EchoTags. The result refused is the tag of the first field that cannot be stored,
+// or 0.
 func appendRequestFields(text []byte, m *Message) (_ []byte, refused int) {
 	keep := func(tag int, value []byte) {
 		if len(value) == 0 {
@@ -152,7 +155,7 @@ func appendRequestFields(text []byte, m *Message) (_ []byte, refused int) {
 }
 
 // appendShortMark appends Side (54) if it is a short sale. The book knows only buy and sell, so the
-// exact Side is stored with the carried fields.
+// exact Side is stored with the fields that reports echo.
 func appendShortMark(text []byte, m *Message) []byte {
 	if side := m.get(tagSide); isShort(side) {
 		text, _ = appendCarried(text, tagSide, side)
@@ -160,9 +163,9 @@ func appendShortMark(text []byte, m *Message) []byte {
 	return text
 }
 
-// appendCarried appends a field to the text of the carried fields. It returns the text unchanged
-// and false if the value contains a NUL, an SOH or a groupSeparator, or if the text would become
-// longer than book.MaxFields.
+// appendCarried appends a field to the text of the fields that reports echo. It returns the text
+// unchanged and false if the value contains a NUL, an SOH or a groupSeparator, or if the text would
+// become longer than book.MaxFields.
 func appendCarried(text []byte, tag int, value []byte) (_ []byte, kept bool) {
 	with := append(append(append(appendUint(text, uint64(tag)), '='), value...), soh)
 	for _, c := range value {
@@ -177,7 +180,8 @@ func appendCarried(text []byte, tag int, value []byte) (_ []byte, kept bool) {
 }
 
 // appendGroup appends one field, or a NumInGroup field with all its members, to the text of the
-// carried fields. If any of them cannot be stored, it returns the text unchanged and false.
+// fields that reports echo. If any of them cannot be stored, it returns the text unchanged and
+// false.
 func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bool) {
 	with = text
 	for i, f := range fields {
@@ -192,9 +196,9 @@ func (m *Message) appendGroup(text []byte, fields []field) (with []byte, kept bo
 	return with, true
 }
 
-// submitFields submits the text of the carried fields, split over as many Describe commands as it
-// needs. The command that the fields belong to must come next. It returns book.Described, which
-// that command must have in its Conditions, or 0 if the text is empty.
+// submitFields submits the text of the fields that reports must echo, split over as many Describe
+// commands as it needs. The command that the fields belong to must come next. The result is
+// book.Described, which that command must have in its Conditions, or 0 if the text is empty.
 func (a *Acceptor) submitFields(text []byte) (described book.Conditions) {
 	for a.carried = text; len(text) > 0; described = book.Described {
 		c := a.command(book.Describe, 0)
@@ -232,8 +236,9 @@ func (v *Version) endOfGroup(m *Message, i int) int {
 // reportField is one field of an order's details: its tag and its position in reportDetails.text.
 type reportField struct{ tag, start, end int }
 
-// reportDetails caches the encoded details (carried fields and optional terms) of the last report.
-// The session's next report often has the same details.
+// reportDetails caches the encoded details of the last report. An order's details are its echoed
+// fields, such as Account, and its optional terms, such as MinQty. The session's next report often
+// has the same details.
 type reportDetails struct {
 	of        detailsKey
 	selfTrade bool          // the order has a self-trade prevention mode
@@ -245,13 +250,14 @@ type reportDetails struct {
 	// bodyAt is the offset of the current report's body in the output buffer. indicatorAt is the
 	// offset at which a drop copy has its CopyMsgIndicator (797). originals.go uses both.
 	bodyAt, indicatorAt int
-	// short is the Side of a short sale, or 0. routing has the routing fields for the header.
-	// echoed has the echoed fields for the end of the body, each with an SOH before it.
+	// The field short is the Side of a short sale, or 0. The field routing has the routing fields
+	// for the header. The field echoed has the fields in the session's EchoTags, for the end of the
+	// body, each with an SOH before it.
 	short           byte
 	routing, echoed []byte
 
-	// echo is the session's EchoTags. copies is set for a drop-copy session, whose reports get no
-	// routing fields.
+	// The field echo is the session's EchoTags. The field copies is set for a drop-copy session,
+	// whose reports get no routing fields.
 	echo   []int
 	copies bool
 }
@@ -266,12 +272,12 @@ type detailsKey struct {
 	slides, describesTerms bool
 }
 
-// noLongerKept replaces the details of an order if the book has dropped them. It is better to
+// noLongerKept replaces an order's optional fields if the book has dropped them. It is better to
 // report a fill without its Account than not to report it.
 const noLongerKept = "58=the order's carried fields are no longer kept\x01"
 
-// detailsOf returns the details of the event's order, ready to be merged into a new report. It
-// encodes them only if they differ from those of the previous report.
+// detailsOf returns the optional fields (details) of the event's order, ready to be merged into a
+// new report. It encodes them only if they differ from those of the previous report.
 func (ctx *EncodeContext) detailsOf(ev *book.Event, instrument *Instrument) *reportDetails {
 	if ctx.details == nil {
 		ctx.details = new(reportDetails)
@@ -351,10 +357,10 @@ func (d *reportDetails) appendUpTo(b []byte, tag int) []byte {
 	return b
 }
 
-// prepare encodes the order's details into d, and sorts their fields by tag. It stores the Side,
-// the echoed fields and the routing fields separately. It drops any other field that an
-// ExecutionReport of this FIX version cannot have. If a tag occurs twice, the carried field wins
-// over the field that detailTerms adds.
+// prepare encodes the order's optional fields into d, and sorts them by tag. It stores the Side,
+// the fields in EchoTags and the routing fields separately. It drops any other field that an
+// ExecutionReport of this FIX version cannot have. If a tag occurs twice, the client's own field
+// wins over the field that detailTerms adds.
 func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	e := encoderOn(append(append(d.text[:0], soh), what.Fields[:strings.LastIndexByte(what.Fields, soh)+1]...))
 	e.detailTerms(ev, what, instrument, ctx)

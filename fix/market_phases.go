@@ -25,15 +25,15 @@ type TradingDay struct {
 	// Extended is set if the current call phase was extended.
 	Extended   bool
 	Indication book.Indication
-	// Low and High are the edges of the collar, or of the price bands if there is no collar.
-	// Reference is the reference price. All three are 0 if the instrument has no collar and no
-	// price band.
+	// Low and High are the edges of the collar: a buy may not be priced above High, nor a sell
+	// below Low. Without a collar, they are the edges of the price bands. Reference is the
+	// reference price. All three are 0 if the instrument has no collar and no price band.
 	Low, High, Reference int64
 }
 
 // TradingDayOf reads an instrument's TradingDay from the market. Instrument 0 stands for the whole
-// market, for which only Point and Phase are set. If the instrument has since got a new number, the
-// result has no prices.
+// market, for which only Point and Phase are set. An instrument gets a new number when its tick or
+// lot size changes. For such an old number, the result has no prices.
 func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	if instrument == 0 {
 		return TradingDay{Point: m.Phase(), Phase: marketPhase(m)}
@@ -57,10 +57,14 @@ func TradingDayOf(m *book.Market, instrument uint16) TradingDay {
 	return d
 }
 
-// marketPhase returns the phase of the whole market. It is continuous trading if any instrument is
-// between its opening and its closing call phase, or if the market has no instruments. Otherwise it
-// is the closing call if any instrument is in that phase, else the opening call if any instrument
-// is in that phase, and else closed. Retired instrument numbers do not count.
+// marketPhase returns the phase of the whole market. It ignores instrument numbers that are no
+// longer in use. The first rule that applies gives the result:
+//
+//  1. Continuous trading, if any instrument is between its opening and its closing call phase, or
+//     if the market has no instruments.
+//  2. The closing call, if any instrument is in that phase.
+//  3. The opening call, if any instrument is in that phase.
+//  4. Closed.
 func marketPhase(m *book.Market) book.TradingPhase {
 	phase := book.PhaseContinuous // the result if the market has no instruments
 	for n := 1; n <= m.NumInstruments(); n++ {
@@ -214,8 +218,8 @@ func (w *entryWriter) callEntry(c callEntry) {
 	}
 }
 
-// eachCallChange compares two lists of call entries, and calls tell for each entry that is gone,
-// new or changed.
+// eachCallChange compares two lists of a call phase's market data entries. It calls the given
+// function for each entry that is gone, new or changed.
 func eachCallChange(before, after []callEntry, tell func(action byte, c callEntry)) {
 	of := func(entries []callEntry, kind byte) (callEntry, bool) {
 		for _, c := range entries {

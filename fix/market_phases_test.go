@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TradingDays makes the hall a PhaseView.
+// TradingDays makes the test market, of the type hall, a PhaseView.
 func (h *hall) TradingDays(instruments ...uint16) (days []TradingDay) {
 	for _, n := range instruments {
 		days = append(days, TradingDayOf(h.market, n))

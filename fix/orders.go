@@ -15,9 +15,10 @@ import (
 //  3. It submits the request's own command, with the order's terms (terms.go). If a value is
 //     invalid, the command gets a Reason, and the book rejects the request.
 //
-// A request like the previous one takes the fast path instead (pattern.go). So if you add a check
-// of a field that is listed in blankTags, add it to pattern_request.go too. If you add a check of a
-// carried field that holds text, exclude that field in carriesAnyText.
+// A request that has the same layout as the previous one takes the fast path instead (pattern.go).
+// So if you add a check of a field that is listed in blankTags, add it to pattern_request.go too.
+// If you add a check of a text field that reports only echo, such as Account, exclude that field in
+// carriesAnyText.
 
 // newOrder turns a NewOrderSingle (D) into an Enter command.
 func (a *Acceptor) newOrder(in *inbound) {

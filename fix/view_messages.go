@@ -38,7 +38,8 @@ func setRejectedType(c *book.Command, msgType []byte) (fits bool) {
 
 func rejectedType(ev *book.Event) []byte { return trimNULs(ev.RefMsgType[:]) }
 
-// setRivalMark stores the value by which a refused second connection recognizes its own Logout.
+// setRivalMark is for the Logout that refuses a second connection to a session that is already
+// logged on. It stores a value by which that connection recognizes the Logout as its own.
 func setRivalMark(c *book.Command, mark uint16) { c.RefTag = mark }
 func rivalMark(ev *book.Event) uint16           { return ev.RefTag }
 
@@ -54,16 +55,16 @@ type definition struct{ instrument, total uint16 }
 func (d definition) pack(c *book.Command)    { c.RefTag, c.Seconds = d.instrument, d.total }
 func definitionOf(ev *book.Event) definition { return definition{ev.RefTag, ev.Seconds} }
 
-// listRange has the first and the last instrument number of a SecurityList. first is 0 if the list
-// is empty.
+// listRange has the first and the last instrument number of a SecurityList. The field first is 0 if
+// the list is empty.
 type listRange struct{ first, last uint16 }
 
 func (r listRange) pack(c *book.Command)   { c.RefTag, c.Seconds = r.first, r.last }
 func listRangeOf(ev *book.Event) listRange { return listRange{ev.RefTag, ev.Seconds} }
 
-// fillFragment stores as many of the ascending instrument numbers in the command as fit into one
-// SecurityList, and returns the rest. The command gets the first and the last number, and in OrigID
-// a bit for each number between them that is not in the list.
+// fillFragment takes ascending instrument numbers, and stores as many of them in the command as fit
+// into one SecurityList. It returns the rest. The command gets the first and the last stored
+// number. Its OrigID gets a bit for each number between them that is not in the list.
 func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 	if len(numbers) == 0 {
 		return nil

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Each channel has its own UserRefNums, so the same UserRefNum can be used in several channels.
-// Every report has the channel of its order. An unanswered request is resent in its own channel.
+// A channel is a value of UserRefIdx. Each channel has its own UserRefNums, so the same UserRefNum
+// can be used in several channels. Every report has the channel of its order. An unanswered request
+// is resent in its own channel.
 func TestChannels(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -53,8 +54,8 @@ func TestChannels(t *testing.T) {
 	}
 }
 
-// A report in one channel does not answer a request with the same UserRefNum in another channel. If
-// that request was lost, the client still resends it.
+// A report in one channel (UserRefIdx) does not answer a request with the same UserRefNum in
+// another channel. If that request was lost, the client still resends it.
 func TestChannelsAreAnsweredApart(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)
@@ -95,8 +96,8 @@ func TestChannelsAreAnsweredApart(t *testing.T) {
 	}
 }
 
-// A client that logs in for new messages only asks for the next UserRefNum of each channel that it
-// will use.
+// A client logs in without a replay of old messages. It must then ask for the next UserRefNum of
+// each channel (UserRefIdx) that it will use.
 func TestChannelsAreAskedFor(t *testing.T) {
 	v := newVenue(t, "alice")
 	a := newClient(v, "alice", 1)

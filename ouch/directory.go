@@ -23,8 +23,8 @@ type Directory interface {
 }
 
 // StreamNames is an optional interface of a Directory. It is needed if a new day can end an
-// account's stream. StreamName must return the id of the new stream before any later event is
-// passed to Deliver.
+// account's stream of messages, and begin one with a new SoupBinTCP session id. StreamName must
+// return the new id before any later event is passed to Acceptor.Deliver.
 type StreamNames interface {
 	// StreamName returns the current value of Account.Stream for a session.
 	StreamName(session uint16) soupbin.Session
@@ -35,7 +35,7 @@ type StreamNames interface {
 // rejects a login's session id or sequence number.
 type Lagging interface {
 	// CaughtUp reports whether the directory has everything that was committed before the first
-	// call of CaughtUp. Each Tick calls it again until it returns true.
+	// call of CaughtUp. Each Acceptor.Tick calls it again until it returns true.
 	CaughtUp() bool
 }
 

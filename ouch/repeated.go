@@ -9,9 +9,9 @@ package ouch
 // and ignores requests that repeat them. It also does this for a login within the same day, because
 // the next day may begin while the resent requests are in transit.
 
-// resendWithin limits the check for a client that missed only messages of the current day. The
-// check ends this many nanoseconds after the login, because later the same UserRefNum may belong to
-// a new request of the next day.
+// resendWithin is for how many nanoseconds after a login the acceptor ignores repeated UserRefNums,
+// if the client missed only messages of the current day. Later, the same UserRefNum may belong to a
+// new request of the next day.
 const resendWithin = 15 * second
 
 // repeats records the UserRefNums of the requests that were answered before the login, and whose
@@ -41,8 +41,9 @@ func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
 	}
 }
 
-// note records the UserRefNum of a report that is being sent, if the report is one of the old
-// messages and answers a request. number is the report's sequence number.
+// note records the UserRefNum of a report that is being sent, if the report answers a request and
+// is one of the messages that the client had missed before its login. The argument number is the
+// report's sequence number.
 func (p *repeats) note(number uint64, r *Report) {
 	if number >= p.end || !r.Type.answersNumber() {
 		return
@@ -54,8 +55,8 @@ func (p *repeats) note(number uint64, r *Report) {
 	a.last = max(a.last, r.UserRefNum)
 }
 
-// has reports whether r repeats a request that has been answered, and updates the channel's range
-// of UserRefNums.
+// has reports whether r repeats a request that has been answered. It also updates the range of
+// answered UserRefNums for the request's channel (UserRefIdx).
 //
 // A client resends in the original order, and before it sends anything new. So a UserRefNum outside
 // the range ends the check for the channel. A Replace is the exception, because a Replace may have

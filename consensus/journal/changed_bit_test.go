@@ -8,15 +8,15 @@ import (
 	"testing"
 )
 
-// piece is a range of bytes in a segment: the header pages, an entry, a mark, or the rest of the
-// file.
+// piece is a range of bytes in a segment: the header pages, an entry, a sync marker, or the rest of
+// the file.
 type piece struct {
 	file     string
 	from, to int64
 	entry    uint64 // index of the entry, or 0 if the piece is not an entry
 }
 
-// pieces divides all segments of a journal into pieces.
+// pieces divides all segments of a journal into byte ranges (see the type piece).
 func pieces(t *testing.T, dir string) (all []piece) {
 	t.Helper()
 	v, err := Inspect(dir, Options{})
@@ -105,8 +105,8 @@ func TestOneChangedBit(t *testing.T) {
 	entries := 0
 	for n := range changes {
 		hit := all[rng.IntN(len(all))]
-		// First damage each piece that is not an entry twice, from the end backwards. The second
-		// change checks the result of the first repair.
+		// First damage each byte range that is not an entry, from the end backwards. Each range is
+		// damaged twice, and the second change checks the result of the first repair.
 		if others := withoutEntries(all); n < 2*len(others) {
 			hit = others[len(others)-1-n/2]
 		}
@@ -127,7 +127,7 @@ func TestOneChangedBit(t *testing.T) {
 		if hit.entry != 0 {
 			entries++
 		} else {
-			all = pieces(t, dirs[0]) // the repair omits a damaged mark, which moves the later pieces
+			all = pieces(t, dirs[0]) // the repair omits a damaged sync marker, which moves the later ranges
 		}
 	}
 	if v, err := Inspect(dirs[0], Options{}); err != nil || v.Last() != other.Last() || v.Ended() != EndClosed {
@@ -138,7 +138,7 @@ func TestOneChangedBit(t *testing.T) {
 	t.Logf("%d records in %d files: %d bits changed, %d of them in records", records, len(fileNames(all)), changes, entries)
 }
 
-// withoutEntries returns the pieces that are not entries.
+// withoutEntries returns the byte ranges that are not entries.
 func withoutEntries(all []piece) (others []piece) {
 	for _, p := range all {
 		if p.entry == 0 {

@@ -15,11 +15,12 @@ import (
 // Open opens the journal in the directory, or creates one there. It recovers in these steps:
 //
 //  1. It reads the segments' headers, from the newest segment back to the oldest.
-//  2. It reads the newest segment to its end. If records are missing that are known to have been
-//     synced, it returns a *Damage. Other data after the last complete record was being written
-//     when the power failed, and is cut off.
+//  2. It reads the newest segment to its end. If entries are missing that are known to have been
+//     synced, it returns a *Damage. Any other data after the last complete entry is an interrupted
+//     write, and is cut off.
 //  3. It begins a new segment at that point, so that the data after it never becomes valid again.
-//  4. If the previous process was killed, it stores the records that are still in the ring.
+//  4. If the previous process was killed, it stores the entries that this process has left in the
+//     ring buffer in shared memory.
 func Open(dir string, o Options) (*Journal, error) {
 	o = o.withDefaults()
 	unlock, err := o.Disk.Lock(dir)
@@ -68,7 +69,7 @@ func (j *Journal) recover() error {
 	after := j.newest
 	h := header{id: after.id, place: place{sequence: after.sequence + 1, start: end, cut: ended == EndLost}}
 	h.session = h.sequence
-	if end.Index == after.start.Index { // the newest segment has no record, so the new one replaces it
+	if end.Index == after.start.Index { // the newest segment has no entry, so the new one replaces it
 		h.cut = h.cut || after.cut && !planted.Bug("cut forgotten with an empty segment")
 		after = j.before(after)
 	}
@@ -140,12 +141,12 @@ func (j *Journal) readEnd() (end consensus.Position, ended End, err error) {
 		return end, ended, err
 	}
 	for _, d := range damages(j.newest, found.gaps) {
-		if d.Last >= d.First { // only missing entries are an error; a damaged mark is not
+		if d.Last >= d.First { // only missing entries are an error; a damaged sync marker is not
 			return end, ended, d
 		}
 	}
 	ended = found.ended(e)
-	if ended == EndKilled { // the ring has the records after this point
+	if ended == EndKilled { // the ring buffer in shared memory has the entries after this point
 		err = j.newest.trim(j.disk, found.at)
 	}
 	return found.end, ended, err

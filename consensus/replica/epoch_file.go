@@ -22,8 +22,9 @@ import (
 const (
 	epochFormat        = 1
 	membersEpochFormat = 2
-	// takeOverEpochFormat marks a file with a takeover. An earlier release must refuse it, because
-	// it would count the old voters.
+	// takeOverEpochFormat marks a file that records a takeover, in which an operator has replaced
+	// the voters. An earlier release must refuse the file, because that release would count the old
+	// voters.
 	takeOverEpochFormat = 3
 )
 
@@ -95,9 +96,9 @@ func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 }
 
 // leaveJournal marks an unused journal as out of date. A replica has such a journal
-// (Config.LeftJournal) if it ran with another Durability before. Without the mark, a later start
-// with that journal would go back to an old state. leaveJournal is called once the replica has the
-// cluster's state.
+// (Config.LeftJournal) if it ran with another Durability before. Otherwise a later start with that
+// journal would go back to an old state. leaveJournal is called once the replica has loaded the
+// cluster's replicated state.
 func (r *Replica) leaveJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		record := &f.Record
@@ -107,9 +108,10 @@ func (r *Replica) leaveJournal() error {
 	})
 }
 
-// skipJournal clears the incarnation in the unused journal (Config.LeftJournal), because this start
-// is counted only in Config.Dir. Otherwise the journal would look like an old copy, even after a
-// start that never got the cluster's state.
+// skipJournal clears the incarnation that is stored with the unused journal (Config.LeftJournal),
+// because this start is counted only in Config.Dir. Otherwise the lower incarnation would make the
+// journal look like an old copy, even if this start never loads the cluster's state. A journal that
+// was already an old copy keeps its incarnation.
 func (r *Replica) skipJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
 		changed = f.Incarnation != 0 && f.Incarnation >= r.start.before

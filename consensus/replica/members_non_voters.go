@@ -15,8 +15,9 @@ import (
 //
 //   - It always starts as a learner, and no voter waits for it at a start or a restart.
 //   - It takes no part in the agreement on epochs, and joins an epoch once the epoch has a leader.
-//   - It releases the entries that the leader has released (durability_release.go). Its own journal
-//     guarantees nothing, because the voters continue without that journal.
+//   - It sends the output of an entry once the leader has found that the entry meets the durability
+//     policy (durability_release.go). Its own journal guarantees nothing, because the voters
+//     continue without that journal.
 //   - No replica fetches a state from it, because its state may be that of a cluster which has
 //     ended.
 //
@@ -24,8 +25,9 @@ import (
 // that:
 //
 //   - Members with different voters do not work together (packages consensus and epoch).
-//   - A journal is not opened with other voters than it was written with (checkVoters).
-//   - No cluster begins while a member answers that votes in a different set of voters
+//   - A journal is not opened if the configuration omits one of its voters, or makes that voter a
+//     non-voter (checkVoters).
+//   - No cluster begins while another member says that it is a voter in a different set of voters
 //     (awaitSeats).
 //
 // After a change of members, the log says who votes (members.go).
@@ -40,7 +42,7 @@ func (c *Config) Seats() (s consensus.Seats) {
 	return s
 }
 
-// votes reports whether this replica is a voter in the newest list that it knows.
+// votes reports whether this replica is a voter in the newest list of members that it knows.
 func (r *Replica) votes() bool { return r.Members().votes(r.cfg.ID) }
 
 // others returns the other members in the newest list that this replica knows.
@@ -57,8 +59,8 @@ func (c *Config) nonVoters() (ids []rdmaio.NodeID) {
 	return ids
 }
 
-// askAll sends queryAsks to all other members in parallel. The result has the zero value for a
-// member that does not answer.
+// askAll asks all other members in parallel about themselves and their cluster (the request
+// queryAsks). The result has the zero value for a member that does not answer.
 func (r *Replica) askAll() []member {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
@@ -72,9 +74,10 @@ func (r *Replica) askAll() []member {
 	return answers
 }
 
-// awaitSeats keeps a voter from founding a cluster while another member answers that votes in a
-// different set of voters. Each of the two may take the other for a non-voter, and would otherwise
-// not wait for it.
+// awaitSeats keeps a voter from founding a cluster while another member says that it is a voter in
+// a different set of voters. Each of the two may regard the other as a non-voter, and would
+// otherwise not wait for it. The check applies only if this replica's configuration has non-voters,
+// and only until the members have been changed.
 func (r *Replica) awaitSeats() error {
 	seats := r.cfg.Seats()
 	if !r.votes() || seats.Count() == len(r.cfg.Members) || r.start.used && !r.cfg.Found {
@@ -101,12 +104,12 @@ func (r *Replica) awaitSeats() error {
 const outlivedEvery = time.Second
 
 // stopIfOutlived runs in a replica without a journal. It stops a non-voter whose voters have begun
-// a new cluster, because the non-voter still has the old cluster's state. It also calls followEpoch
-// while there is no leader or no majority.
+// a new cluster, because the non-voter still has the old cluster's state. While there is no leader
+// or no majority, it also calls followEpoch, to notice if the voters have begun a new epoch.
 //
-// A cluster's founders start before its first entry. So a founder that started after this replica
-// got its first entry has founded another cluster. With journals, package epoch detects a new
-// cluster.
+// The processes that found a cluster start before its first entry. So if a founding process started
+// after this replica got its first entry, it has founded another cluster. With journals, package
+// epoch detects a new cluster instead.
 func (r *Replica) stopIfOutlived() {
 	every := time.NewTicker(outlivedEvery)
 	defer every.Stop()

@@ -27,8 +27,9 @@ import (
 //
 //  1. An acknowledged order is lost only through an operator's command that has listed the loss. No
 //     replica removes an order from its disk.
-//  2. Within one session, no sequence number is used for two orders. A session that was given up
-//     never returns. A session stands for one history of the cluster.
+//  2. Within one session, no sequence number is used for two orders, and a session that was given
+//     up never returns. Here a session stands for one history of the cluster: a restore or a forced
+//     recovery begins a new one.
 //  3. The documented steps bring the cluster back. They are needed only if a fault of a disk, or a
 //     weak policy, may have lost something.
 //
@@ -85,23 +86,23 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-// operator acts on a site, and holds the state of the checks.
+// operator acts on the hosts of one simulated cluster, and holds the state of the checks.
 type operator struct {
 	*site
 	random *rand.Rand
 
 	orders   int                       // the number of orders that were entered so far
-	numbered map[uint64]map[int]string // the released orders, by session and sequence number
+	numbered map[uint64]map[int]string // the acknowledged orders, by session and sequence number
 	session  uint64                    // the session that a leader has served last
 	livedAt  time.Time                 // when the cluster last had a leader
-	// accepted has the loss that was listed for each recovery request which may still be carried
-	// out. The key is the replica to continue from, or 0 for a restore, a takeover or a new
-	// cluster.
+	// accepted has the possible loss that was shown to the operator, for each recovery request that
+	// may still be carried out. The key is the replica to continue from, or 0 for a restore, a
+	// takeover or a new cluster.
 	accepted map[int]listedLoss
 	// risk says why the cluster may need an operator's decision. If it is empty, the cluster must
 	// continue by itself.
 	risk string
-	weak bool // true if a policy below disk may be in effect
+	weak bool // true if a durability policy weaker than DurabilityDisk may be in effect
 	// unplugged is true if a host has lost its power since all replicas last had all orders.
 	unplugged bool
 
@@ -204,7 +205,7 @@ func lives(p *process) bool {
 	return status.Majority && status.Leader != 0
 }
 
-// checkLeader compares the leader's orders with all orders that were released.
+// checkLeader compares the leader's orders with all orders that were acknowledged.
 func (o *operator) checkLeader() {
 	leader := o.leader()
 	if leader != nil {
@@ -248,8 +249,8 @@ func (o *operator) checkLeader() {
 	}
 }
 
-// checkLoss checks that an operator's command has listed the loss of the orders that a new session
-// lacks.
+// checkLoss is called when a recovery has begun a new history of the cluster, which lacks the given
+// number of orders. It checks that an operator's command has warned of that loss.
 func (o *operator) checkLoss(lost uint64) {
 	o.done["new session"]++
 	if lost > 0 {
@@ -407,8 +408,8 @@ func (o *operator) followTheManual() {
 }
 
 // startAgain starts a replica that has ended, after making the correction that its error asks for.
-// A replica that still runs in a cluster which the others have replaced reports that in
-// Status.Foreign, and is stopped first.
+// A replica may also still run in an old cluster, while the others have begun a new one. It reports
+// that in Status.Foreign, and startAgain stops it first.
 func (o *operator) startAgain(h *host) {
 	if p, leader := h.process.Load(), o.leader(); p != nil && leader != nil && p.replica.running.Load() && !lives(p) &&
 		len(p.replica.Status().Foreign) > 0 && leader.replica.CheckCluster(p.replica.ClusterID()) != nil {

@@ -10,16 +10,17 @@ import (
 	"exchange/internal/planted"
 )
 
-// An operator can continue a cluster with ContinueFrom or with a takeover. Either way, the cluster
-// continues from one member's journal. So both use the same calculation: Survivors shows what each
-// member has, and MayBeLost shows what the others have beyond the chosen member.
+// An operator can force a stopped cluster to continue, either with the same voters (ContinueFrom)
+// or with new voters (a takeover). Either way, the cluster continues from one member's journal. So
+// both use the same calculation: Survivors shows what each member has, and MayBeLost shows what the
+// others have beyond the chosen member.
 
 // Choice is a way to continue a cluster that does not continue by itself.
 type Choice struct {
 	// From is the member whose journal is continued.
 	From int `json:"from"`
-	// TakeOver has the new voters if the choice is a takeover. It is 0 if the choice is
-	// ContinueFrom.
+	// TakeOver has the new voters if the choice is a takeover, which replaces the voters. It is 0
+	// if the choice is a call of ContinueFrom.
 	TakeOver consensus.Seats `json:"take_over,omitempty"`
 }
 
@@ -74,7 +75,7 @@ func majorityOf(voters, some consensus.Seats) bool {
 }
 
 // nonVoterIsAhead reports whether a non-voter's journal goes further than that of every running
-// voter. Only a takeover keeps its entries then.
+// voter. Only a takeover can then preserve the non-voter's additional entries.
 func (s Survivors) nonVoterIsAhead() bool {
 	longest := s.Longest()
 	return longest.NonVoter && !planted.Bug("only the voters are looked at") &&

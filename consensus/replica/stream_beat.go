@@ -2,13 +2,14 @@ package replica
 
 import "exchange/internal/planted"
 
-// A firewall may block only the connections from a member to the leader. The leader then still
-// reads the member's heartbeat counter, but the member cannot even report that it has closed its
-// stream. To detect this, a member with a stream regularly WRITEs a beat into the leader's memory.
-// The leader ends the stream if none of the member's control words changes for
+// A member passes its clients' requests to the leader in a stream (stream.go). A firewall may block
+// only the connections from the member to the leader. The leader then still reads the member's
+// heartbeat counter, but the member cannot even report that it has closed its stream. To detect
+// this, a member with a stream regularly WRITEs a counter, called a beat, into the leader's memory.
+// The leader ends the stream if neither the beat nor the member's other control words change for
 // Config.StreamSilence. The member's client sessions then count as disconnected.
 //
-// A beat is one word with the member's incarnation and a counter. Earlier versions of the program
+// A beat is one word with the member's incarnation and the counter. Earlier versions of the program
 // write no beat. The leader ends the stream of such a member only if it has never received the
 // member's request for that stream either (see the type wish).
 
@@ -24,8 +25,9 @@ func (s *Streams) countBeats(passed int64) {
 	}
 }
 
-// writeBeat writes this member's beat to the leader, if the beat has changed and the member wants a
-// stream.
+// writeBeat writes this member's beat counter to the leader, to show that its WRITEs still arrive.
+// It does so only if the counter has changed, and the member wants a stream for its clients'
+// requests.
 func (s *Streams) writeBeat(l *streamLink) {
 	beat := s.r.start.number<<beatShift | uint64(s.own.beats)
 	if s.own.wish.open() && l.copy.beat != beat && l.ready() &&
@@ -49,9 +51,10 @@ func (s *Streams) watchWrites(passed int64) {
 	}
 }
 
-// writesMissing reports whether the given stream of a member must end because no WRITE has arrived
-// for Config.StreamSilence. For a member that writes no beat, that is so only if its request for
-// the stream has never arrived at this leader.
+// writesMissing reports whether the given request stream of a member must end because no WRITE has
+// arrived for Config.StreamSilence. An earlier version of the program writes no beat counter, so it
+// may rightly be silent. Its stream ends only if its request to open the stream has never arrived
+// at this leader.
 func (s *Streams) writesMissing(m *source, number uint64) bool {
 	if m.noWriteFor < s.silence() || planted.Bug("a member that is read has a stream") {
 		return false

@@ -8,24 +8,27 @@ import (
 	"exchange/rdmaio"
 )
 
-// A record should not wait until a sleeping loop wakes up by itself. So a member's WRITE wakes the
-// leader. When the entry with the record is committed, the leader pushes the commit offset to that
-// member, and wakes the member with a WRITE of wordPushed. The other members learn of the commit in
-// the usual way.
+// A member WRITEs its clients' requests to the leader, each in one record (stream.go). A request
+// should not wait until a sleeping loop wakes up by itself. So a member's WRITE wakes the leader.
+// When the entry with the request is committed, the leader writes the commit offset to that member,
+// and wakes the member with a WRITE of wordPushed. The other members learn of the commit in the
+// usual way.
 
-// waking is the way in which a WRITE to the memory for streams wakes the loop.
+// waking is the way in which the loop is woken by a WRITE to the memory for the members' request
+// streams.
 type waking uint8
 
 const (
-	wakingNone     waking = iota // WRITEs wake nobody, so the loop polls every streamNap
+	wakingNone     waking = iota // WRITEs wake nobody, so the loop polls; see streamNapsFor
 	wakingByBell                 // the writer wakes the loop through rdmaio.Ringer
 	wakingByNotice               // the transport wakes the loop through rdmaio.Notifier
 )
 
 const (
 	streamNap = 50 * time.Microsecond
-	// streamNapsFor is for how many ns after the last stream activity a loop keeps its sleeps as
-	// short as streamNap.
+	// streamNapsFor is for how many ns after the last activity on a request stream a loop that no
+	// WRITE can wake limits its sleeps to streamNap. Replica.unattended also uses it, as the time
+	// for which streams and elections must have been quiet.
 	streamNapsFor = int64(time.Second)
 )
 
@@ -38,8 +41,8 @@ func (g *rings) findWaking(r *Replica) {
 	}
 }
 
-// proposed records that the records just taken are in the entry with this index, so that push
-// notifies their members of its commit.
+// proposed notes that the members' requests that the leader has just taken are in the entry with
+// this index. Streams.push then notifies those members of the entry's commit.
 func (s *Streams) proposed(index uint64) {
 	t := &s.all
 	for i := range t.sources {
@@ -54,8 +57,8 @@ func (s *Streams) proposed(index uint64) {
 	}
 }
 
-// push notifies members when entries with their records are committed. It runs before the leader
-// applies those entries.
+// push notifies members when entries with their clients' requests are committed. It runs before the
+// leader applies those entries.
 func (s *Streams) push() {
 	t := &s.all
 	if !t.pushDue || s.rings == nil {
@@ -77,8 +80,9 @@ func (s *Streams) push() {
 	s.rings.complete()
 }
 
-// sum returns a value that changes when a member writes its wish, its end or a pushed commit. If
-// two changes cancel each other out, the loop only notices them one sleep later.
+// sum returns a value that changes when a peer writes one of three control words: its request for a
+// stream, the end offset of its stream, or a commit index. If two changes cancel each other out,
+// the loop only notices them one sleep later.
 func (g *rings) sum() (sum uint64) {
 	for _, l := range g.peers {
 		sum += g.control(l.id, wordWish)<<32 + g.control(l.id, wordEnd) + g.control(l.id, wordPushed)
@@ -86,9 +90,9 @@ func (g *rings) sum() (sum uint64) {
 	return sum
 }
 
-// beginTurn records the control words that this turn sees. A change counts as work, so that the
-// loop keeps polling for a moment. The reason is that a control word may arrive before the record
-// or the commit offset that it announces.
+// beginTurn notes the peers' control words at the beginning of an iteration of the loop. A change
+// counts as work, so that the loop keeps polling for a moment. The reason is that a control word
+// may arrive before the request or the commit offset that it announces.
 func (s *Streams) beginTurn() {
 	if s.rings == nil {
 		return
@@ -103,7 +107,8 @@ func (s *Streams) beginTurn() {
 func (s *Streams) active(now int64) bool { return s.own.open && now-s.activeAt < SpinFor }
 
 // expectsWrite reports whether a client may be waiting for this loop to notice a WRITE. A follower
-// waits for the commit of its own records, and a leader for other members' records.
+// waits for the commit of the requests that it has passed to the leader. A leader waits for other
+// members' requests.
 func (s *Streams) expectsWrite() bool {
 	if !s.r.lead.current {
 		return s.own.kept < s.own.end
@@ -130,7 +135,7 @@ func (s *Streams) sleep(nap time.Duration) {
 		defer atomic.StoreUint64(bell, 0)
 	}
 	switch {
-	case g.sum() != s.seen: // a WRITE has arrived during this turn
+	case g.sum() != s.seen: // a WRITE has arrived during this iteration of the loop
 		park.Cancel()
 	case g.waking == wakingByBell:
 		park.SleepOn(bell, Now()+int64(nap))

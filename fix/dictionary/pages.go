@@ -126,8 +126,9 @@ func (m *message) versionsOf(tag int) (mark, text string) {
 	return mark, text
 }
 
-// carriedFields returns the carried fields in the form of a message, so that fieldList can print
-// them. A version has such a field only if its messages D, G and 8 all have it.
+// carriedFields returns the order fields that reports only echo, such as Account. It returns them
+// in the form of a message, so that fieldList can print them. A FIX version has such a field only
+// if its messages D, G and 8 all have it.
 func (t *table) carriedFields() *message {
 	c := &message{versions: "245", body: map[byte][]element{}, says: t.carried}
 	for _, v := range versions {

@@ -11,10 +11,11 @@ func (r *Replica) continuedAt() int64 {
 	return r.history.UnixNano()
 }
 
-// continueHistory switches the replica to the history that began at the given time. It does nothing
-// if that is already the current history. In a new history, the feed session and the OUCH sessions
-// get new ids, so that clients cannot confuse them with the sessions of the lost history.
-// continueHistory is called before the loop starts.
+// continueHistory switches the replica to the history that began at the given time, with a restore,
+// a forced recovery or a takeover. It does nothing if that is already the current history. In a new
+// history, the feed session and the OUCH sessions get new ids, so that clients cannot confuse them
+// with the sessions of the lost history. continueHistory is called before the replica's main loop
+// starts.
 func (r *Replica) continueHistory(history time.Time) {
 	if history.Equal(r.history) {
 		return

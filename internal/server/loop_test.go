@@ -13,8 +13,8 @@ import (
 	"exchange/testnet"
 )
 
-// testLoop replaces the loop in tests that run the turns themselves. Do queues a function, and
-// serve runs it.
+// testLoop replaces the replica's main loop in tests that run its iterations themselves. The method
+// Do queues a function, and the method serve runs it.
 type testLoop struct {
 	*replica.Replica // nil: only the methods that testLoop defines may be called
 	requests         chan func()

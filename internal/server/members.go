@@ -39,7 +39,8 @@ func (m *members) version() uint64 {
 }
 
 // prepareMembers chooses the members and the ports with which the replica starts, and stores them
-// in r.cfg. It must be called before Open calls Config.Host.
+// in r.cfg. With the setting join, it leaves them as they are. It must be called before Open calls
+// Config.Host.
 func (r *Replica) prepareMembers() error {
 	cfg := r.cfg
 	cfg.Follow(nil)
@@ -48,7 +49,7 @@ func (r *Replica) prepareMembers() error {
 	}
 	r.members.file = config.Listed(cfg.Members)
 	on, err := cfg.Host()
-	if err == nil && cfg.RolledOut { // with rolled_out, the ports come from the file
+	if err == nil && cfg.RolledOut { // with the setting rolled_out, the ports come from the configuration file
 		founders, err := membership.Founders(&on, r.members.file)
 		cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), func(m config.Member) bool {
 			_, is := membership.Find(founders, m.ID)
@@ -112,7 +113,7 @@ func (r *Replica) publishMembers() (differences []string) {
 
 // reloadMembers takes the members from the configuration file after a SIGHUP, unless the file has
 // the setting join. If the file has new addresses for a member that does not answer, the leader
-// moves that member to them. Every other change of members needs an operator's command.
+// gives that member the new addresses. Every other change of members needs an operator's command.
 func (r *Replica) reloadMembers(fresh *config.Config) {
 	if fresh.Join != "" {
 		return
@@ -156,9 +157,9 @@ func (o operated) MemberDifferences() []string {
 // A restart with the same configuration would fail again.
 var ErrStaysOut = errors.New("this non-voter stays out")
 
-// checkRoom stops a non-voter whose tables are smaller than the limits in effect, because the
-// leader does not lower the limits for a non-voter. A new market is not checked until it has
-// opened, because its limits may still change until then.
+// checkRoom stops a non-voter whose tables are too small for the cluster's committed limits on
+// orders and client order ids. The leader does not lower these limits for a non-voter. A new market
+// is not checked until it has opened, because its limits may still change until then.
 func (r *Replica) checkRoom() {
 	inEffect, committed := r.market.Bounds()
 	own := r.host.limits.Bounds()

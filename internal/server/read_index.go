@@ -9,10 +9,10 @@ import (
 )
 
 // Some reads must see every write that any replica has acknowledged. httpapi/read_index.go
-// describes how that works. This file has the steps that run on the loop.
+// describes how that works. This file has the steps that run on the replica's main loop.
 
-// condition is something for which a goroutine waits in awaitOnLoop. The loop calls the function
-// holds in each turn, and closes the channel met when that function returns true.
+// condition is something for which a goroutine waits in awaitOnLoop. The replica's main loop calls
+// the field holds in each iteration, and closes the channel met when that function returns true.
 type condition struct {
 	holds func() bool
 	until int64 // the deadline, in monotonic ns
@@ -20,7 +20,7 @@ type condition struct {
 }
 
 // awaitOnLoop waits until the given function returns true, and reports whether that happened before
-// the timeout. The function runs on the loop, once in each turn.
+// the timeout. The function runs on the replica's main loop, in each iteration.
 func (r *Replica) awaitOnLoop(timeout time.Duration, holds func() bool) bool {
 	c, met := condition{holds, r.host.monotonic() + int64(timeout), make(chan struct{})}, false
 	running := r.do(func() {
@@ -54,8 +54,8 @@ func (r *Replica) followConditions() {
 }
 
 // ownReadIndex asks a majority to confirm that this replica is still the leader. It then returns
-// the index of the last committed entry, and whether the given login is revoked. It returns nil if
-// this replica does not lead, or if the confirmation does not come in time.
+// the index of the last committed entry, and whether the given operator's login is revoked. It
+// returns nil if this replica does not lead, or if the confirmation does not come in time.
 func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) *replicaapi.ReadIndex {
 	var round uint64
 	var confirmed *replicaapi.ReadIndex

@@ -35,8 +35,9 @@ import (
 // gateways as a real replica, but no goroutine, socket, file or clock of its own. It does all its
 // work inside the caller's calls.
 //
-// The caller also does all communication. It supplies the transport between the replicas, opens
-// client connections with Connect, and copies states with State, Entries and TakeState.
+// The caller also does all communication. It supplies the transport between the replicas, and opens
+// client connections with Connect. It copies the replicated state from one replica to another with
+// the methods State, Entries and TakeState.
 type Virtual struct {
 	r      *Replica
 	loop   *replica.Replica
@@ -59,8 +60,8 @@ type VirtualConfig struct {
 	// If Newest is true, a leader raises the cluster version to the newest one at once. Otherwise
 	// the oldest version stays in effect.
 	Newest bool
-	// EntriesPerTurn limits how many entries are applied in one turn, to simulate a slow state
-	// machine. With 0, the limit is that of a real replica.
+	// EntriesPerTurn limits how many entries are applied in one call of Virtual.Turn, to simulate a
+	// slow state machine. With 0, the limit is that of a real replica.
 	EntriesPerTurn int
 	// Monotonic returns a time that never decreases, in ns. Wall returns the time of day in ns
 	// since the Unix epoch, and may jump.
@@ -129,8 +130,8 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	return v, nil
 }
 
-// Turn runs one turn of the loop. It returns an error if an invariant is violated or the replica
-// has stopped. No method may be called after an error.
+// Turn runs one iteration of the replica's main loop. It returns an error if an invariant is
+// violated or the replica has stopped. No method may be called after an error.
 func (v *Virtual) Turn(now int64) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -178,20 +179,22 @@ func (v *Virtual) FeedSession() string { return v.r.outbox.FeedSession() }
 // Applied returns the log position of the last applied entry.
 func (v *Virtual) Applied() consensus.Position { return v.loop.Progress().Applied }
 
-// HaveState reports whether the replica has a state. A replica that is catching up has none until
-// TakeState succeeds.
+// HaveState reports whether the replica has loaded the replicated state. For a replica that needs
+// another replica's state, it is false until TakeState succeeds.
 func (v *Virtual) HaveState() bool { return v.loop.Progress().HaveState }
 
 // Serving reports whether the replica accepts connections and orders.
 func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 
-// Leads reports whether the replica is the leader and has completed the market's start.
+// Leads reports whether the replica is the leader and has completed the steps with which a new
+// leader starts the market.
 func (v *Virtual) Leads() bool { return v.r.leader.Ready() }
 
 // Holds reports whether the output of applied entries still waits for the durability policy.
 func (v *Virtual) Holds() bool { return v.r.outbox.HeldEntries() > 0 }
 
-// Waiting returns the number of commands in the inbox.
+// Waiting returns the number of commands in the inbox, where the gateways queue them for the
+// replica's main loop.
 func (v *Virtual) Waiting() int { return v.r.entry.Waiting() }
 
 // LastReport returns the sequence number of the session's last message in the report store.
@@ -232,8 +235,8 @@ func (v *Virtual) Entries(index uint64) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// IDFile opens one of the replica's files of older client order ids. The parameter mark identifies
-// the sealed id table that the file contains.
+// IDFile opens one of the files to which the replica has moved older client order ids. Each file
+// contains one table of ids, and the parameter mark identifies that table.
 func (v *Virtual) IDFile(mark uint64) (io.ReadCloser, error) { return v.r.ids.store.Open(mark) }
 
 func (v *Virtual) answer(request string, w io.Writer) error {
@@ -267,7 +270,8 @@ func (v *Virtual) TakeState(state []byte, entries func(index uint64) ([]byte, er
 				return nil, err
 			}
 		} else if !strings.HasPrefix(request, stateRequest+"?") {
-			return nil, errors.ErrUnsupported // no separate pieces: the state includes the stores
+			// the reports and the feed are not fetched separately: the state includes them
+			return nil, errors.ErrUnsupported
 		}
 		return io.NopCloser(bytes.NewReader(answer)), nil
 	})
@@ -331,8 +335,9 @@ func (o simulatedReplica) Edit() (admin.Editor, error) {
 	return simulatedEditor{e}, err
 }
 
-// simulatedEditor is the admin.Editor of a simulation. It proposes only the first batch of a
-// change's records, because it cannot wait for their results.
+// simulatedEditor is the admin.Editor of a simulation. If an operator's change needs several
+// batches of change records, it proposes only the first batch, because it cannot wait for the
+// results.
 type simulatedEditor struct{ *leader.Editor }
 
 func (e simulatedEditor) Decide(records []book.Record) ([]book.Event, error) {
@@ -342,8 +347,9 @@ func (e simulatedEditor) Decide(records []book.Record) ([]book.Event, error) {
 	return nil, errNotAwaited
 }
 
-// ProposeRecord queues the commands that carry a change record, as an operator's change does. It
-// returns false if this replica is not a ready leader, or if the day is changing.
+// ProposeRecord queues the commands that carry one encoded change, such as a new listing (see
+// book.Record). An operator's change takes the same way. ProposeRecord returns false if this
+// replica is not a ready leader, or if the trading day is changing.
 func (v *Virtual) ProposeRecord(parts []book.Command) bool {
 	l := v.r.leader
 	if !l.Ready() || l.DayIsChanging() {

@@ -13,8 +13,9 @@ import (
 // Market follows the feed and maintains its order books. It works in these steps:
 //
 //  1. If Snapshot is set, Market fetches the books, and continues at the snapshot's feed number.
-//     With a Mold, it subscribes to the lines first, and later drops the messages that the snapshot
-//     already includes. Without a Snapshot, Market reads the feed from its first message.
+//     With a Mold, it subscribes to the MoldUDP64 streams first, and later drops the messages that
+//     the snapshot already includes. Without a Snapshot, Market reads the feed from its first
+//     message.
 //  2. Market applies each message to the books, and then calls Handle.
 //  3. It starts again at step 1 if the feed has moved to a new session without ending the old one,
 //     unless a particular session was requested. With a Snapshot, it also starts again if no
@@ -32,16 +33,16 @@ type Market struct {
 	// goroutine can lock Guard to read the books between two messages.
 	Guard sync.Locker
 	// Begun, if not nil, is called with the books at the start, and with the new books each time
-	// Market starts again. next is the feed number of the first message that will be applied to
-	// them. Market keeps these books up to date until it calls Begun again.
+	// Market starts again. The argument next is the feed number of the first message that will be
+	// applied to them. Market keeps these books up to date until it calls Begun again.
 	Begun func(books *depth.Builder, next uint64)
 	// Handle, if not nil, is called with each message and its change, after the message was
 	// applied. The message's bytes are valid only during the call. An error ends Run.
 	Handle func(number uint64, message []byte, change *depth.Change) error
 }
 
-// lostAfter is how long a Market waits for a message that no replica provides, before it fetches a
-// new snapshot.
+// lostAfter is how long a Market waits by default for a message that no replica provides, before it
+// fetches a new snapshot. Soup.NotServedAfter and Mold.LostAfter override it.
 const lostAfter = 2 * time.Second
 
 // Run follows the feed. It returns nil when the session ends, and the context's error when the

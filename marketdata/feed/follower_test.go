@@ -3,7 +3,7 @@ package feed
 import "testing"
 
 // TestAWriterThatPassesTheWakingOn checks that Publish calls the function given to PassOn once if a
-// follower is armed, and not at all otherwise.
+// Follower has asked for a wake-up with Arm, and not at all otherwise.
 func TestAWriterThatPassesTheWakingOn(t *testing.T) {
 	s := NewStore(1 << 20)
 	raised := 0

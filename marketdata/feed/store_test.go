@@ -415,8 +415,8 @@ func ExampleStore() {
 	// no message has this number yet
 }
 
-// TestWholeIsTheEndOfABatch fills a chunk in the middle of a batch. Next must then advance, but
-// Whole must not advance until Publish.
+// TestWholeIsTheEndOfABatch fills a chunk in the middle of a batch. The result of Store.Next must
+// then advance, but that of Store.Whole must not advance until Publish is called.
 func TestWholeIsTheEndOfABatch(t *testing.T) {
 	s := NewStore(0)
 	message := make([]byte, 20)

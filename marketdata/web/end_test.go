@@ -2,9 +2,10 @@ package web
 
 import "testing"
 
-// The session ends right after many trades. A live subscriber that has read nothing yet must get
-// all trades and the last batches. A subscriber whose replay is in progress must get all trades
-// too. For both, the end of the session must come last.
+// The feed session ends right after many trades. A live subscriber that has read nothing yet must
+// get all trades, and the last messages of the channels "level2_batch" and "ticker_batch". A
+// subscriber whose replay is in progress must get all trades too. For both, the end of the session
+// must come last.
 func TestTheEndOfASessionComesLast(t *testing.T) {
 	const trades = 2000
 	v := openWebVenue(t)

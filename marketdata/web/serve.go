@@ -15,9 +15,10 @@ type Source struct {
 	// Feed is the replica's copy of the feed, and Session is the id of that feed session.
 	Feed    *feed.Store
 	Session string
-	// NeedsSession makes the server refuse a resume that names no session, unless it resumes from
-	// sequence number 0. Set it if the same sequence numbers were used for other events, by a lost
-	// site or by a demo before its reset.
+	// NeedsSession makes the server refuse a client's request to resume the feed if the request
+	// names no session, unless it resumes from sequence number 0. Set it if the same sequence
+	// numbers were used for other events before, for example by a data centre that was lost, or by
+	// a demo before its reset.
 	NeedsSession bool
 	// Earlier has the trades and candles of earlier sessions. It is nil if there are none.
 	Earlier *ws.EarlierFigures
@@ -29,9 +30,9 @@ type Source struct {
 	ReferencePrice func(symbol string) int64
 	Instrument     func(symbol string) book.InstrumentSpec
 	MaxQty         func(symbol string) int64
-	// Decided returns the feed number of a recently committed message. It also returns a time of
-	// the replicated log at which no later message existed, in nanoseconds since the Unix epoch.
-	// The feed number is 0 if the market has not started.
+	// Decided returns the feed number of a recently committed message, and a time at which that
+	// message was still the last one. The time is a timestamp of the replicated log, in nanoseconds
+	// since the Unix epoch. The feed number is 0 if the market has not started.
 	Decided func() (number uint64, time int64)
 	// OutOfDate returns an error if the feed may lack committed messages. The error says why. If
 	// OutOfDate is nil, the feed always counts as up to date.

@@ -19,11 +19,12 @@ import (
 // sessions through Config.Earlier.
 type Figures struct {
 	earlier *EarlierFigures
-	present []*history // this session's histories by locate code; nil for an instrument without trades
-	// generation rises with each Clone. A history with a different generation may be shared with a
-	// clone, and must be copied before it is changed.
+	present []*history // this session's trades and candles by locate code; nil for an instrument without trades
+	// generation rises with each Clone. An instrument's data in f.present may be shared with a
+	// clone if it has a different generation. It must then be copied before it is changed.
 	generation uint64
-	// log and cancels belong to the current session (see cancel.go). Either may be nil.
+	// The fields log and cancels hold the trades and the trade cancels of the current session (see
+	// cancel.go). Either may be nil.
 	log     *tradeLog
 	cancels *TradeCancels
 }
@@ -31,7 +32,7 @@ type Figures struct {
 // EarlierFigures holds the trades and candles of the sessions that have ended. It never changes,
 // and any goroutine may use it. A nil value has no trades.
 type EarlierFigures struct {
-	packed func() []*packedHistory // returns the histories by locate code; the first call computes them
+	packed func() []*packedHistory // returns the trades and candles by locate code; the first call computes them
 }
 
 // Pack compresses the trades and candles of the session that Figures.NextSession has ended, and
@@ -87,8 +88,8 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	}
 }
 
-// own returns an instrument's history for writing. It first creates the history, or copies it if a
-// clone may share it.
+// own returns an instrument's trades and candles for writing. It first creates them, or copies them
+// if a clone may share them.
 func (f *Figures) own(locate uint16) *history {
 	for len(f.present) <= int(locate) {
 		f.present = append(f.present, nil)
@@ -179,7 +180,7 @@ func (f *Figures) NextSession() {
 }
 
 // Clone returns a read-only copy of the figures for another goroutine. The copy shares each
-// instrument's history, which f copies before it next changes that history.
+// instrument's trades and candles with f, and f copies them before it next changes them.
 func (f *Figures) Clone() *Figures {
 	f.generation++
 	c := &Figures{earlier: f.earlier, present: slices.Clone(f.present), log: f.log.clone()}
@@ -202,8 +203,8 @@ func (m *Market) Figures() *Figures {
 const writeAtOnce = 64 << 10
 
 // WriteTo writes the figures. The format is the count of locate codes as a little-endian u32, and
-// then two packed histories for each locate code from 0 on. The first covers the earlier sessions,
-// and the second covers the current session.
+// then two values of the type packedHistory for each locate code from 0 on. The first covers the
+// earlier sessions, and the second covers the current session.
 func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 	earlier := f.earlier.all()
 	locates := max(len(earlier), len(f.present), 1)

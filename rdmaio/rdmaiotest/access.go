@@ -150,10 +150,11 @@ func revokeFromNobody(t *testing.T, f *Fabric) {
 	expectError(t, "revoking from the dead", h.pairs[2][0].ModifyAccess(0), nil)
 }
 
-// postBurst posts several WRITEs to consecutive ranges in the region of process 2. count is their
-// number, length is the size of each, and every byte has the value round+1. postBurst then advances
-// the fabric by a number of steps that depends on the round, so that more of the WRITEs have
-// arrived in some rounds than in others. It returns the number of WRITEs posted.
+// postBurst posts several WRITEs to consecutive ranges in the region of process 2. The argument
+// count is their number, the argument length is the size of each, and every byte has the value
+// round+1. postBurst then advances the fabric by a number of steps that depends on the round, so
+// that more of the WRITEs have arrived in some rounds than in others. It returns the number of
+// WRITEs posted.
 func (h *host) postBurst(round, count, length int) (posted int) {
 	for i := range count {
 		src := h.local[i*length:][:length]
@@ -221,7 +222,7 @@ func racingWriter(t *testing.T, f *Fabric) {
 	var stop atomic.Bool
 	var writer sync.WaitGroup
 	refusals, failures := 0, 0
-	writer.Go(func() { // this goroutine is the writer's owner loop
+	writer.Go(func() { // only this goroutine uses the writer's pair and completion queue
 		qp := w.pairs[2][0]
 		var b [8]byte
 		var c [1]rdmaio.Completion

@@ -29,8 +29,9 @@ type Fabric struct {
 	Settle int
 	// Concurrent is true if the suite may call different processes from different goroutines.
 	Concurrent bool
-	// Slowness divides the number of rounds in the longest tests. Set it for emulated processors,
-	// or if a round trip takes many microseconds. 0 means 1.
+	// Slowness divides the number of rounds in the longest tests. A value above 1 also gives a
+	// racing writer more time after each revocation. Set it for emulated processors, or if a round
+	// trip takes many microseconds. 0 means 1.
 	Slowness int
 	// Addresses has the address of each process, if the transport's SetPeer needs one.
 	Addresses map[rdmaio.NodeID]string

@@ -6,11 +6,13 @@ import (
 	"exchange/book/internal/table"
 )
 
-// Store holds the client order ids of the day. New ids go into the present table. Older ids may be
-// in a sealed table or on disk (seal.go).
+// Store holds the client order ids of the day. New ids go into the table in the field present.
+// Older ids may be on disk, or in a sealed table, which is a table that is on its way to disk
+// (seal.go).
 type Store struct {
-	// Limit is how many ids the present table may have, not counting the OUCH ids that AddNumber
-	// adds. Places is the limit for all ids together.
+	// Limit is the number of ids in the present table at which the market refuses new ids. The OUCH
+	// ids that AddNumber adds do not count. Places is the number of ids of both kinds at which
+	// AddNumber stops adding.
 	Limit, Places int
 	present       *Table
 	sealing
@@ -19,12 +21,13 @@ type Store struct {
 // Entry is the part of an open order that belongs to this package.
 type Entry struct {
 	Name ID // the order's current client order id
-	// carriedFrom is the mark of the last sealed table from which the order was carried over. It is
-	// not reset when a slot is reused, so the value may come from an earlier order.
+	// carriedFrom identifies the last sealed table (see seal.go) from which the order's id was
+	// copied to the present table. It is not reset when a slot is reused, so the value may come
+	// from an earlier order.
 	carriedFrom uint64
-	// Number is the table number of the order's first id, under which the order's outcome will be
-	// stored. It may have the flags Amended and Resized. It is 0 if the table has no id of the
-	// order.
+	// Number is the index of the order's first id in the table of ids, called the order's table
+	// number. The order's final state (Outcome) will be stored under it. Number may have the flags
+	// Amended and Resized. It is 0 if the table has no id of the order.
 	Number uint32
 }
 
@@ -51,8 +54,8 @@ func (s *Store) NewDay() {
 	s.sealing.newDay()
 }
 
-// TakeOver adds an open order's current id to the present table, and gives the order its new table
-// number. The table must not have the id yet.
+// TakeOver adds an open order's current id to the present table, and sets the order's new
+// Entry.Number. The table must not have the id yet.
 func (s *Store) TakeOver(session uint16, e *Entry) {
 	k := MakeKey(session, &e.Name)
 	e.Number = s.present.add(s.present.block(k), k, WasOrder, newOrder)
@@ -61,8 +64,8 @@ func (s *Store) TakeOver(session uint16, e *Entry) {
 // Noted returns how many ids in the present table count against Limit.
 func (s *Store) Noted() int { return s.present.count - s.present.numbered + len(s.present.older) }
 
-// Left returns how many more ids Limit allows, after room is reserved for the open orders that must
-// still be carried over from the sealed table.
+// Left returns how many more ids Limit allows. It reserves room for the open orders whose ids must
+// still be copied from the table that is moving to disk.
 func (s *Store) Left() int { return s.Limit - s.Noted() - s.toCarry() }
 
 // Place is the result of Look. It has an id's state, and the position at which the id is or would
@@ -92,7 +95,8 @@ func (s *Store) Look(session uint16, id *ID) (p Place) {
 }
 
 // lookEverywhere is the general path of Look. Besides the present table's blocks, it searches the
-// ids from a snapshot of format 1, the sealed table and the recalled ids.
+// ids from a snapshot of format 1, the table that is moving to disk, and the ids that were read
+// back from disk.
 func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
 	at, known := s.present.find(k, session, id)
 	if known == NeverSeen && s.knows(k) {
@@ -111,16 +115,17 @@ func (s *Store) Foresee(session uint16, id *ID) {
 func (s *Store) AddOrder(p Place) uint32 { return s.present.add(p.block, p.key, WasOrder, newOrder) }
 
 // AddName adds a new id for an existing order, such as the id of a replacement. The second
-// parameter is that order's table number.
+// parameter is that order's Entry.Number.
 func (s *Store) AddName(p Place, order uint32) { s.present.add(p.block, p.key, WasOrder, order) }
 
-// AddRequest adds the id of a request. The second parameter is the table number of the order that
+// AddRequest adds the id of a request. The second parameter is the Entry.Number of the order that
 // the request is about, or 0 if there is no such order.
 func (s *Store) AddRequest(p Place, order uint32) { s.present.add(p.block, p.key, NotOrder, order) }
 
-// AddOver adds an id that leads to the given outcome. This is the id of a rejected order, or of a
-// request about an order that has ended. If the outcome is not in the present table yet, AddOver
-// copies it there. That happens for a rejected order, and for an outcome from an older table.
+// AddOver adds an id that leads to the given final state of an order. This is the id of a rejected
+// order, or of a request about an order that has ended. If that Outcome is not in the present table
+// yet, AddOver copies it there. That happens for a rejected order, and for an Outcome from an older
+// table.
 func (s *Store) AddOver(p Place, over *Outcome) {
 	if over.Number != 0 && over.Number&elsewhere == 0 {
 		s.AddRequest(p, over.Number)
@@ -153,7 +158,7 @@ func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 }
 
 // Numbers returns how many OUCH ids count against the limit of AddNumber. This includes the room
-// that is reserved for such ids from the sealed table.
+// that is reserved for such ids that must still be copied from the table that is moving to disk.
 func (s *Store) Numbers() int { return s.present.numbered + s.numbersToCarry() }
 
 // Locate records an open order's slot, so that Lead finds the order by any of its ids. Without
@@ -164,8 +169,8 @@ func (s *Store) Locate(e *Entry, slot uint32) {
 	}
 }
 
-// End adds an outcome for the order with a table number, and returns it. The caller must set all
-// its fields, and then call Ended.
+// End adds an Outcome, to hold the final state of the order with the given Entry.Number, and
+// returns it. The caller must set all its fields, and then call Ended.
 func (s *Store) End(number uint32) *Outcome { return s.present.addOutcome(number) }
 
 // Ended updates the index by order id, after the caller has filled in the outcome from End.
@@ -193,10 +198,10 @@ func (s *Store) WasOrderLongAgo(session uint16, id *ID) bool {
 	return id[0] != 0 && known == WasOrder && s.present.number(k) == 0
 }
 
-// Lead looks up an id among the recalled ids, in the present table and in the sealed table. If the
-// id's order is open and Locate was called for it, Lead returns its slot. If the id leads to an
-// outcome, Lead returns the outcome, which is valid until the next call. Otherwise it returns 0 and
-// nil.
+// Lead returns what an id refers to. It searches the ids that were read back from disk, the present
+// table, and the table that is moving to disk. If the id's order is open and Locate was called for
+// it, Lead returns its slot. If the id leads to an order's final state, Lead returns that Outcome,
+// which is valid until the next call. Otherwise it returns 0 and nil.
 func (s *Store) Lead(session uint16, id *ID) (slot uint32, r *Outcome) {
 	k, next := MakeKey(session, id), false
 	r = s.recalledAs(k)

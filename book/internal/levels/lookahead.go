@@ -22,8 +22,10 @@ import (
 //  4. the order's level, and its neighbours in the queue.
 //
 // For a new order, the steps prefetch:
-//  1. the head of the hash chain of its client order id, and the instrument's two InBook ladders;
-//  2. the leaf for its price, and the best level of the other side if the order crosses that level;
+//  1. the head of the hash chain of its client order id, and the roots of the instrument's bids and
+//     asks (the two InBook ladders);
+//  2. the leaf for its price in the tree of price levels, and the best level of the other side if
+//     the order crosses that level;
 //  3. the level at its price, and the first order that it will trade with;
 //  4. the order that it will be queued after, and the hash chain of the order that it will trade
 //     with.
@@ -44,15 +46,15 @@ type Ahead struct {
 	Price         int64
 
 	slot uint32 // the order that the request refers to, or another in its hash chain; 0 if unknown
-	// meets is the level that a new order will trade with first, or 0 if there is none. Step 3
-	// replaces it with the slot of that level's first order.
+	// The field meets is the price level that a new order will trade with first, or 0 if there is
+	// none. ForeseeNext replaces it with the slot of that level's first order.
 	meets uint32
-	leaf  *uint32 // points to the leaf's entry for the new order's price
+	leaf  *uint32 // points to the entry for the new order's price in the tree of price levels
 	level uint32  // the level at which the new order would rest; 0 if unknown
 }
 
-// ForeseeChains is prefetch step 1. It prefetches the head of the order's hash chain and, for a new
-// order, the instrument's InBook ladders.
+// ForeseeChains is prefetch step 1. It prefetches the head of the order's hash chain. For a new
+// order, it also prefetches the roots of the instrument's bids and asks.
 func (s *Store) ForeseeChains(a *Ahead) {
 	table.PrefetchOne(s.byName.Head(a.Hash))
 	if a.Enters {
@@ -61,8 +63,9 @@ func (s *Store) ForeseeChains(a *Ahead) {
 	}
 }
 
-// ForeseeOrder is prefetch step 2. For a new order, it prefetches the leaf for its price and the
-// level that it will trade with. For a request, it prefetches the first order in the hash chain.
+// ForeseeOrder is prefetch step 2. For a new order, it prefetches the leaf for its price in the
+// tree of price levels, and the level that it will trade with. For a request about an open order,
+// it prefetches the first order in the hash chain.
 func (s *Store) ForeseeOrder(a *Ahead) {
 	switch {
 	case a.Enters:
@@ -114,7 +117,7 @@ func (s *Store) ForeseeNeighbours(a *Ahead) {
 	case a.slot != 0:
 		o := &s.orders[a.slot]
 		table.Prefetch(unsafe.Pointer(&s.orders[o.Prev]), unsafe.Pointer(&s.orders[o.Next]))
-		// After a cancel, the next new order reuses this slot and writes to its entry in owners.
+		// After a cancel, the next new order reuses this slot and writes to its entry in s.owners.
 		table.Prefetch(unsafe.Pointer(&s.levels[o.Level]), unsafe.Pointer(&s.owners[a.slot]))
 	}
 }

@@ -37,7 +37,7 @@ func KindOf(word uint64) Kind { return *(*Kind)(unsafe.Pointer(&word)) }
 // fixed. Quantities have 32 bits, as in the feed. Invariant: 0 < Open <= Qty while the order rests.
 type Core struct {
 	ID, Ref   uint64
-	Price     int64 // the limit price in ticks; for a budget order, the budget
+	Price     int64 // the limit price in ticks; for the type book.Budget, the amount for the whole order
 	Notional  int64 // the sum of price times quantity over the order's fills
 	Open, Qty uint32
 	Kind
@@ -47,8 +47,8 @@ type Core struct {
 // and the second has the client order id.
 type Order struct {
 	Core
-	// Next and Prev are the slots of the neighbours in the level's queue, or 0 at its ends. Next
-	// also links the free slots and, under older rules, the triggered stops.
+	// Next and Prev are the slots of the neighbours in the price level's queue, or 0 at its ends.
+	// Next also links the free slots and, in older cluster versions, the triggered stops.
 	Next, Prev uint32
 	Level      uint32
 	// FeeBound is the highest fee rate that the order's fills can be charged, in millionths.
@@ -78,10 +78,11 @@ type Terms struct {
 	// Prevented is how many lots self-trade prevention has taken off the order. It is counted only
 	// for OUCH orders.
 	Prevented uint32
-	// Valued is the price at which the entry check valued an order that waits for a trigger or an
-	// auction, if that price was above the order's own price. Otherwise it is 0. The order counts
-	// towards its participant's open value at no less than this price. It is in units of price, not
-	// in ticks. Snapshots and hashes include it only if it is not 0.
+	// Valued is the price at which the risk limits valued the order when it began to wait for a
+	// trigger or an auction. The order counts towards its participant's open value at no less than
+	// this price. Valued is 0 unless that price was above the order's own price, and the
+	// participant had a limit on its open value or day value. It is in units of price, not in
+	// ticks. Snapshots and hashes include it only if it is not 0.
 	Valued uint32
 }
 
@@ -112,7 +113,7 @@ func (s *Store) take() (slot uint32, o *Order) {
 }
 
 // Release frees an order's slot, and removes the order's expiry time and client order id from the
-// indexes. The order must not be in a ladder.
+// indexes. The order must already have been taken out of its price level's queue.
 func (s *Store) Release(slot uint32) {
 	o := &s.orders[slot]
 	if o.Marks&HasTerms != 0 && s.terms[slot].Expire != 0 {

@@ -15,8 +15,8 @@ import (
 	"unsafe"
 )
 
-// ReadAtOnce is how many items a snapshot or a hash of the state processes between two calls of its
-// stop function.
+// ReadAtOnce is the usual number of items that a snapshot or a hash of the state processes between
+// two calls of its stop function. A loop over very small items may use a multiple of it.
 const ReadAtOnce = 128
 
 var errStopped = errors.New("stopped")

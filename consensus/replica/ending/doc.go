@@ -1,7 +1,7 @@
 // Package ending makes sure that clients notice quickly when a process is killed.
 //
 // The kernel closes a dead process's connections only after all its threads have ended and its
-// memory is freed. A thread that waits for a disk delays that, and so does a large memory.
+// memory is freed. That takes long if a thread waits for a disk, or if the process has much memory.
 // Meanwhile clients do not know that the process is dead, and new clients can still connect.
 //
 // CloseFirst therefore starts a watchdog, which the code and ps call the keeper. It is a second

@@ -19,8 +19,8 @@ func stoppedAt(id int, index uint64) *Member {
 	return New(Config{ID: id, Members: three, Policy: Disk}, record, consensus.Position{Index: index})
 }
 
-// countsAfterALateMount reports whether the journal of replica 2 still counts after that replica
-// has started once without its disk, while replica 1 was waiting.
+// countsAfterALateMount reports whether the cluster can still continue from the journal of replica
+// 2 after that replica has started once without its disk. Replica 1 was waiting during that start.
 func countsAfterALateMount() bool {
 	other, real := stoppedAt(1, 5), stoppedAt(2, 5)
 	empty := New(Config{ID: 2, Members: three, Policy: Disk, Directory: 20, Ran: true}, Record{}, consensus.Position{})

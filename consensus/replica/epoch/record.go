@@ -19,8 +19,9 @@ type Epoch struct {
 	Origin
 }
 
-// Origin names the cluster, and the history of that cluster, that an epoch belongs to. The members
-// agree on it together with the base.
+// Origin names the cluster that an epoch belongs to, and the history of that cluster. A new history
+// begins whenever an operator forces the cluster to continue. The members agree on the Origin
+// together with Epoch.Base.
 type Origin struct {
 	// Founded is the cluster id, which the cluster got with its first epoch (Member.MayFound). It
 	// is 0 if the id is not known. The id is needed because the same members may begin a new
@@ -31,7 +32,7 @@ type Origin struct {
 	// such as a backup or a state that an operator chose. It is a time as passed to Member.Now, or
 	// 0 if that never happened.
 	History uint64 `json:"history,omitempty"`
-	// TakeOver is the last takeover in this history or before it.
+	// TakeOver says how an operator last replaced the voters, in this history or in an earlier one.
 	TakeOver TakeOver `json:"take_over,omitzero"`
 }
 
@@ -43,55 +44,62 @@ func (o Origin) another(than Origin) bool {
 // Record is what a member stores on disk. The host must sync a changed Record before it sends the
 // member's next messages.
 type Record struct {
-	// Directory is the directory number, which rises with each new directory of this member. It is
-	// 0 if this directory has not taken part yet, or not since another directory replaced it.
+	// Directory numbers this member's data directory, so that the others notice if the directory is
+	// lost. The number rises with each new directory. It is 0 if this directory has not taken part
+	// in the cluster yet, or not since another directory replaced it.
 	Directory uint64 `json:"directory"`
-	// Fresh is set if the member has promised nothing under its current directory number.
+	// Fresh is set if the member has made no Paxos promise under the current value of Directory.
 	Fresh bool `json:"fresh,omitempty"`
 	// Begun is the latest epoch that is known to have begun.
 	Begun Epoch `json:"begun"`
-	// Log is the number of the epoch that the journal belongs to. The journal contains the base of
-	// that epoch, and may have entries of that epoch after the base. Log is 0 if the journal does
-	// not count, because it is empty or a restored backup.
+	// Log is the number of the epoch that the journal belongs to. The journal reaches the position
+	// at which that epoch begins (Epoch.Base), and may have entries of that epoch after it. Log is
+	// 0 if the journal is not part of the cluster's history, because it is empty or a restored
+	// backup.
 	Log uint64 `json:"log"`
 	// Fetched is set if the journal may have entries that were fetched from other members. Such a
 	// journal is not a restored backup, even if Log is 0.
 	Fetched bool `json:"fetched,omitempty"`
-	// Stale is set if the journal may lack entries that this member once stored. The journal then
-	// does not count until the member has joined an epoch again.
+	// Stale is set if the journal may lack entries that this member once stored. Until the member
+	// has joined an epoch again, the journal does not count when the members choose where to
+	// continue.
 	Stale bool `json:"stale,omitempty"`
-	// Ends, if not nil, is the base of the epoch Log. The journal still has entries of an earlier
-	// epoch after that base, and the host must set them aside.
+	// Ends, if not nil, is the position at which the epoch with the number Log begins. The journal
+	// still has entries of an earlier epoch after that position. The caller must move them out of
+	// the journal.
 	Ends *consensus.Position `json:"ends,omitempty"`
-	// Yields is not nil if this member has missed takeovers. It says where they branched off from
-	// this member's history. The host must set aside the journal's entries after that base.
+	// Yields is not nil if this member has missed takeovers, in which an operator replaced the
+	// voters. It has the log position at which they branched off from this member's history. The
+	// caller must move the later entries out of the journal.
 	Yields *Fork `json:"yields,omitempty"`
 	// Entered is the latest epoch in which this member has run. Since is the time at which the
 	// member last started in that epoch.
 	Entered uint64 `json:"entered"`
 	Since   uint64 `json:"since,omitempty"`
-	// Released is the index of an entry that this member has released in the epoch Begun. The
-	// member may have released later entries too.
+	// Released is the index of an entry whose answers this member was allowed to send to clients,
+	// in the epoch in the field Begun. The same may be true of later entries.
 	Released uint64 `json:"released,omitempty"`
-	// Promised, Accepted and Value are the Paxos state for the epoch after Begun: the highest
-	// promised ballot, the last accepted ballot, and the base that was accepted under it.
+	// Promised, Accepted and Value are the Paxos state for the next epoch. They are the highest
+	// promised ballot, the last accepted ballot, and the Epoch.Base that was accepted under that
+	// ballot.
 	Promised Ballot             `json:"promised,omitempty"`
 	Accepted Ballot             `json:"accepted,omitempty"`
 	Value    consensus.Position `json:"value"`
 	Origin                      // the origin that was accepted with Value
-	// If Logged is set, Policy is the policy that the journal's last entry names. Otherwise it is
-	// the weakest policy that this member was configured with during the epoch Log.
+	// Policy is a durability policy. If Logged is set, it is the policy recorded in the journal's
+	// last entry. Otherwise it is the weakest policy that this member was configured with during
+	// the epoch with the number Log.
 	Policy Policy `json:"policy"`
 	Logged bool   `json:"logged,omitempty"`
 	// Broken is set if entries may be missing at the end of the journal.
 	Broken bool `json:"broken,omitempty"`
-	// Others has the highest directory number of each other member.
+	// Others has the highest known value of the field Directory for each other member.
 	Others map[int]uint64 `json:"others,omitempty"`
-	// Stored has a recent last index of each other member's journal, in the epoch Begun. A member
-	// that later shows a shorter journal has an old copy of its directory.
+	// Stored has a recent last index of each other member's journal, in the latest epoch (the field
+	// Begun). A member that later shows a shorter journal has an old copy of its directory.
 	Stored map[int]uint64 `json:"stored,omitempty"`
-	// Logs has the latest Log of each other member in this history. A member that later shows an
-	// earlier Log has an old copy of its directory.
+	// Logs has the highest known value of the field Log for each other member, in this history. A
+	// member that later shows a lower value has an old copy of its directory.
 	Logs map[int]uint64 `json:"logs,omitempty"`
 }
 

@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	// realtimeFor is how long the loop keeps real-time priority after Hurry, in ns. It is several
-	// times as long as a change of leader takes. It must not be much longer, because the loop may
-	// be waiting for an ordinary thread that it keeps from running.
+	// realtimeFor is how long the loop keeps real-time priority after Hurry, in ns, unless Calm
+	// ends it earlier. It is several times as long as a change of leader takes. It must not be much
+	// longer: the loop may be waiting for an ordinary thread, and real-time priority can keep that
+	// thread from running.
 	realtimeFor = int64(2 * time.Millisecond)
 	// slice is the loop's time slice as an ordinary thread, in ns. It is the shortest that the
 	// scheduler accepts.
@@ -21,8 +22,8 @@ const (
 	schedNormal, schedRR, schedBatch, schedIdle = 0, 2, 3, 5
 
 	loopPriority = 1 // the lowest real-time priority
-	// watchPriority is higher, so that a real-time loop cannot take the processor from the Watch
-	// thread of another replica.
+	// watchPriority is the priority of the thread of a Watch. It is higher than loopPriority, so
+	// that the real-time loop of another replica cannot take the processor from that thread.
 	watchPriority        = 2
 	schedFlagResetOnFork = 1 // threads that the runtime starts from this thread are ordinary
 	timerSlack           = 1 // in ns; the kernel's default would make each sleep 50 µs longer
@@ -79,7 +80,7 @@ func (t *Turns) Hurry(now int64) {
 }
 
 // Turn ends the real-time priority when its time is over, and costs system calls only then. The
-// loop calls it on its own thread at the beginning of each turn. now is in ns.
+// loop calls it on its own thread at the beginning of each iteration. The argument now is in ns.
 func (t *Turns) Turn(now int64) {
 	if until := t.until.Load(); until != 0 && now > until {
 		t.end(now)
@@ -111,7 +112,7 @@ func (t *Turns) settle() {
 }
 
 // makeCallerRealtime makes the calling thread permanently real-time, if real-time priority is
-// configured. It is for the thread of a Watch, not for the loop's thread.
+// configured and the system allows it. It is for the thread of a Watch, not for the loop's thread.
 func (t *Turns) makeCallerRealtime() {
 	if own, err := ordinaryAttributes(0); err == nil && fair(own.Policy) && !t.ordinary.Load() {
 		_ = makeRealtime(0, watchPriority)

@@ -20,8 +20,8 @@ const (
 	readyPath  = web.ReadyPath
 )
 
-// stuckAfter is how long the loop may be stalled before /healthz fails. It is long, because on a
-// busy host the loop may have to wait for a processor.
+// stuckAfter is how long the replica's main loop may be stalled before /healthz and /readyz fail.
+// It is long, because on a busy host the loop may have to wait for a processor.
 const stuckAfter = 10 * time.Second
 
 // answerHealth answers /healthz and /readyz. It returns false if the request is for another route.
@@ -76,8 +76,8 @@ func (r *Replica) stuck(now int64) string {
 }
 
 // takesConnections returns why the replica cannot serve FIX and OUCH connections, or "" if it can.
-// A replica that serves in every role can do so even during a change of leader. The argument is the
-// problem that Replica.ready has found, or "".
+// If followers accept such connections too, a replica can serve them even during a change of
+// leader. The argument is the problem that Replica.ready has found, or "".
 func (r *Replica) takesConnections(unready string) (problem string) {
 	if r.Entry.Serving() {
 		return r.stuck(replica.Now())

@@ -3,7 +3,9 @@ package leader
 import "exchange/book"
 
 // watchRules raises the cluster version when all replicas support a newer one. It also updates the
-// bounds and the schedule from the replicas' configuration files. It runs at most once in dayEvery.
+// market's limits on orders and client order ids, and its schedule, from the replicas'
+// configuration files. After each run it pauses for dayEvery, unless a step has cleared
+// l.day.looked to run again sooner.
 func (l *Leader) watchRules(now int64) {
 	if now-l.day.looked < dayEvery {
 		return
@@ -30,10 +32,10 @@ func (l *Leader) raiseRules(version byte) book.Command {
 	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID(l.r.MarketSession())}
 }
 
-// requireBuyingPower queues the record that makes all orders need buying power, if the leader's
-// file has funds.require_cover and the market does not. It reports whether it has queued the
-// record. A new leader accepts orders only after that record is applied. Before
-// book.IsolationBehaviour, requireBuyingPower only logs a warning.
+// requireBuyingPower queues the change that makes all orders need buying power, if the leader's
+// configuration file has funds.require_cover and the market does not require it yet. It reports
+// whether it has queued the change. A new leader accepts orders only after that change is applied.
+// Before the cluster version book.IsolationBehaviour, requireBuyingPower only logs a warning.
 func (l *Leader) requireBuyingPower() bool {
 	m := l.r.Market()
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
@@ -42,7 +44,8 @@ func (l *Leader) requireBuyingPower() bool {
 		l.warnOfBuyingPower("participants that are not pre-funded trade without a check of buying power")
 		return false
 	}
-	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // this version supports the record
+	// this cluster version supports a CoverRule
+	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0)
 	l.asked = m.Index() + uint64(len(l.queue))
 	return true
 }

@@ -39,7 +39,8 @@ type Replica struct {
 	// MemberDifferences lists how the members in the replica's configuration file differ from the
 	// members in effect.
 	MemberDifferences func() []string
-	// Records returns the status of the daily records, or nil if the replica keeps none.
+	// Records returns the status of the long-term history of orders and trades (package records),
+	// or nil if the replica keeps none.
 	Records func() *records.Status
 
 	Entry      *gateway.Entry
@@ -167,8 +168,8 @@ func buildMetrics() []metric {
 		"version", b.Version, "revision", b.Revision, "goversion", b.Go, "behaviour", fmt.Sprint(b.Behaviour))}
 }
 
-// turnMetrics returns a histogram of the durations of the loop's turns, and the longest recent
-// turn.
+// turnMetrics returns a histogram of the durations of the main loop's iterations, and gauges for
+// the longest recent iteration.
 func turnMetrics(t *replica.TurnTimes) []metric {
 	return []metric{
 		histogram("exchange_loop_turn_seconds", "Duration of the busy iterations of the replica's loop. Other work "+

@@ -34,8 +34,8 @@ func flag(name, means string, is bool, labels ...string) metric {
 	return gauge(name, means, value, labels...)
 }
 
-// histogram returns a histogram of durations. bounds and sum are in ns. counts has one element more
-// than bounds, for the durations above the last bound.
+// histogram returns a histogram of durations. The arguments bounds and sum are in ns. The slice
+// counts has one element more than bounds, for the durations above the last bound.
 func histogram(name, means string, bounds []int64, counts []uint64, sum int64) metric {
 	m := metric{name: name, help: means, value: float64(sum) / 1e9, buckets: map[float64]uint64{}}
 	for class, n := range counts {

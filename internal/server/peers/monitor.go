@@ -22,16 +22,18 @@ type Replica struct {
 	Status func() *replicaapi.Status
 	Hashes *Hashes
 	Clock  *Clock // nil if the replica does not follow the other clocks
-	// Plan is the schedule in this replica's configuration file. Tables says how many orders and
-	// client order ids its tables can hold.
+	// Plan is the trading schedule in this replica's configuration file. Tables says how many
+	// orders and client order ids this replica's tables can hold.
 	Plan   *Plan
 	Tables book.Bounds
 	// MembersChanged reports whether the list of members has changed since the cluster was created.
 	MembersChanged func() bool
-	// HistoryAt returns the start time of the history to which a command belongs, or the zero time
-	// for the cluster's first history. HistoryAt may be nil if there is only one history.
+	// HistoryAt returns the start time of the history to which a command belongs. A new history
+	// begins with each restore, forced recovery or takeover. HistoryAt returns the zero time for
+	// the cluster's first history, and may be nil if there is only one history.
 	HistoryAt func(command uint64) time.Time
-	// UseSecret gives the gateway the key for its proofs of passwords (see proofSecret).
+	// UseSecret gives the gateway the key for its proofs that a password was checked (see
+	// proofSecret).
 	UseSecret func(secret []byte)
 	// Fail stops the replica with an error.
 	Fail func(error)
@@ -64,26 +66,29 @@ type Monitor struct {
 	mismatches uint64   // the number of comparisons that found a difference
 	answers    [17]bool // by replica id: whether it answered the last comparison
 
-	timeSetAt    time.Time             // readings that were requested before this time are ignored
+	// timeSetAt is when TimeWasSet was last called. Clock readings that were requested earlier are
+	// not stored in s.ahead and s.kept.
+	timeSetAt    time.Time
 	clocks       map[int]time.Duration // by replica id: how far its clock is ahead of ours
-	ahead, kept  map[int]int64         // by voter id: ahead is for Readings.Voters, kept for Readings.Kept
+	ahead, kept  map[int]int64         // by voter id: the offset of its host's clock, and of its Clock (see Readings)
 	clockProblem string                // the problem that logClocks logged last
 
 	settings      map[string]string   // the hashes of this replica's settings, by name
 	otherSettings map[int][]string    // by replica id: the settings in which it differs
 	tables        map[int]book.Bounds // by replica id: its table sizes in its last answer
-	plans         [17]*Plan           // by replica id: its file's schedule in its last answer
+	plans         [17]*Plan           // by replica id: the schedule in its configuration file, or nil if unknown
 }
 
 const (
 	// compareEvery is how often the states are compared.
 	compareEvery = time.Second
-	// compareTimeout is how long a comparison waits for another replica to apply the command.
-	// compareRetry is the pause between two requests to that replica.
+	// compareTimeout is for how long a comparison repeats its request to a replica that has not
+	// applied the command yet. The last request may take as long again. compareRetry is the pause
+	// between two requests.
 	compareTimeout = 200 * time.Millisecond
 	compareRetry   = 5 * time.Millisecond
-	// otherSiteTimeout replaces compareTimeout for a member at another site, which applies commands
-	// a few round trips later.
+	// otherSiteTimeout is for how long the request is repeated to a member at another site, which
+	// applies commands a few round trips later.
 	otherSiteTimeout = 700 * time.Millisecond
 )
 
@@ -113,7 +118,8 @@ func (s *Monitor) Stop() {
 	s.clockTicker.Stop()
 }
 
-// managed reports whether the cluster version in effect keeps the reference data in the state.
+// managed reports whether the cluster version in effect keeps the reference data, such as
+// instruments and participants, in the replicated state.
 func (s *Monitor) managed() bool {
 	status := s.r.Status()
 	return status != nil && status.Behaviour >= book.ReferenceBehaviour
@@ -137,8 +143,8 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	return answer, true
 }
 
-// historyAt returns the start time of the history to which a command belongs, in ns since the Unix
-// epoch. It returns 0 for the cluster's first history.
+// historyAt returns the time of the last restore, forced recovery or takeover before a command, in
+// ns since the Unix epoch. It returns 0 if there was none.
 func (s *Monitor) historyAt(command uint64) int64 {
 	if s.r.HistoryAt != nil {
 		if began := s.r.HistoryAt(command); !began.IsZero() {
@@ -207,7 +213,8 @@ func (s *Monitor) ownSite() string {
 
 // ask returns another replica's state hash after the command, and passes the answer to Learn. If
 // that replica has not applied the command yet, ask repeats the request until the given deadline.
-// It returns false if no answer comes, or if the answer is from another cluster or history.
+// It returns false if no answer comes, or if the answer is from another cluster. It also returns
+// false if the command belongs to another history at that replica (see Replica.HistoryAt).
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
 		var theirs replicaapi.StateHash
@@ -216,7 +223,7 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 		status, err := s.client.Get(address, question, time.Until(until)+compareTimeout, &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
 			if theirs.History != nil && *theirs.History != s.historyAt(command) {
-				return "", false // not comparable: after a takeover, the old site has other commands
+				return "", false // not comparable: a restore or a takeover has given the replicas different commands
 			}
 			s.Learn(id, &theirs, asked)
 			return theirs.Hash, true

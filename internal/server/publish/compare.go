@@ -52,7 +52,8 @@ func newComparison(cfg *config.Config, session string, store *feed.Store, log ze
 	return t
 }
 
-// start starts the regular comparisons. It is called once this replica has a state, and so a feed.
+// start starts the regular comparisons. It is called once this replica has loaded the replicated
+// state, and so has a feed.
 func (t *comparison) start() {
 	t.ticker.Start(compareEvery, func() {
 		var asking sync.WaitGroup
@@ -72,7 +73,8 @@ func (t *comparison) start() {
 }
 
 // compare asks one replica for its hash, and judges the answer. It skips a replica that does not
-// answer, or whose feed number is older than what this replica keeps.
+// answer. It also skips a replica whose feed ends before the oldest message that this replica still
+// stores.
 func (t *comparison) compare(m config.Member) {
 	var theirs replicaapi.FeedHash
 	last := t.store.Next() - 1

@@ -8,10 +8,11 @@ import (
 	"syscall"
 )
 
-// linePosition is the file with the position of this replica's MoldUDP64 line: the feed session,
-// and the feed number of the next message to send. The running line writes it, and the replica
-// reads it at its next start. The file is never synced, so a crash of the host may lose it. The
-// line then leaves a gap, which the other lines and the request servers fill.
+// linePosition is the file that says how far this replica has sent the feed over MoldUDP64. It has
+// the feed session, and the feed number of the next message to send. The publisher writes the file
+// while it runs, and the replica reads it at its next start. The file is never synced, so a crash
+// of the host may lose it. The publisher may then skip messages, which receivers get from the other
+// replicas' MoldUDP64 streams or from the request servers.
 //
 // Invariant: each message before the saved feed number was sent, or was skipped because no receiver
 // was listening.

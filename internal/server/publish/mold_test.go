@@ -19,7 +19,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// lineReceiver receives the datagrams of one MoldUDP64 line.
+// lineReceiver receives the datagrams of one line, which is one replica's MoldUDP64 stream.
 type lineReceiver struct {
 	t    *testing.T
 	conn *net.UDPConn
@@ -68,8 +68,8 @@ func (r *lineReceiver) packet() (number uint64, count uint64) {
 	}
 }
 
-// until receives all messages before the given feed number. It fails the test if the line leaves a
-// gap.
+// until receives all messages before the given feed number. It fails the test if the sender skips a
+// message.
 func (r *lineReceiver) until(number uint64) {
 	r.t.Helper()
 	for r.next < number {
@@ -90,7 +90,7 @@ func extend(s *feed.Store, to uint64) {
 	s.Publish()
 }
 
-// lineOf opens a line that sends the messages in store to the receiver r.
+// lineOf opens a MoldUDP64 publisher that sends the messages in store to the receiver r.
 func lineOf(t *testing.T, cfg *config.Config, r *lineReceiver, store *feed.Store) *moldLine {
 	t.Helper()
 	l, err := openMoldLine(cfg, config.Member{ID: cfg.ID, Mold: r.conn.LocalAddr().String()}, cfg.FeedSession, store, zerolog.Nop())
@@ -106,8 +106,8 @@ func lineConfig(t testing.TB) *config.Config {
 	return &cfg
 }
 
-// killed simulates a kill of the replica. It waits until the line has saved the given position, and
-// leaves the position file with that content.
+// killed simulates a kill of the replica. It waits until the publisher l has saved the given feed
+// number in its position file, and leaves the file with that content.
 func killed(t *testing.T, cfg *config.Config, l *moldLine, number uint64) {
 	t.Helper()
 	var left []byte
@@ -123,9 +123,9 @@ func killed(t *testing.T, cfg *config.Config, l *moldLine, number uint64) {
 	}
 }
 
-// A replica was down for many more messages than lineOverlap. Its line must continue from the saved
-// position, so that a subscriber of only this line misses nothing. That must work for session names
-// of every allowed length.
+// A replica was down for many more messages than lineOverlap. Its MoldUDP64 publisher must continue
+// from the saved position, so that a subscriber of only this replica misses nothing. That must work
+// for session names of every allowed length.
 func TestALineThatBeginsAgainLeavesNoHole(t *testing.T) {
 	for _, session := range []string{"DAY0000001", "D1", "D"} {
 		t.Run(session, func(t *testing.T) { lineBeginsAgain(t, session) })
@@ -140,7 +140,7 @@ func lineBeginsAgain(t *testing.T, session string) {
 	if err := first.start(); err != nil {
 		t.Fatal(err)
 	}
-	// Without a saved position, the line starts near the end of the feed. Other replicas have
+	// Without a saved position, the publisher starts near the end of the feed. Other replicas have
 	// published the earlier messages.
 	begins, count := r.packet()
 	if want := uint64(1001 - lineOverlap); begins != want {
@@ -194,8 +194,8 @@ func TestWhereALineBegins(t *testing.T) {
 	}
 }
 
-// A line starts even if its receiver's host name does not resolve. It sends to the receiver once
-// the name resolves.
+// A MoldUDP64 publisher starts even if its receiver's host name does not resolve. It sends to the
+// receiver once the name resolves.
 func TestALineFollowsItsReceiversName(t *testing.T) {
 	var resolves atomic.Bool
 	r, store := hearLine(t), feed.NewStore(1<<24)

@@ -63,9 +63,11 @@ func load(spec, application, transport string) (*version, error) {
 	return v, nil
 }
 
-// openValues turns off quickfixgo's check of allowed values in two cases where it is too strict. It
-// does not split a field that has several values, so badValue checks these fields instead. And
-// FIXT11.xml lacks the newer MsgTypes, which the application's dictionary checks anyway.
+// openValues turns off quickfixgo's check of allowed values in two cases where it is too strict:
+//
+//   - quickfixgo does not split a field that has several values. badValue checks these fields
+//     instead.
+//   - FIXT11.xml lacks the newer MsgTypes. The application's dictionary checks MsgType anyway.
 func (v *version) openValues() {
 	for tag, f := range v.application.FieldTypeByTag {
 		if strings.HasPrefix(f.Type, "MULTIPLE") {
