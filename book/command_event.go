@@ -329,6 +329,9 @@ const (
 	NotCovered
 	// TransfersFull means that the market has no room to remember another transfer id.
 	TransfersFull
+	// ShareOfFieldChangesFull means that the participant has used its quota of the day's changes to
+	// the optional fields of orders that have traded (trade_fields.go).
+	ShareOfFieldChangesFull
 	reasons
 )
 

@@ -108,7 +108,9 @@ var reasonTexts = [reasons]string{
 	FundsNeedLimit:    "insufficient funds for a buy at any auction price: give a limit",
 	AmountInvalid:     "an amount is above 0, with up to 18 digits before the point and 18 after it, like 1000 or 0.25",
 	TransfersFull:     "the market has booked 67,108,864 deposits, withdrawals and transfers, and takes no more",
-	TransferIDUsed:    "another deposit or withdrawal has that id",
+
+	ShareOfFieldChangesFull: "too many changes to fields of partly filled orders today: keep the fields, or cancel",
+	TransferIDUsed:          "another deposit or withdrawal has that id",
 	OrdersWithoutFunds: "the participant has open orders that were not checked for buying power: cancel them before " +
 		"its first deposit",
 	FundsLeft:        "the participant has balances: withdraw them first",

@@ -110,6 +110,7 @@
 //
 //	trade.go                     counts, keeps and settles a trade, and fills in its events
 //	trade_cancel*.go             cancels and corrections of trades, and their bounds
+//	trade_fields.go              the account and other fields that an order had in a trade
 //	trade_last_price.go          what a trade cancel does to prices and stops
 //	trade_log.go                 the day's log of trades; trade_capture*.go serve it over FIX
 //	auction_call.go              the call phase before an auction, and the indicative price

@@ -117,7 +117,8 @@ func (m *Market) cancel() {
 	}
 	m.remember(request, m.order(slot).Number)
 	if m.requestDetails() != 0 && m.detailsReason() == NoReason &&
-		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.describedFields()) {
+		!hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.describedFields()) &&
+		m.fieldChangeReason(slot) == NoReason {
 		m.updateDetails(slot)
 	}
 	m.end(slot, UserRequest, &m.cmd.ClientID)

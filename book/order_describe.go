@@ -160,11 +160,19 @@ func (m *Market) updateDetails(slot uint32) {
 	}
 	d := m.details.ofOrder(&m.orders, slot)
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
-	if m.cmd.Says(SaidSide) && m.rules.replacesSideField() {
-		d.Fields = withoutField(d.Fields, SideField)
+	if fields := m.fieldsAfterRequest(d.Fields); fields != d.Fields {
+		m.keepFormerFields(m.order(slot), t.Details)
+		d.Fields = fields
 	}
-	d.Fields = withFields(d.Fields, string(said))
 	t.Details = m.details.number(&d, nil)
+}
+
+// fieldsAfterRequest returns what the current Replace or Cancel makes of an order's Fields.
+func (m *Market) fieldsAfterRequest(fields string) string {
+	if m.cmd.Says(SaidSide) && m.rules.replacesSideField() {
+		fields = withoutField(fields, SideField)
+	}
+	return withFields(fields, string(m.describedFields()))
 }
 
 // requestDetails returns the table index of the optional fields that were sent with the current

@@ -42,6 +42,9 @@ func (m *Market) replace() {
 		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
 		why = cmp.Or(why, m.changeRateReason(o, c.Qty, why == NoReason && sameTerms))
 	}
+	if why == NoReason && o.cum() != 0 {
+		why = m.fieldChangeReason(slot)
+	}
 	if why == NoReason && !filled {
 		w.price, why = m.replaceable(slot, &w)
 	}

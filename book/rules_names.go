@@ -265,6 +265,11 @@ func (rules rulesVersion) paysRebatesAsParty() bool { return rules >= TurnsBehav
 // power, the minimum value and the orders' limit prices (trade_cancel_bounds.go).
 func (rules rulesVersion) boundsTradeChanges() bool { return rules >= TurnsBehaviour }
 
+// keepsTradeFields reports whether a trade cancel or correction has the account, the short-sale
+// marking and the other optional fields of its trade (trade_fields.go). In earlier versions, it has
+// the order's current fields.
+func (rules rulesVersion) keepsTradeFields() bool { return rules >= TurnsBehaviour }
+
 // valuesBySizeAndFunds reports whether an order with both a quantity and an amount of money must
 // reach the instrument's minimum value with each of the two.
 func (rules rulesVersion) valuesBySizeAndFunds() bool { return rules >= TurnsBehaviour }

@@ -120,6 +120,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ref.PersonsSection(),
 		m.operations.routineSection(),
 		m.venue.trades.EarlierSection(),
+		m.venue.formerFieldsSection(),
 		m.ledger.lasting.section(), // must stay last, because appendSection writes it after all others
 	)
 }

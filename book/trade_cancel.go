@@ -77,6 +77,10 @@ type StoredTrade struct {
 	// TradeTime is in ns since the Unix epoch. It must be 0 before cluster version
 	// IsolationBehaviour.
 	TradeTime int64 `record:"trade_time"`
+	// BuyDetails and SellDetails are the details numbers of the two Filled events. They must be 0
+	// before TurnsBehaviour.
+	BuyDetails  uint64 `record:"buy_details"`
+	SellDetails uint64 `record:"sell_details"`
 }
 
 // trade returns the trade that r refers to, or the reason to refuse r. It rebuilds a trade that is
@@ -85,8 +89,10 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
 	switch original, _ := s.Origin(r.Match); {
-	case r.TradeTime != 0 && !m.rules.hasTradeTime():
+	case r.TradeTime != 0 && !m.rules.hasTradeTime(), r.BuyDetails|r.SellDetails != 0 && !m.rules.keepsTradeFields():
 		return nil, UnknownRecord
+	case max(r.BuyDetails, r.SellDetails) >= uint64(m.details.next):
+		return nil, MalformedRecord
 	case slices.Contains(s.Cancels, r.Match):
 		return nil, TradeCancelledAlready
 	case t == nil && !s.Dropped(r.Match):
@@ -190,9 +196,10 @@ func (r TradeCancel) apply(m *Market) Reason {
 	if inAuction {
 		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
 	}
-	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1)
+	details := [2]uint32{Buy: uint32(r.BuyDetails), Sell: uint32(r.SellDetails)}
+	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, details, code, -1)
 	if code == Correction {
-		m.retrade(&t, change.Price, uint32(change.Qty))
+		m.retrade(&t, details, change.Price, uint32(change.Qty))
 	}
 	if inPlace {
 		m.venue.recountPrices(&m.ref, t.Instrument)
@@ -255,7 +262,7 @@ func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
 }
 
 // retrade makes and reports the new trade of a correction. The trade triggers no stop.
-func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
+func (m *Market) retrade(old *trades.Trade, details [2]uint32, price int64, qty uint32) {
 	var pair [2]order
 	for side := range pair {
 		o := &pair[side]
@@ -264,7 +271,7 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	}
 	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction, &old.Fees)
 	m.ref.Instruments[old.Instrument].Traded(price, qty)
-	m.reportTrade(Filled, feedTrade, m.venue.trades.Find(m.counters.match), Correction, 1)
+	m.reportTrade(Filled, feedTrade, m.venue.trades.Find(m.counters.match), details, Correction, 1)
 	for i := len(m.out) - len(pair); i < len(m.out); i++ {
 		m.out[i].setAmends(fillOf(old, m.out[i].Side))
 	}
@@ -289,11 +296,12 @@ func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e
 
 // reportTrade applies a trade (sign 1) or its cancel (sign -1) to both orders, and reports it to
 // their owners. An order's filled quantity and total quantity change by the same amount, so no
-// quantity returns to the book.
-func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code byte, sign int64) {
+// quantity returns to the book. The argument details has the record's details number for each side.
+func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, details [2]uint32, code byte, sign int64) {
 	qty := sign * int64(t.Qty)
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
 		e := m.amend(kind, t, side, qty)
+		m.restoreTradeFields(e, t, details[side])
 		e.Code = code
 		e.addTrade(t.Match, t.Price, t.Qty, &t.Fees, side == t.Resting)
 		if e.Resting {

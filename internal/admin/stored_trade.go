@@ -17,6 +17,7 @@ type tradeSearch struct {
 	leftOut map[uint64]bool
 	trade   book.Trade
 	stored  book.StoredTrade // without the sums
+	details [2]uint64        // the details numbers of the fills, by side
 	sums    []tradeSum
 	// firstOf has, by the match number of a correction, that of its chain's first trade.
 	firstOf map[uint64]uint64
@@ -48,6 +49,9 @@ func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTra
 			sum.add(cmp.Or(s.firstOf[t.Match], t.Match), cmp.Or(r.Price/in.Tick, t.Price), cmp.Or(r.Qty/in.Lot, t.Qty))
 		}
 	}
+	if m.Behaviour() >= book.TurnsBehaviour {
+		stored.BuyDetails, stored.SellDetails = s.details[book.Buy], s.details[book.Sell]
+	}
 	stored.Through, stored.Open, stored.High, stored.Low = sum.Through, sum.Open, sum.High, sum.Low
 	stored.Last, stored.LastQty = sum.Last, sum.LastQty
 	return stored
@@ -73,6 +77,16 @@ func (e *tradeEdit) readStored() error {
 	}
 	e.trade, e.stored = s.trade, &s
 	return nil
+}
+
+// readAccounts reads a trade from the records, because the state has forgotten the account of one
+// of its orders. A wrong trade must not stand for lack of records, so a failure is only a warning.
+func (e *tradeEdit) readAccounts() error {
+	if e.readStored() != nil {
+		e.warning = "; the day's records cannot be read, so the reports may lack the trade's accounts"
+		return nil
+	}
+	return e.check()
 }
 
 func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
@@ -108,6 +122,7 @@ func (s *tradeSearch) found(e *book.Event) {
 	t, stored := &s.trade, &s.stored
 	t.Time, t.Instrument, t.Price, t.Qty = e.Time, e.Instrument, e.LastPrice, e.LastQty
 	t.OrderIDs[e.Side], t.Sessions[e.Side] = e.OrderID, e.Session
+	s.details[e.Side] = uint64(e.Details())
 	stored.Instrument, stored.TradePrice, stored.TradeQty, stored.Index = e.Instrument, e.LastPrice, e.LastQty, e.Index
 	if id := strings.TrimRight(string(e.ClientID[:]), "\x00"); e.Side == book.Buy {
 		stored.BuyOrder, stored.BuySession, stored.BuyClientID, stored.BuyReport = e.OrderID, e.Session, id, e.OutSeq

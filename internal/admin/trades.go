@@ -180,6 +180,10 @@ type tradeEdit struct {
 	result     TradeChange
 	// stored is nil unless the trade was read from the day's records.
 	stored *tradeSearch
+	// ordersForgotten is true if the state has the trade, but not the accounts of both its orders.
+	// warning says that the records could not supply them either.
+	ordersForgotten bool
+	warning         string
 }
 
 func tradeOperation(o Operation) *Operation {
@@ -272,6 +276,8 @@ func (e *tradeEdit) run() error {
 		if err = e.readStored(); err == nil {
 			err = e.check()
 		}
+	} else if err == nil && e.ordersForgotten {
+		err = e.readAccounts()
 	}
 	switch {
 	case err == refusal(book.TradeCancelledAlready):
@@ -296,6 +302,7 @@ func (e *tradeEdit) check() (err error) {
 		}
 		if kept, _ := m.TradesFrom(nil, e.record.Match, 1); len(kept) > 0 && kept[0].Match == e.record.Match {
 			e.trade = kept[0]
+			e.ordersForgotten = m.Behaviour() >= book.TurnsBehaviour && !m.RemembersOrders(&e.trade)
 		}
 		if e.trade.Match != 0 {
 			e.result.Trade = describeTrade(m, &e.trade)
@@ -349,13 +356,13 @@ func (e *tradeEdit) describe(is string) string {
 	t := e.result.Trade
 	text := fmt.Sprintf("trade %d (%s %s at %s, %s buys from %s) %s ", t.Match, t.Qty, t.Symbol, t.Price, t.Buyer, t.Seller, is)
 	if !e.corrects() {
-		return text + "cancelled"
+		return text + "cancelled" + e.warning
 	}
 	text += fmt.Sprintf("corrected to %s at %s", cmp.Or(e.qty, t.Qty), cmp.Or(e.price, t.Price))
 	if e.result.NewMatch != 0 {
 		text += fmt.Sprintf(", as trade %d", e.result.NewMatch)
 	}
-	return text
+	return text + e.warning
 }
 
 // propose takes step 3.

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,6 +69,40 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 	}
 	if said := s.ask("trade/list?symbol=ABC", nil); strings.Count(said, "\n") != 3 {
 		t.Errorf("the kept trades of ABC are:\n%s", said)
+	}
+}
+
+// A trade cancel has the account of its trade, although the order's id has moved to disk.
+func TestTradesOfOrdersThatTheStateHasDropped(t *testing.T) {
+	r := emptyMarket(book.KnownBehaviour())
+	if _, err := Follow(r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
+		t.Fatal(err)
+	}
+	s := &story{t: t, r: r}
+	s.step("open", nil)
+	s.order("CLIENT1>EXCHANGE", "ABC", book.Buy, 900, 2)
+	seller, _ := r.SessionByName("CLIENT2>EXCHANGE")
+	s.order("CLIENT2>EXCHANGE", "ABC", book.Sell, 2000, 1) // This logs the seller on.
+	const account = "1=ALPHA\x01"
+	c := book.Command{Kind: book.Describe, Protocol: book.FIX, Session: seller, Epoch: r.Session(seller).Epoch,
+		ClientID: book.MakeClientID(account)}
+	r.apply(c)
+	c.Kind, c.Conditions, c.ClientID, c.InSeq = book.Enter, book.Described, book.MakeClientID("sold"), r.Session(seller).NextIn
+	c.Instrument, c.Side, c.Price, c.Qty = 1, book.Sell, 900, 2
+	r.apply(c, book.Command{Kind: book.SealIDs})
+	r.apply(book.Command{Kind: book.ForgetIDs, InSeq: r.Sealed().Mark()})
+	for _, request := range []string{"trade/correct?match=1&qty=1", "trade/cancel?match=2"} {
+		s.ask(request, nil)
+	}
+	var got []string
+	err := r.ReplayDay(r.FeedSession(), func(m *book.Market, events []book.Event) {
+		for trade := range book.TradesIn(events) {
+			d, _ := m.Details().Get(trade.Of(book.Sell).Details())
+			got = append(got, d.Fields)
+		}
+	})
+	if want := slices.Repeat([]string{account}, 4); err != nil || !slices.Equal(got, want) {
+		t.Errorf("the seller has %q, want %q: %v", got, want, err)
 	}
 }
 

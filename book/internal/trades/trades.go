@@ -93,6 +93,7 @@ type Store struct {
 	Older       []Prices
 	Cancels     []uint64 // the match numbers of the trades that were cancelled or corrected today
 	Adjustments []Adjustment
+	Fields      FieldHistory
 	count       uint64 // counts all of the day's trades, including those no longer in memory
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
 	changes     []Change
@@ -108,7 +109,7 @@ type Store struct {
 // ends.
 func (s *Store) NewDay(lastMatch uint64) {
 	s.Before, s.count, s.Cancels, s.Adjustments = lastMatch, 0, nil, nil
-	s.changes, s.changeOf = nil, nil
+	s.changes, s.changeOf, s.Fields = nil, nil, FieldHistory{}
 }
 
 // Count returns how many trades the day has had.
@@ -222,8 +223,8 @@ func (s *Store) CodeFees(c *state.Codec, participants int) {
 	}
 }
 
-// Hash adds the trades in memory to the rolling hash h. It gives up and returns false if stop
-// returns true.
+// Hash adds the trades in memory and Fields to the rolling hash h. It gives up and returns false if
+// stop returns true.
 func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := range s.Len() {
 		if i%state.ReadAtOnce == 0 && stop() {
@@ -235,5 +236,5 @@ func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 			h = state.HashWords(h, state.Words(&t.Fees)...)
 		}
 	}
-	return h, true
+	return s.Fields.hash(h, stop)
 }
